@@ -119,8 +119,8 @@ openapi: setup dashboard ## regenerate the OpenAPI documents in dashboard/ and t
 	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- committed_openapi committed_panel_openapi committed_response_fixtures
 	cd dashboard && npm run --silent gen
 
-reference: setup dashboard ## regenerate the configuration, command and metric references
-	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --lib -- committed_reference committed_command_reference committed_command_properties committed_endpoint_access
+reference: setup dashboard ## regenerate the configuration, command and metric references, the list of rules and the recorded access
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --lib -- committed_reference committed_command_reference committed_command_properties committed_endpoint_access committed_rule_list
 	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test system -- metrics_reference_lists
 
 bench: release ## print a node's capacity table (optimised build)

@@ -15,10 +15,9 @@ use crate::error::{ApplyError, CommandError, EntryContext};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::load;
 use crate::state::{Changes, Overlay};
-use crate::text::{RULE_VERSION, is_plain, sanitize};
-use crate::version::finalized;
+use crate::text::{is_plain, sanitize};
 use crate::version::supported::COMMAND_FORMAT;
-use crate::{Outcome, Rejection, StateError, StateRead, invariant, key};
+use crate::{Outcome, Rejection, Rule, StateError, StateRead, invariant, key};
 
 /// Typical size of a key and its record in the digest input.
 const TYPICAL_CHANGE_BYTES: usize = 256;
@@ -109,7 +108,7 @@ fn sanitized(state: &dyn StateRead, command: &Command) -> Result<Option<Command>
     if is_plain(&command.author) && reason.is_none_or(|reason| is_plain(reason)) {
         return Ok(None);
     }
-    if finalized(state)?.version < RULE_VERSION {
+    if !LedgerView::new(state).has_rule(Rule::PlainText)? {
         return Ok(None);
     }
     let mut sanitized = command.clone();

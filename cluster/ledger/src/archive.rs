@@ -17,7 +17,6 @@ pub(crate) mod verify;
 mod view;
 
 pub use crate::command::{ArchiveFile, SegmentRange};
-pub use crate::version::supported::ARCHIVE_VERSION;
 pub use prune::RECORDS_PER_STEP;
 pub use source::{Archive, ArchiveError, ArchivedCluster, ArchivedState, ReserveRows};
 pub use statement::DayTotal;
@@ -36,8 +35,6 @@ pub const HISTORY_DAYS_MAX: u32 = 36_500;
 /// Number of days with work for which a coin's first pruning is announced. It also waits this long
 /// after an upgrade, unless the operator has chosen a retention.
 pub const PRUNING_NOTICE_DAYS: u32 = 7;
-/// The command version from which every member reads large row groups page by page.
-pub const PAGED_FILES_VERSION: u32 = 12;
 
 /// Returns the number of days with work that the ledger keeps in full detail, or `None` if it never
 /// prunes.

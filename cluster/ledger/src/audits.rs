@@ -7,11 +7,10 @@ use row::audit::Change;
 
 use crate::command::Settings;
 use crate::draft::Draft;
-use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, each};
 use crate::state::Direction;
-use crate::version::has_security_rules;
+use crate::{Rule, key};
 
 /// Records a change in the audit log.
 pub(crate) fn audit(draft: &mut Draft<'_>, reason: &str, change: Change) -> Result<()> {
@@ -24,7 +23,7 @@ pub(crate) fn audit(draft: &mut Draft<'_>, reason: &str, change: Change) -> Resu
         change: Some(change),
         ..row::Audit::default()
     };
-    if has_security_rules(draft)? {
+    if draft.has_rule(Rule::CompleteAuditLog)? {
         audit.author_id = draft.author_id;
         if let Some(mut first) = draft.get(&key::audit(index))? {
             first.more.push(row::Audit { change: audit.change, ..row::Audit::default() });

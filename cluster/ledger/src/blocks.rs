@@ -31,8 +31,7 @@ use crate::notifications::events;
 use crate::record::encode_u128;
 use crate::shares::schemes::{AdmittedShare, SchemeSelector};
 use crate::shares::{self, score};
-use crate::version::is_finalized;
-use crate::{Outcome, TERMS_VERSION, key, luck, strays};
+use crate::{Outcome, Rule, key, luck, strays};
 
 /// Records a found block and the share that found it.
 ///
@@ -64,7 +63,7 @@ pub(crate) fn record(
         Scheme::Solo | Scheme::Pps | Scheme::Fpps => 0,
         Scheme::Unspecified | Scheme::Pplns => weights::freeze(draft, number, admitted.work.miner)?,
     };
-    let records_window = is_finalized(draft, TERMS_VERSION)?;
+    let records_window = draft.has_rule(Rule::BlockWindow)?;
     let block = row::Block {
         number,
         window_milli: if records_window { settings.pplns_window_milli } else { 0 },

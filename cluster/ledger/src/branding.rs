@@ -20,8 +20,7 @@ use crate::error::CommandError;
 use crate::key::Key;
 use crate::notifications::kinds::security_payload;
 use crate::notifications::outbox::notify_user;
-use crate::version::is_finalized;
-use crate::{Outcome, Rejection, TERMS_VERSION, key};
+use crate::{Outcome, Rejection, Rule, key};
 
 /// Returns the headline of a coin's home page, or an empty string if none is set.
 pub fn headline_of(branding: &Branding, coin: CoinId) -> &str {
@@ -101,7 +100,7 @@ fn notify_operators(
     ];
     let changed: Vec<_> =
         parts.into_iter().filter_map(|(part, differs)| differs.then_some(part)).collect();
-    if changed.is_empty() || !is_finalized(ledger, TERMS_VERSION)? {
+    if changed.is_empty() || !ledger.has_rule(Rule::BrandingNotification)? {
         return Ok(());
     }
     let event = NotificationEvent {

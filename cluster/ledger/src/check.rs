@@ -1,10 +1,9 @@
 //! Field validation shared by all commands.
 
-use crate::Rejection;
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::record::hash;
-use crate::version::has_correction_rules;
+use crate::{Rejection, Rule};
 
 /// Maximum length of a miner's address.
 pub const ADDRESS_BYTES_MAX: usize = 512;
@@ -20,7 +19,7 @@ pub(crate) fn check_address(
     field: &'static str,
     address: &str,
 ) -> Result<(), CommandError> {
-    if address.len() <= SHORT_ADDRESS_BYTES_MAX || !has_correction_rules(draft)? {
+    if address.len() <= SHORT_ADDRESS_BYTES_MAX || !draft.has_rule(Rule::IntegratedAddresses)? {
         return Ok(check_short_address(field, address)?);
     }
     match address.len() {

@@ -3,26 +3,26 @@
 use crate::accounts::{funds, opening, pool_fees, reversal};
 use crate::coin::CoinId;
 use crate::command::Settings;
+use crate::command::by_user::Change;
 use crate::command::command::Body;
 use crate::command::manage_user::Action;
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::version::supported::COMMAND_VERSION;
 use crate::{
-    Outcome, Rejection, UserRejection, archive, bans, blocks, incentives, key, miner_settings,
-    network, notifications, operators, owners, payouts, price, restore, rewind, sales, settings,
-    shares, strays, sweep, tokens, users, version,
+    Outcome, Rejection, Rule, UserRejection, archive, bans, blocks, incentives, key,
+    miner_settings, network, notifications, operators, owners, payouts, price, restore, rewind,
+    sales, settings, shares, strays, sweep, tokens, users, version,
 };
 
 /// Generates the lookup and dispatch functions from the command table.
 ///
 /// A row consists of the command's message, its reason field in parentheses if it has one, its
-/// name, its required version and its handler. A row may also require later versions conditionally,
+/// name, its rule and its handler. A row may also require later rules conditionally,
 /// because an older release would drop a field that it does not know.
 macro_rules! commands {
     (($draft:ident, $settings:ident, $command:ident) $(
         $kind:ident $(($reason:ident))? $name:literal
-        $version:literal $(, $later:literal if $is_set:expr)* => $apply:expr;
+        $rule:ident $(, $later:ident if $is_set:expr)* => $apply:expr;
     )*) => {
         /// The names of all commands.
         pub const COMMAND_NAMES: &[&str] = &[$($name,)*];
@@ -38,7 +38,7 @@ macro_rules! commands {
         fn own_version(body: &Body) -> u32 {
             match body {
                 $(Body::$kind($command) => {
-                    newest(&[$version $(, if $is_set { $later } else { 0 })*])
+                    Rule::$rule.version()$(.max(if $is_set { Rule::$later.version() } else { 0 }))*
                 })*
             }
         }
@@ -65,8 +65,6 @@ macro_rules! commands {
                 $(Body::$kind($command) => $apply,)*
             }
         }
-
-        const NEWEST: u32 = newest(&[$($version, $($later,)*)*]);
     };
 }
 
@@ -80,144 +78,148 @@ macro_rules! first {
 }
 
 commands! { (draft, settings, command)
-    ChangeSettings(reason) "change_settings" 1,
-        3 if command.settings.as_ref().is_some_and(settings::needs_version_3),
-        5 if command.replaces.is_some(),
-        6 if command.settings.as_ref().is_some_and(|it| it.operator_second_factor != 0),
-        8 if command.settings.as_ref().is_some_and(|it| !it.fee_recipients_bps.is_empty()),
-        10 if command.settings.as_ref().is_some_and(archive::is_configured),
-        11 if command.settings.as_ref().is_some_and(sales::settings::is_configured) =>
+    ChangeSettings(reason) "change_settings" Initial,
+        Accounts if command.settings.as_ref().is_some_and(settings::uses_accounts),
+        Incentives if command.settings.as_ref().is_some_and(|it| it.incentives.is_some()),
+        SettingsConflicts if command.replaces.is_some(),
+        OperatorSecondFactor if command.settings.as_ref().is_some_and(|it| it.operator_second_factor != 0),
+        FeeRecipients if command.settings.as_ref().is_some_and(|it| !it.fee_recipients_bps.is_empty()),
+        Archive if command.settings.as_ref().is_some_and(archive::is_configured),
+        Sales if command.settings.as_ref().is_some_and(sales::settings::is_configured) =>
         settings::change::apply(draft, command);
     // This command raises the version, so its proposer checks with every member instead.
-    FinalizeVersion(reason) "finalize_version" 2 => version::finalize::apply(draft, command);
-    RecordRestore(reason) "begin_anew" 3 => restore::begin(draft, command);
-    RewindTime(reason) "rewind_time" 5 => rewind::rewind(draft, command);
-    AddCoin(reason) "add_coin" 9, 10 if command.settings.as_deref().is_some_and(archive::is_configured),
-        11 if command.settings.as_deref().is_some_and(sales::settings::is_configured),
-        12 if crate::coin::registry::sets_default(command) =>
+    FinalizeVersion(reason) "finalize_version" Finalization => version::finalize::apply(draft, command);
+    RecordRestore(reason) "begin_anew" RestoreRecord => restore::begin(draft, command);
+    RewindTime(reason) "rewind_time" TimeRewind => rewind::rewind(draft, command);
+    AddCoin(reason) "add_coin" Coins, Archive if command.settings.as_deref().is_some_and(archive::is_configured),
+        Sales if command.settings.as_deref().is_some_and(sales::settings::is_configured),
+        DefaultCoin if crate::coin::registry::sets_default(command) =>
         crate::coin::registry::add(draft, command);
-    MoveWallet(reason) "move_wallet" 12 => crate::wallet_move::apply(draft, settings, command);
-    InviteNode(reason) "invite_node" 12 => crate::node_invitations::invite(draft, command);
-    RedeemNodeInvitation "redeem_node_invitation" 12 =>
+    MoveWallet(reason) "move_wallet" WalletMove => crate::wallet_move::apply(draft, settings, command);
+    InviteNode(reason) "invite_node" NodeInvitations => crate::node_invitations::invite(draft, command);
+    RedeemNodeInvitation "redeem_node_invitation" NodeInvitations =>
         crate::node_invitations::redeem(draft, command);
-    CancelNodeInvitation(reason) "cancel_node_invitation" 13 =>
+    CancelNodeInvitation(reason) "cancel_node_invitation" InvitationCancellation =>
         crate::node_invitations::cancel(draft, command);
-    SetBranding(reason) "set_branding" 8, 12 if command.headline_coin != 0 =>
+    SetBranding(reason) "set_branding" Branding, HeadlineCoin if command.headline_coin != 0 =>
         crate::branding::set(draft, command);
 
-    CreditShares "credit_shares" 1, 8 if command.shares.iter().any(shares::has_referral_code),
-        13 if command.shares.iter().any(|it| it.rates.is_some()) =>
+    CreditShares "credit_shares" Initial, LoginReferrals if command.shares.iter().any(shares::has_referral_code),
+        JobTerms if command.shares.iter().any(|it| it.rates.is_some()) =>
         shares::credit(draft, settings, command);
-    RecordBlock "record_block" 1, 8 if command.share.iter().any(shares::has_referral_code),
-        13 if command.share.iter().any(|it| it.rates.is_some()) =>
+    RecordBlock "record_block" Initial, LoginReferrals if command.share.iter().any(shares::has_referral_code),
+        JobTerms if command.share.iter().any(|it| it.rates.is_some()) =>
         blocks::record(draft, settings, command);
     // An older release would not record who confirmed a block, or why.
-    SettleBlock(reason) "settle_block" 1, 3 if !command.reason.is_empty() =>
+    SettleBlock(reason) "settle_block" Initial, BlockConfirmation if !command.reason.is_empty() =>
         blocks::settle(draft, settings, command);
-    DistributeBlock "distribute_block" 1 => blocks::distribute(draft, settings, command);
-    DistributeBlocks "distribute_blocks" 13 => blocks::distribute_several(draft, settings, command);
-    OrphanBlock(reason) "orphan_block" 1, 4 if command.is_manual => blocks::orphan(draft, command);
-    ReopenBlock(reason) "reopen_block" 1 => blocks::reopen(draft, command);
-    ReportBlock "report_block" 1 => strays::report(draft, command);
-    AcknowledgeBlock(reason) "acknowledge_block" 1 => strays::acknowledge(draft, command);
-    AdoptBlock(reason) "adopt_block" 4 => strays::adoption::adopt(draft, settings, command);
-    PublishNetworkSample "publish_network_sample" 1 => network::publish(draft, command);
-    SetPrice(reason) "set_price" 8 => price::set(draft, command);
+    DistributeBlock "distribute_block" Initial => blocks::distribute(draft, settings, command);
+    DistributeBlocks "distribute_blocks" JointDistribution => blocks::distribute_several(draft, settings, command);
+    OrphanBlock(reason) "orphan_block" Initial, Corrections if command.is_manual => blocks::orphan(draft, command);
+    ReopenBlock(reason) "reopen_block" Initial => blocks::reopen(draft, command);
+    ReportBlock "report_block" Initial => strays::report(draft, command);
+    AcknowledgeBlock(reason) "acknowledge_block" Initial => strays::acknowledge(draft, command);
+    AdoptBlock(reason) "adopt_block" Corrections => strays::adoption::adopt(draft, settings, command);
+    PublishNetworkSample "publish_network_sample" Initial => network::publish(draft, command);
+    SetPrice(reason) "set_price" Prices => price::set(draft, command);
 
-    ReservePayout "reserve_payout" 1, 9 if payouts::inputs::needs_version_9(command) =>
+    ReservePayout "reserve_payout" Initial, OutputPayouts if payouts::inputs::reservation_uses_outputs(command) =>
         payouts::reserve_payout(draft, settings, command);
-    ApprovePayout(reason) "approve_payout" 1 => payouts::approve(draft, command);
-    RejectPayout(reason) "reject_payout" 1 => payouts::reject(draft, command);
-    SignPayout "sign_payout" 1, 9 if !command.coin_data.is_empty() => payouts::sign(draft, command);
-    ConfirmPayout "confirm_payout" 1 => payouts::confirm(draft, command);
-    ReleasePayout(reason) "release_payout" 1, 6 if command.is_manual =>
+    ApprovePayout(reason) "approve_payout" Initial => payouts::approve(draft, command);
+    RejectPayout(reason) "reject_payout" Initial => payouts::reject(draft, command);
+    SignPayout "sign_payout" Initial, OutputPayouts if !command.coin_data.is_empty() => payouts::sign(draft, command);
+    ConfirmPayout "confirm_payout" Initial => payouts::confirm(draft, command);
+    ReleasePayout(reason) "release_payout" Initial, CompleteAuditLog if command.is_manual =>
         payouts::release(draft, command);
-    AbandonPayout(reason) "abandon_payout" 1 => payouts::abandon(draft, command);
+    AbandonPayout(reason) "abandon_payout" Initial => payouts::abandon(draft, command);
     // An older release would let payouts resume without a reconciliation.
-    PausePayouts(reason) "pause_payouts" 1, 2 if command.until_reconciled =>
+    PausePayouts(reason) "pause_payouts" Initial, Reconciliation if command.until_reconciled =>
         payouts::pause(draft, command);
-    ReconcilePayouts(reason) "reconcile_payouts" 2,
-        9 if command.spend.as_ref().is_some_and(payouts::inputs::spend_needs_version_9),
-        13 if command.spend.as_ref().is_some_and(|it| it.is_written_off && it.inputs.is_empty()) =>
+    ReconcilePayouts(reason) "reconcile_payouts" Reconciliation,
+        OutputPayouts if command.spend.as_ref().is_some_and(payouts::inputs::spend_uses_outputs),
+        Repairs if command.spend.as_ref().is_some_and(|it| it.is_written_off && it.inputs.is_empty()) =>
         payouts::reconcile(draft, settings, command);
-    ReportDifferences "report_differences" 13 => crate::differences::report(draft, command);
-    RepairDifference(reason) "repair_difference" 13 =>
+    ReportDifferences "report_differences" Repairs => crate::differences::report(draft, command);
+    RepairDifference(reason) "repair_difference" Repairs =>
         crate::differences::repair(draft, settings, command);
-    RecordWalletHistory "record_wallet_history" 12, 13 if command.rescanned_topoheight > 0 =>
+    RecordWalletHistory "record_wallet_history" WalletHistory, WalletRescan if command.rescanned_topoheight > 0 =>
         payouts::wallet_history::record(draft, settings, command);
-    MoveFunds(reason) "move_funds" 1, 3 if funds::involves_bonus_pool(command),
-        4 if funds::is_correction(command), 11 if funds::moves_bought_coins(command) =>
+    MoveFunds(reason) "move_funds" Initial, Incentives if funds::involves_bonus_pool(command),
+        Corrections if funds::is_correction(command), Sales if funds::moves_bought_coins(command) =>
         funds::move_funds(draft, settings, command);
-    ReverseMove(reason) "reverse_move" 4 => reversal::reverse(draft, command);
-    PayFeeRecipients "pay_fee_recipients" 8 => pool_fees::pay_recipients(draft, settings, command);
-    WithdrawFees(reason) "withdraw_fees" 8 => pool_fees::withdraw(draft, settings, command);
-    ImportBalances(reason) "import_balances" 7 => opening::import(draft, settings, command);
-    CreditMiners "credit_miners" 3 => incentives::run::step(require_v3(draft)?, settings, command);
-    SignPayee "sign_payee" 12 => incentives::consent::sign(draft, command);
+    ReverseMove(reason) "reverse_move" Corrections => reversal::reverse(draft, command);
+    PayFeeRecipients "pay_fee_recipients" FeeRecipients => pool_fees::pay_recipients(draft, settings, command);
+    WithdrawFees(reason) "withdraw_fees" FeeRecipients => pool_fees::withdraw(draft, settings, command);
+    ImportBalances(reason) "import_balances" Imports => opening::import(draft, settings, command);
+    CreditMiners "credit_miners" Incentives => incentives::run::step(with_accounts(draft)?, settings, command);
+    SignPayee "sign_payee" PayeeSignatures => incentives::consent::sign(draft, command);
 
-    SealSegment "seal_segment" 10 => archive::segments::seal(draft, command);
-    StoreSegment "store_segment" 10 => archive::segments::store(draft, command);
-    PruneSegment "prune_segment" 10 => archive::prune::step(draft, command);
-    DiscardSegment "discard_segment" 10 => archive::segments::discard(draft, command);
+    SealSegment "seal_segment" Archive => archive::segments::seal(draft, command);
+    StoreSegment "store_segment" Archive => archive::segments::store(draft, command);
+    PruneSegment "prune_segment" Archive => archive::prune::step(draft, command);
+    DiscardSegment "discard_segment" Archive => archive::segments::discard(draft, command);
 
-    ReserveSale "reserve_sale" 11 => sales::reservation::reserve(draft, settings, command);
-    ApproveSale(reason) "approve_sale" 11 => sales::reservation::approve(draft, command);
-    AttemptSale "attempt_sale" 11 => sales::progress::attempt(draft, command);
-    RecordSaleResult(reason) "note_sale" 11, 12 if sales::progress::needs_version_12(command) =>
+    ReserveSale "reserve_sale" Sales => sales::reservation::reserve(draft, settings, command);
+    ApproveSale(reason) "approve_sale" Sales => sales::reservation::approve(draft, command);
+    AttemptSale "attempt_sale" Sales => sales::progress::attempt(draft, command);
+    RecordSaleResult(reason) "note_sale" Sales, Refunds if sales::progress::uses_refunds_or_retries(command) =>
         sales::progress::record_result(draft, command);
-    SettleRefund(reason) "settle_refund" 12 => sales::refund::settle(draft, settings, command);
-    ResolveSale(reason) "resolve_sale" 11 => sales::progress::resolve(draft, command);
-    RecordSale(reason) "record_sale" 11 => sales::restore::record(draft, command);
-    PauseGateway(reason) "pause_gateway" 11 => sales::gateway::pause(draft, command);
-    ReconcileGateway "reconcile_gateway" 11 => sales::gateway::reconcile(draft, command);
-    WaiveReconciliation(reason) "waive_reconciliation" 11 => sales::gateway::waive(draft, command);
-    ConfirmDestination(reason) "confirm_destination" 11 => sales::destination::confirm(draft, command);
-    SignDestination "sign_destination" 12 => sales::destination::sign(draft, command);
+    SettleRefund(reason) "settle_refund" Refunds => sales::refund::settle(draft, settings, command);
+    ResolveSale(reason) "resolve_sale" Sales => sales::progress::resolve(draft, command);
+    RecordSale(reason) "record_sale" Sales => sales::restore::record(draft, command);
+    PauseGateway(reason) "pause_gateway" Sales => sales::gateway::pause(draft, command);
+    ReconcileGateway "reconcile_gateway" Sales => sales::gateway::reconcile(draft, command);
+    WaiveReconciliation(reason) "waive_reconciliation" Sales => sales::gateway::waive(draft, command);
+    ConfirmDestination(reason) "confirm_destination" Sales => sales::destination::confirm(draft, command);
+    SignDestination "sign_destination" DestinationSignatures => sales::destination::sign(draft, command);
 
-    HoldAddress(reason) "hold_address" 1 => miner_settings::hold(draft, command);
-    RequestPayout(reason) "request_payout" 13 => payouts::request::create(draft, command);
-    SetMinerPreferences(reason) "set_miner_preferences" 1 =>
+    HoldAddress(reason) "hold_address" Initial => miner_settings::hold(draft, command);
+    RequestPayout(reason) "request_payout" PayoutRequests => payouts::request::create(draft, command);
+    SetMinerPreferences(reason) "set_miner_preferences" Initial =>
         miner_settings::prefer(draft, settings, command);
-    OpenOwnerSession "open_owner_session" 1 => owners::open(draft, command);
-    CloseOwnerSession "close_owner_session" 1 => owners::close(draft, command);
-    ChangeByOwner "change_by_owner" 1, 3 if !command.referral_code.is_empty(),
-        6 if command.evicts_account, 12 if command.removes_destination,
-        13 if command.retired_worker.is_some() =>
+    OpenOwnerSession "open_owner_session" Initial => owners::open(draft, command);
+    CloseOwnerSession "close_owner_session" Initial => owners::close(draft, command);
+    ChangeByOwner "change_by_owner" Initial, Incentives if !command.referral_code.is_empty(),
+        SensitiveChanges if command.evicts_account, DestinationSignatures if command.removes_destination,
+        RetiredWorkers if command.retired_worker.is_some() =>
         owners::change::apply(draft, settings, command);
-    CreateToken(reason) "make_token" 1 => tokens::create(draft, command);
-    RevokeToken(reason) "revoke_token" 1 => tokens::revoke(draft, command);
-    RequireToken(reason) "require_token" 1 => tokens::require(draft, command);
-    BanWorker(reason) "ban_worker" 1 => bans::ban(draft, command);
-    LiftBan(reason) "lift_ban" 1 => bans::lift(draft, command);
-    ImposeBan(reason) "impose_ban" 8 => bans::broad::create(draft, command);
-    LiftBroadBan(reason) "lift_broad_ban" 8 => bans::broad::lift(draft, command);
+    CreateToken(reason) "make_token" Initial => tokens::create(draft, command);
+    RevokeToken(reason) "revoke_token" Initial => tokens::revoke(draft, command);
+    RequireToken(reason) "require_token" Initial => tokens::require(draft, command);
+    BanWorker(reason) "ban_worker" Initial => bans::ban(draft, command);
+    LiftBan(reason) "lift_ban" Initial => bans::lift(draft, command);
+    ImposeBan(reason) "impose_ban" BroadBans => bans::broad::create(draft, command);
+    LiftBroadBan(reason) "lift_broad_ban" BroadBans => bans::broad::lift(draft, command);
 
-    RegisterUser "register_user" 3 => users::register(require_v3(draft)?, settings, command);
-    LogIn "log_in" 3, 6 if command.proof.as_ref().is_some_and(|it| it.source.is_some()) =>
-        users::log_in(require_v3(draft)?, command);
-    RecordFailedLogin "note_failed_log_in" 3, 6 if command.source.is_some() =>
-        users::record_failure(require_v3(draft)?, command);
-    ResetPassword "reset_password" 3 => users::reset_password(require_v3(draft)?, command);
-    ByUser "by_user" 3, 6 if users::needs_version_6(command), 11 if users::needs_version_11(command),
-        12 if matches!(command.change, Some(crate::command::by_user::Change::SecureAndRemove(_))) =>
-        users::change(require_v3(draft)?, command);
-    CreateUser(reason) "create_user" 3 => operators::create(require_v3(draft)?, command);
-    ManageUser(reason) "manage_user" 3, 12 if matches!(command.action, Some(Action::ConfirmPayee(_))) =>
-        operators::manage(require_v3(draft)?, command);
-    ChangeInvitation(reason) "change_invitation" 8 =>
-        operators::invitations::change(require_v3(draft)?, command);
-    AcceptInvitation "accept_invitation" 8 =>
-        operators::invitations::accept(require_v3(draft)?, command);
-    ByOperator "by_operator" 3 => operators::run_as_operator(require_v3(draft)?, settings, command);
-    Reseal "reseal" 6 => users::reseal::reseal(require_v3(draft)?, command);
-    Sweep "sweep" 3 => sweep::sweep(require_v3(draft)?, command);
+    RegisterUser "register_user" Accounts => users::register(with_accounts(draft)?, settings, command);
+    LogIn "log_in" Accounts, LoginSources if command.proof.as_ref().is_some_and(|it| it.source.is_some()) =>
+        users::log_in(with_accounts(draft)?, command);
+    RecordFailedLogin "note_failed_log_in" Accounts, LoginSources if command.source.is_some() =>
+        users::record_failure(with_accounts(draft)?, command);
+    ResetPassword "reset_password" Accounts => users::reset_password(with_accounts(draft)?, command);
+    ByUser "by_user" Accounts,
+        SensitiveChanges if matches!(command.change, Some(Change::SecureAccount(_))),
+        LoginSources if matches!(&command.change, Some(Change::StepUp(proof)) if proof.source.is_some()),
+        Sales if users::concerns_destination(command),
+        SecuredAccounts if matches!(command.change, Some(Change::SecureAndRemove(_))) =>
+        users::change(with_accounts(draft)?, command);
+    CreateUser(reason) "create_user" Accounts => operators::create(with_accounts(draft)?, command);
+    ManageUser(reason) "manage_user" Accounts, PayeeSignatures if matches!(command.action, Some(Action::ConfirmPayee(_))) =>
+        operators::manage(with_accounts(draft)?, command);
+    ChangeInvitation(reason) "change_invitation" OperatorInvitations =>
+        operators::invitations::change(with_accounts(draft)?, command);
+    AcceptInvitation "accept_invitation" OperatorInvitations =>
+        operators::invitations::accept(with_accounts(draft)?, command);
+    ByOperator "by_operator" Accounts => operators::run_as_operator(with_accounts(draft)?, settings, command);
+    Reseal "reseal" Reencryption => users::reseal::reseal(with_accounts(draft)?, command);
+    Sweep "sweep" Accounts => sweep::sweep(with_accounts(draft)?, command);
 
-    ConfirmContact "confirm_contact" 3 => notifications::contacts::confirm(require_v3(draft)?, command);
-    Unsubscribe "unsubscribe" 3 => notifications::contacts::unsubscribe(require_v3(draft)?, command);
-    CountMessage "count_message" 3 => notifications::contacts::count_message(require_v3(draft)?, command);
-    RaiseNotifications "raise_notices" 3 => notifications::reports::raise(require_v3(draft)?, command);
-    ClaimNotifications "claim_notices" 3 => notifications::delivery::claim(require_v3(draft)?, command);
-    RecordDeliveries "note_notices" 3 => notifications::delivery::record_results(require_v3(draft)?, command);
+    ConfirmContact "confirm_contact" Accounts => notifications::contacts::confirm(with_accounts(draft)?, command);
+    Unsubscribe "unsubscribe" Accounts => notifications::contacts::unsubscribe(with_accounts(draft)?, command);
+    CountMessage "count_message" Accounts => notifications::contacts::count_message(with_accounts(draft)?, command);
+    RaiseNotifications "raise_notices" Accounts => notifications::reports::raise(with_accounts(draft)?, command);
+    ClaimNotifications "claim_notices" Accounts => notifications::delivery::claim(with_accounts(draft)?, command);
+    RecordDeliveries "note_notices" Accounts => notifications::delivery::record_results(with_accounts(draft)?, command);
 }
 
 /// Returns the minimum version that the cluster must have finalized before a command may be
@@ -255,10 +257,10 @@ fn inner_body(body: &Body) -> Option<&Body> {
     }
 }
 
-/// Rejects the command unless version 3, which introduced users, is finalized. Older commands have
+/// Rejects the command unless accounts are finalized. Older commands have
 /// extra effects when users exist, so there must be none while an older release can be a member.
-fn require_v3<'b, 'a>(draft: &'b mut Draft<'a>) -> Result<&'b mut Draft<'a>, CommandError> {
-    if version::is_finalized(draft, 3)? {
+fn with_accounts<'b, 'a>(draft: &'b mut Draft<'a>) -> Result<&'b mut Draft<'a>, CommandError> {
+    if draft.has_rule(Rule::Accounts)? {
         Ok(draft)
     } else {
         Err(UserRejection::NotFinalized.into())
@@ -275,21 +277,6 @@ pub(crate) fn reason_mut(body: &mut Body) -> Option<&mut String> {
         Body::ByOperator(outer) => own_reason_mut(outer.command.as_mut()?.body.as_mut()?),
         body => own_reason_mut(body),
     }
-}
-
-const _: () =
-    assert!(NEWEST == COMMAND_VERSION, "COMMAND_VERSION must be the newest version in the table");
-
-const fn newest(versions: &[u32]) -> u32 {
-    let mut newest = 0;
-    let mut index = 0;
-    while index < versions.len() {
-        if versions[index] > newest {
-            newest = versions[index];
-        }
-        index += 1;
-    }
-    newest
 }
 
 /// Dispatches a command to its handler. Until the pool has settings, only the bootstrap commands,

@@ -24,7 +24,7 @@ pub use consent::AwaitedPayee;
 pub use forecast::{Cost, Forecast};
 pub use period::{Period, date_of, day_of, first_day_of_year, start_ms};
 pub use raftpool_proto::ledger::{Commission, Credit, CreditPhase, Referral, Referrer};
-pub use referrals::{BINDING_DAYS, LOGIN_REFERRALS_VERSION, REFERRAL_DAYS};
+pub use referrals::{BINDING_DAYS, REFERRAL_DAYS};
 pub use rules::{ADDRESS_REBATES_MAX, TIERS_MAX, rebate_bps, set_aside_bps};
 pub use run::MINERS_PER_STEP;
 pub use tier_metrics::{HASHRATE_DAYS, LOYALTY_DAYS, Progress, TierMetrics};

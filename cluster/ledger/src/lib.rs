@@ -9,6 +9,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `commands` | The single table of commands, with their versions and handlers |
+//! | `version::rules` | The single table of behaviours that depend on the command version |
 //! | `key::table` | The single table of records. Keys are typed, so reading a record as the wrong type does not compile |
 //! | `draft` | A command's changes, which are discarded if it is rejected |
 //! | `access` | Who may use each command, and what it does to funds. The panel's role check reads it, and a property test compares it with the ledger's behaviour |
@@ -149,9 +150,7 @@ pub use shares::{schemes, terms};
 pub use state::{StateError, StateRead};
 pub use users::rejection::UserRejection;
 pub use verify::{Checkpoint, VerificationReport, verify, verify_from};
-pub use version::supported::{ACCESS_VERSION, ARCHIVE_VERSION, COINS_VERSION, WALLET_VERSION};
-pub use version::supported::{REPAIR_VERSION, TERMS_VERSION};
-pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, SECURITY_VERSION};
+pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, Rule};
 
 /// Items used by the doctests of typed keys.
 #[doc(hidden)]

@@ -19,8 +19,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::{decode_u128, encode_u128};
-use crate::version::is_finalized;
-use crate::{BLOCK_SCORE, StateError, TERMS_VERSION, key};
+use crate::{BLOCK_SCORE, Rule, StateError, key};
 
 /// How long a finding is reported.
 const FINDING_MS: u64 = 3 * DAY_MS;
@@ -103,7 +102,7 @@ pub(crate) fn count_work(
     record: &mut Option<row::Luck>,
     expected_score: u128,
 ) -> Result<(), CommandError> {
-    if record.is_none() && is_finalized(draft, TERMS_VERSION)? {
+    if record.is_none() && draft.has_rule(Rule::Luck)? {
         *record = Some(row::Luck::default());
     }
     match update(record, |luck| luck.add_work(expected_score))?.flatten() {

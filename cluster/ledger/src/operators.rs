@@ -28,8 +28,7 @@ use crate::payouts::moved::{is_cancellation, requires_two_approvals};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::users::check::require;
 use crate::users::{credentials, has_second_factor, is_stepped_up, store};
-use crate::version::{has_security_rules, is_finalized};
-use crate::{ACCESS_VERSION, Outcome, UserRejection, commands, key};
+use crate::{Outcome, Rule, UserRejection, commands, key};
 
 /// All roles, least privileged first.
 pub const ROLES: [Role; 5] = [Role::None, Role::Viewer, Role::Support, Role::Cashier, Role::Owner];
@@ -69,17 +68,15 @@ pub(crate) fn run_as_operator(
     if session.kind() != CredentialKind::PanelSession {
         return Err(UserRejection::SessionExpired.into());
     }
-    let has_security = has_security_rules(draft)?;
-    let has_access_rules = is_finalized(draft, ACCESS_VERSION)?;
     // Nodes of an earlier version reject it for every role.
-    if matches!(body, Body::SetPrice(_)) && !has_access_rules {
+    if matches!(body, Body::SetPrice(_)) && !draft.has_rule(Rule::PanelPrice)? {
         return Err(UserRejection::SocketOnly.into());
     }
     check_role(draft, &operator, body)?;
     // Pausing payments is harmless and may be urgent.
     let is_pause = match body {
-        Body::PausePayouts(pause) => pause.paused && has_security,
-        Body::PauseGateway(pause) => pause.paused && has_access_rules,
+        Body::PausePayouts(pause) => pause.paused && draft.has_rule(Rule::UrgentPayoutPause)?,
+        Body::PauseGateway(pause) => pause.paused && draft.has_rule(Rule::UrgentGatewayPause)?,
         _ => false,
     };
     if !is_pause {
@@ -101,7 +98,9 @@ pub(crate) fn run_as_operator(
         audit(draft, &ban.reason, row::audit::Change::WorkerBanned(ban.clone()))?;
     }
     let coin = commands::coin_for(body, draft.coin.id);
-    let is_marking = has_access_rules && requires_two_approvals(settings) && !is_cancellation(body);
+    let is_marking = draft.has_rule(Rule::MovedFunds)?
+        && requires_two_approvals(settings)
+        && !is_cancellation(body);
     draft.in_coin(coin, |draft| {
         draft.journal.is_marking = is_marking;
         commands::run(draft, body)

@@ -22,8 +22,7 @@ use crate::command::{CloseOwnerSession, OpenOwnerSession};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::miner_settings::check_known;
-use crate::version::is_finalized;
-use crate::{Outcome, Rejection, key};
+use crate::{Outcome, Rejection, Rule, key};
 
 /// Prefix of every session token, which makes it recognizable to people and tools.
 pub const SESSION_PREFIX: &str = "rps_";
@@ -80,7 +79,7 @@ pub(crate) fn open(
         let problem = format!("must be within one hour after the current ledger time ({now_ms})");
         return Err(invalid("expires_at_ms", problem).into());
     }
-    check_session_limit(&owner, is_finalized(draft, 3)?)?;
+    check_session_limit(&owner, draft.has_rule(Rule::SessionLimits)?)?;
     owner.sessions.push(row::OwnerSession {
         hash: command.session_hash.clone(),
         challenge: command.challenge.clone(),

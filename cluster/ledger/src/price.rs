@@ -17,11 +17,8 @@ use crate::command::{Price, PriceAction, SetPrice};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::version::is_finalized;
-use crate::{ACCESS_VERSION, Outcome, Rejection, key};
+use crate::{Outcome, Rejection, Rule, key};
 
-/// The command version that introduced prices.
-pub const PRICE_VERSION: u32 = 8;
 /// Maximum price: a billion units of the currency per coin.
 pub const PRICE_NANO_MAX: u64 = NANO * NANO;
 /// Maximum validity period of a price.
@@ -116,7 +113,7 @@ pub(crate) fn set(draft: &mut Draft<'_>, command: &SetPrice) -> Result<Outcome, 
     let before = draft.get_or_default(&key::prices())?;
     let mut prices = before.clone();
     let action = command.action();
-    let keeps_history = is_finalized(draft, ACCESS_VERSION)?;
+    let keeps_history = draft.has_rule(Rule::PriceHistory)?;
     match action {
         PriceAction::Report => {
             let price = validated_price(command, draft.time_ms)?;

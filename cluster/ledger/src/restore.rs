@@ -22,9 +22,8 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::{each, text};
 use crate::state::Direction;
 use crate::version::finalize::raise;
-use crate::version::is_finalized;
-use crate::version::supported::{COMMAND_VERSION, REPAIR_VERSION};
-use crate::{Outcome, key, notifications, owners, payouts, sales, users};
+use crate::version::supported::COMMAND_VERSION;
+use crate::{Outcome, Rule, key, notifications, owners, payouts, sales, users};
 
 /// How long an operator is assumed to take for the steps after a restore.
 const RECOVERY_MS_MAX: u64 = 7 * DAY_MS;
@@ -94,7 +93,7 @@ fn restore_coin(draft: &mut Draft<'_>, reason: &str) -> Result<(), CommandError>
 /// Returns where the scanner resumes. A backup from the middle of a recovery keeps that recovery's
 /// position, because the operator may not have repeated a lost move yet.
 fn unscanned_topoheight(draft: &Draft<'_>) -> Result<u64, CommandError> {
-    if !is_finalized(draft, REPAIR_VERSION)? {
+    if !draft.has_rule(Rule::WalletRescan)? {
         return Ok(0);
     }
     let kept_until_ms = draft.get_or_default(&key::head())?.time_ms;

@@ -41,9 +41,6 @@ use crate::command::{Provider, SaleState};
 use crate::draft::Draft;
 use crate::error::CommandError;
 
-/// The command version that introduced sales.
-pub const SALES_VERSION: u32 = 11;
-
 pub const PROVIDERS: [Provider; 2] = [Provider::Paypal, Provider::Stripe];
 
 /// Returns the provider's identifier in the API, the configuration and the CLI.

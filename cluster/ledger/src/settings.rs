@@ -18,9 +18,9 @@ pub const RUIN_PER_MILLION_MAX: u32 = 500_000;
 /// The names of the networks in the ledger.
 pub const NETWORKS: [&str; 4] = ["mainnet", "testnet", "stagenet", "devnet"];
 
-/// Returns whether the settings use a field that nodes before command version 3 would drop.
-pub(crate) fn needs_version_3(settings: &Settings) -> bool {
-    settings.registration != 0 || settings.payout_two_approvals || settings.incentives.is_some()
+/// Returns whether the settings use a field that came with accounts.
+pub(crate) fn uses_accounts(settings: &Settings) -> bool {
+    settings.registration != 0 || settings.payout_two_approvals
 }
 
 pub fn pool_pays_network_fee(settings: &Settings) -> bool {

@@ -32,8 +32,7 @@ use crate::shares::schemes::{AdmittedShare, SchemeSelector};
 use crate::shares::workers::{
     WorkerTotals, clamp_for_meter, close_worker, credit_worker, open_worker, report,
 };
-use crate::version::is_finalized;
-use crate::{Outcome, TERMS_VERSION, key, luck, retirement, window};
+use crate::{Outcome, Rule, key, luck, retirement, window};
 
 /// Maximum number of shares, and of worker reports, in one batch.
 pub const BATCH_ITEMS_MAX: usize = 65_536;
@@ -110,7 +109,7 @@ pub(crate) fn credit_work(
     let mut parts: BTreeMap<&str, MinerTotals<'_>> = BTreeMap::new();
     let mut pool = Work::default();
     let mut round_score = 0;
-    let records_schemes = is_finalized(draft, TERMS_VERSION)?;
+    let records_schemes = draft.has_rule(Rule::WorkerSchemes)?;
     for AdmittedShare { work, scheme, rates, payment, fee } in accepted {
         let part = parts.entry(work.miner).or_insert_with(|| {
             order.push(work.miner);
@@ -164,7 +163,7 @@ fn credit_pool(
     luck::count_work(draft, None, &mut totals.luck, expected_score)?;
     let meter = totals.meter.get_or_insert_default();
     let is_new_minute = meter.newest_minute != draft.time_ms / MINUTE_MS;
-    if is_new_minute && is_finalized(draft, TERMS_VERSION)? {
+    if is_new_minute && draft.has_rule(Rule::RetiredWorkers)? {
         retirement::step(draft)?;
     }
     meter::add(meter, draft.time_ms, clamp_for_meter(work.work));

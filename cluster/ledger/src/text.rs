@@ -14,9 +14,6 @@ use std::fmt::Display;
 /// Maximum length of a worker name. Longer names are truncated during authorization.
 pub const WORKER_CHARS_MAX: usize = 32;
 
-/// The command version from which the rule applies to text written to the ledger.
-pub(crate) const RULE_VERSION: u32 = 3;
-
 /// Invisible characters other than control characters: Unicode's default ignorable code points,
 /// including bidirectional controls, plus line and paragraph separators, annotation characters and
 /// the Braille blank.

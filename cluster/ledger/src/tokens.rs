@@ -18,8 +18,7 @@ use crate::check::{check_address, check_hash, check_names, hex, invalid};
 use crate::command::{CreateToken, RequireToken, RevokeToken};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::version::is_finalized;
-use crate::{Outcome, Rejection, key, text};
+use crate::{Outcome, Rejection, Rule, key, text};
 
 /// Prefix that makes a token recognizable to people and tools.
 pub const TOKEN_PREFIX: &str = "rpt_";
@@ -116,7 +115,7 @@ pub(crate) fn check_plain(
     field: &'static str,
     name: &str,
 ) -> Result<(), CommandError> {
-    if text::is_plain(name) || !is_finalized(draft, text::RULE_VERSION)? {
+    if text::is_plain(name) || !draft.has_rule(Rule::PlainText)? {
         return Ok(());
     }
     let problem = "must be a single line without invisible or text-direction control characters";

@@ -26,7 +26,7 @@ mod view;
 
 pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX};
 pub use changes::by_user;
-pub(crate) use changes::{change, needs_version_6, needs_version_11};
+pub(crate) use changes::{change, concerns_destination};
 pub use check::{LABEL_BYTES_MAX, SEALED_BYTES_MAX, normalize_user_name};
 pub use credentials::{
     PANEL_SESSION_TIME_MAX_MS, SESSION_TIME_MAX_MS, SESSIONS_MAX, STEP_UP_MS, TOKENS_MAX,

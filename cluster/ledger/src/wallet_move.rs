@@ -15,8 +15,7 @@ use crate::error::CommandError;
 use crate::payouts::{self, wallet_history};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::settings::change::check_settings;
-use crate::version::is_finalized;
-use crate::{Outcome, REPAIR_VERSION, key, strays};
+use crate::{Outcome, Rule, key, strays};
 
 const MOVES_MAX: usize = 100;
 /// A fixed text, because the pause reason is public whereas the reason for the move is not.
@@ -60,7 +59,7 @@ pub(crate) fn apply(
     draft.put(key::settings(), &settings);
     audit(draft, &command.reason, row::audit::Change::Settings(settings))?;
     restart_payouts(draft, is_in_use)?;
-    if is_finalized(draft, REPAIR_VERSION)? {
+    if draft.has_rule(Rule::WalletRescan)? {
         strays::record_wallet_move(draft)?;
     }
     Ok(Outcome::Done)
@@ -109,7 +108,7 @@ fn check_former_wallet(draft: &Draft<'_>, command: &MoveWallet) -> Result<(), Co
         )
     } else if view.stray_counts()?.unacknowledged > 0 {
         // The new wallet may have paid these blocks, and they repay only payouts that are recorded.
-        let remedy = if view.last_restore()?.is_some() && is_finalized(draft, REPAIR_VERSION)? {
+        let remedy = if view.last_restore()?.is_some() && draft.has_rule(Rule::LostBlocks)? {
             "acknowledge them now, and distribute them once the new wallet is reconciled"
         } else {
             "distribute or acknowledge them first"

@@ -15,7 +15,7 @@ mod table;
 use std::collections::BTreeSet;
 
 use raftpool_ledger::access::{Access, Effect, PATHS, Path};
-use raftpool_ledger::{ACCESS_VERSION, COMMAND_VERSION};
+use raftpool_ledger::{COMMAND_VERSION, Rule};
 
 use crate::users::fixture::*;
 use attacker::{Attacker, Capability, Theft};
@@ -24,7 +24,7 @@ use pool::LIMIT;
 
 const DAYS: u64 = 90;
 /// The last version without the rules of P13.
-const UNPROTECTED: u32 = ACCESS_VERSION - 1;
+const UNPROTECTED: u32 = Rule::MovedFunds.version() - 1;
 const OWNER: Capability = Capability::Operator(Role::Owner);
 
 fn simulate(version: u32, capability: Capability, seeds: u64) -> Vec<Attacker> {

@@ -23,10 +23,7 @@ use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::testing::{COMMAND_NAMES, RECORD_KINDS};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{
-    COMMAND_VERSION, EntryContext, FIRST_COMMAND_VERSION, apply, command_name, compose, verify,
-    version_needed,
-};
+use raftpool_ledger::{EntryContext, apply, command_name, compose, verify};
 use raftpool_testkit::is_updating;
 
 use scenario::scenario;
@@ -189,15 +186,6 @@ fn archiving_reproduces_golden_digest() {
         std::fs::write(path("archive.txt"), &digest).unwrap();
     }
     assert_eq!(digest, std::fs::read_to_string(path("archive.txt")).unwrap());
-}
-
-/// The versions in the command table span exactly the range that the binary declares.
-#[test]
-fn command_version_matches_newest_command() {
-    let needed = scenario().iter().map(version_needed).max();
-    assert_eq!(needed, Some(COMMAND_VERSION));
-    let first = scenario().iter().map(version_needed).min();
-    assert_eq!(first, Some(FIRST_COMMAND_VERSION));
 }
 
 /// A full scan detects corruption of funds or work data, both missing records and index keys

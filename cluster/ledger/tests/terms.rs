@@ -1,6 +1,6 @@
 //! Guarantee P14: a share is paid on the terms of its job, whatever has changed since.
 
-use raftpool_ledger::TERMS_VERSION;
+use raftpool_ledger::Rule;
 use raftpool_ledger::terms::{PaymentTerms, SchemeChoice};
 use raftpool_testkit::{Random, seed};
 
@@ -79,7 +79,7 @@ fn sample_fees(topoheight: u64, fees_atomic: u64) -> Body {
 fn no_change_after_a_job_affects_its_shares() {
     let mut random = Random::new(seed(14));
     for _ in 0..64 {
-        let mut ledger = pool(TERMS_VERSION, 100 * REWARD);
+        let mut ledger = pool(Rule::JobTerms.version(), 100 * REWARD);
         let percent = random.pick(&[0, 1, 4_u32]);
         ledger.apply_ok(change_settings(offering(&SCHEMES, 100 * percent)));
         ledger.apply_ok(sample_fees(1, 8_000));
@@ -105,7 +105,7 @@ fn no_change_after_a_job_affects_its_shares() {
 
 #[test]
 fn last_block_reward_of_the_reserve_pays_for_issued_jobs() {
-    let mut ledger = pool(TERMS_VERSION, REWARD + 100);
+    let mut ledger = pool(Rule::JobTerms.version(), REWARD + 100);
     let issued = job(&ledger, Scheme::Pps).unwrap();
     assert!(submit(&mut ledger, share(issued)));
     assert_eq!(job(&ledger, Scheme::Pps).unwrap().scheme, Scheme::Pplns);
@@ -123,7 +123,7 @@ fn last_block_reward_of_the_reserve_pays_for_issued_jobs() {
 #[test]
 fn block_never_pays_a_window_that_is_closed_to_its_finder() {
     for scheme in [Scheme::Unspecified, Scheme::Pps, Scheme::Pplns] {
-        let taken = [TERMS_VERSION - 1, TERMS_VERSION].map(|version| {
+        let taken = [Rule::JobTerms.version() - 1, Rule::JobTerms.version()].map(|version| {
             let mut ledger = pool(version, 100 * REWARD);
             let closed =
                 Settings { reserve_floor_atomic: 1_000 * REWARD, ..offering(&[Scheme::Pps], 0) };

@@ -11,6 +11,7 @@ use std::time::Duration;
 use openraft::ChangeMembers;
 use parking_lot::Mutex;
 use raftpool_base::backoff::Backoff;
+use raftpool_ledger::Rule;
 use raftpool_store::PoolNode;
 
 use crate::certificates::{CertificateAuthority, CertificateStore, NodeKey};
@@ -19,9 +20,6 @@ use crate::network::{PeerClient, Purpose, peer};
 use crate::node::RaftNode;
 use crate::rotation::Pending;
 
-/// First command version that preserves revocations. Older binaries would drop them when writing
-/// the membership.
-const REVOKING_VERSION: u32 = 3;
 /// Interval between checks of the certificate's age.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum delay after a failed renewal. The delay doubles on each failure.
@@ -177,7 +175,8 @@ impl RaftNode {
         Ok(certificate)
     }
 
-    pub(crate) fn require_version(&self, version: u32) -> Result<(), ChangeError> {
+    pub(crate) fn require_rule(&self, rule: Rule) -> Result<(), ChangeError> {
+        let version = rule.version();
         let finalized = self.finalized_version();
         let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
         if finalized.version < version {
@@ -198,7 +197,8 @@ impl RaftNode {
                 "node {node_id} is not a member: its certificates are already rejected"
             ));
         };
-        self.require_version(REVOKING_VERSION)?;
+        // Older binaries would drop revocations when writing the membership.
+        self.require_rule(Rule::CertificateRevocation)?;
         let certificates_from_ms = if node_id == self.config.identity.node_id {
             self.status_message().certificate_from_ms
         } else {

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_ledger::Cluster;
+use raftpool_ledger::{Cluster, Rule};
 
 use crate::certificates::{CertificateAuthority, NodeKey, Trust};
 use crate::error::chain;
@@ -25,8 +25,6 @@ use crate::network::peer::{RotateAuthorityRequest, RotateAuthorityResponse};
 use crate::network::{PeerClient, Purpose};
 use crate::node::RaftNode;
 
-/// Older binaries ignore a rotated CA, so no member may run or return to one.
-const ROTATING_VERSION: u32 = 13;
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The rotation that a member follows.
@@ -58,7 +56,8 @@ impl RaftNode {
             return rejected("this node is standalone and has no CA");
         }
         self.check_coordinator(self.config.identity.node_id).or_else(rejected)?;
-        self.require_version(ROTATING_VERSION)?;
+        // Older binaries ignore a rotated CA, so no member may run or return to one.
+        self.require_rule(Rule::CaRotation)?;
         for (member, status) in self.member_statuses().await {
             if let Err(reason) = status {
                 let id = member.node_id;

@@ -13,7 +13,7 @@ use raftpool_ledger::cluster::{ReadError, read};
 use raftpool_ledger::command::{Command, FinalizeVersion, command::Body};
 use raftpool_ledger::version::{FinalizedVersion, check_finalized};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{COINS_VERSION, FIRST_COMMAND_VERSION, Outcome, compose, version_needed};
+use raftpool_ledger::{FIRST_COMMAND_VERSION, Outcome, Rule, compose, version_needed};
 
 use crate::error::RaftNodeError;
 use crate::leader::{ChangeError, rejected};
@@ -113,7 +113,7 @@ impl RaftNode {
         }
         let needed = match command.coin {
             0 => version_needed(body),
-            _ => version_needed(body).max(COINS_VERSION),
+            _ => version_needed(body).max(Rule::Coins.version()),
         };
         // Fast path for almost all commands, which avoids a state read.
         if needed <= FIRST_COMMAND_VERSION {

@@ -5,7 +5,7 @@ use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::testing::{
     SAMPLE_COIN, add_coin, credit_shares, sample_coin, sample_coin_settings, sample_share,
 };
-use raftpool_ledger::{COINS_VERSION, Cluster, Outcome};
+use raftpool_ledger::{Cluster, Outcome, Rule};
 use raftpool_testkit::assert_contains;
 
 use crate::common::*;
@@ -21,7 +21,7 @@ async fn coins_require_version_9_and_their_batches_with_equal_ids_stay_apart() {
     let shares = ["x", "y", ""].map(|miner| sample_share(miner, 10, 1_000_000));
     let other = command(credit_shares(1, shares.into()));
 
-    node.finalize(COINS_VERSION - 1, "otto", "-").await.unwrap();
+    node.finalize(Rule::Coins.version() - 1, "otto", "-").await.unwrap();
     let early = [node.propose(add.clone()).await, second.propose(other.clone()).await];
     for result in early {
         let Err(ProposeError::NotAccepted(reason)) = result else {
@@ -29,7 +29,7 @@ async fn coins_require_version_9_and_their_batches_with_equal_ids_stay_apart() {
         };
         assert_contains(reason, "requires command version 9");
     }
-    node.finalize(COINS_VERSION, "otto", "-").await.unwrap();
+    node.finalize(Rule::Coins.version(), "otto", "-").await.unwrap();
     assert_eq!(node.propose(add).await.unwrap().outcome, Outcome::Done);
 
     // Guarantee P2: each batch is credited once, and a retry returns the outcome for its own coin.

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_archive::ArchiveDirectory;
-use raftpool_ledger::archive::{ArchivedCluster, PAGED_FILES_VERSION, Table};
+use raftpool_ledger::archive::{ArchivedCluster, Table};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::{MemoryCluster, finalize_at, sample_settings};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Cluster, compose};
+use raftpool_ledger::{Cluster, Rule, compose};
 use raftpool_tests::environment::number;
 use raftpool_tests::history::{History, Measurement, NEW_YEAR, address, archive_due_months};
 
@@ -41,12 +41,12 @@ async fn documented_queries_and_views_read_both_layouts_together() -> Result<()>
         let body = finalize_at(version, cluster.leadership().term);
         cluster.propose_now(compose("test", 0, body))
     };
-    finalize(PAGED_FILES_VERSION - 1)?;
+    finalize(Rule::PagedArchive.version() - 1)?;
     let settings = Settings { history_days: 100, ..sample_settings() };
     let mut history = History::begin(cluster.clone(), settings, NEW_YEAR, (3, 1)).await?;
     history.advance_days(133).await?;
     archive_due_months(cluster.clone(), root.path()).await?;
-    finalize(PAGED_FILES_VERSION)?;
+    finalize(Rule::PagedArchive.version())?;
     history.advance_days(30).await?;
     let reader =
         ArchivedCluster::wrap(cluster.clone(), Arc::new(ArchiveDirectory::new(root.path())));

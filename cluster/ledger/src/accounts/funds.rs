@@ -17,9 +17,7 @@ use crate::miners::OpenMiner;
 use crate::notifications::events::announce;
 use crate::notifications::kinds::security_payload;
 use crate::payouts::recovery;
-use crate::version::supported::WALLET_VERSION;
-use crate::version::{has_correction_rules, is_finalized};
-use crate::{ACCESS_VERSION, Outcome, Rejection, incentives, key};
+use crate::{Outcome, Rejection, Rule, incentives, key};
 
 /// Applies a `MoveFunds` command. The ledger cannot see the wallet, so the proposer must check a
 /// deposit against it.
@@ -31,7 +29,7 @@ pub(crate) fn move_funds(
     let (from, to) = (command.from(), command.to());
     // Logs from before version 4 may contain correction transfers, which were rejected.
     let is_allowed = is_ordinary_route(from, to)
-        || is_correction_route(from, to) && has_correction_rules(draft)?
+        || is_correction_route(from, to) && draft.has_rule(Rule::Corrections)?
         || to == Account::Reconciled && spends_bought(draft, from)?;
     if !is_allowed {
         return Err(invalid("from", ROUTES).into());
@@ -60,7 +58,7 @@ pub(crate) fn move_funds(
 /// Returns whether bought coins are being moved under the rules that make them cover a restore's
 /// losses.
 fn spends_bought(ledger: &Draft<'_>, from: Account) -> Result<bool, CommandError> {
-    Ok(from == Account::Bought && is_finalized(ledger, WALLET_VERSION)?)
+    Ok(from == Account::Bought && ledger.has_rule(Rule::BoughtCoinsCover)?)
 }
 
 /// Bought coins that match an uncovered `reconciled` balance may already have left the wallet
@@ -150,7 +148,7 @@ pub(crate) fn debit(
     draft.lend_up_to(&mut open, amount_atomic)?;
     draft.transfer_for(&mut open, Account::Mature, to, amount_atomic)?;
     open.miner.moved_atomic = open.miner.moved_atomic.saturating_sub(amount_atomic);
-    if amount_atomic > 0 && is_finalized(draft, ACCESS_VERSION)? {
+    if amount_atomic > 0 && draft.has_rule(Rule::DebitNotification)? {
         let event = NotificationEvent {
             miner: open.address.clone(),
             amount_atomic,

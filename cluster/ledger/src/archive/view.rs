@@ -5,15 +5,15 @@ use std::ops::ControlFlow;
 use raftpool_proto::ledger::{self as row, CreditPhase, SegmentStage, block, payout};
 
 use super::table::Table;
-use super::{ARCHIVE_VERSION, PRUNING_NOTICE_DAYS, history_days, is_configured};
+use super::{PRUNING_NOTICE_DAYS, history_days, is_configured};
 use crate::blocks::is_done;
 use crate::command::{ArchiveFile, BonusPeriod, SegmentRange};
 use crate::incentives::{Period, date_of, day_of, start_ms};
-use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{each, keys};
 use crate::series::step::{Owner, Step};
 use crate::state::Direction;
+use crate::{Rule, key};
 
 /// The lifecycle stage of a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -127,7 +127,7 @@ impl LedgerView<'_> {
     /// Returns the number of days with work until the coin's first pruning, or `None` if it has
     /// begun or is not going to happen.
     pub fn days_until_first_pruning(&self) -> Result<Option<u32>> {
-        if self.boundary()?.number > 0 || self.finalized_version()?.version < ARCHIVE_VERSION {
+        if self.boundary()?.number > 0 || !self.has_rule(Rule::Archive)? {
             return Ok(None);
         }
         let days = self.settings()?.as_ref().and_then(history_days);
@@ -139,7 +139,7 @@ impl LedgerView<'_> {
 
     /// Returns the range that can be sealed now, if any.
     pub fn next_segment(&self) -> Result<Option<SegmentRange>> {
-        if self.finalized_version()?.version < ARCHIVE_VERSION {
+        if !self.has_rule(Rule::Archive)? {
             return Ok(None);
         }
         let previous = match self.newest_segment()? {

@@ -26,8 +26,7 @@ use crate::payouts::recovery;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::{damaged, decode_u128, encode_u128};
 use crate::strays::repayment;
-use crate::version::supported::LARGE_POOL_VERSION;
-use crate::{Outcome, Rejection, key};
+use crate::{Outcome, Rejection, Rule, key};
 
 /// The maximum number of blocks that share a pass.
 pub const PASS_BLOCKS_MAX: u32 = 8;
@@ -64,7 +63,7 @@ impl LedgerView<'_> {
     /// the blocks before it have repaid.
     fn blocks_of_pass(&self) -> ViewResult<Vec<row::Block>> {
         let mut blocks = Vec::new();
-        if self.finalized_version()?.version < LARGE_POOL_VERSION {
+        if !self.has_rule(Rule::JointDistribution)? {
             return Ok(blocks);
         }
         let waiting = key::blocks_undistributed();

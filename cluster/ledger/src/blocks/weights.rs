@@ -12,9 +12,7 @@ use crate::error::CommandError;
 use crate::invariant::broken;
 use crate::record::{damaged, decode_u128, each, keys, page};
 use crate::state::Direction;
-use crate::version::is_finalized;
-use crate::version::supported::ARCHIVE_VERSION;
-use crate::{StateError, StateRead, key};
+use crate::{Rule, StateError, StateRead, key};
 
 /// Number of newer blocks for which an orphaned block's weights are kept. Before command version 10
 /// this also applies to settled blocks; from then on, their weights are kept until archived.
@@ -202,7 +200,7 @@ pub(crate) fn delete(draft: &mut Draft<'_>, number: u64) -> Result<(), CommandEr
 /// payment and will be archived.
 pub(crate) fn expire(draft: &mut Draft<'_>, block: &row::Block) -> Result<(), CommandError> {
     let is_settled = matches!(block.end, Some(row::block::End::Settled(_)));
-    if !is_settled || !is_finalized(draft, ARCHIVE_VERSION)? {
+    if !is_settled || !draft.has_rule(Rule::Archive)? {
         return delete(draft, block.number);
     }
     if !keys(draft.state(), key::block_weights_from(block.number, 0), 1)?.is_empty() {

@@ -8,8 +8,7 @@ use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
 use crate::text::is_plain;
-use crate::version::supported::LARGE_POOL_VERSION;
-use crate::{Outcome, Rejection, key, settings};
+use crate::{Outcome, Rejection, Rule, key, settings};
 
 /// Commands that affect every coin, such as a rewind, must stay small.
 const COINS_MAX: usize = 16;
@@ -130,11 +129,11 @@ impl LedgerView<'_> {
 
     /// Returns how many payouts with inputs may be open at once.
     ///
-    /// A coin's definition cannot change, so from `LARGE_POOL_VERSION` it only decides whether
+    /// A coin's definition cannot change, so from `Rule::MoreOpenPayouts` it only decides whether
     /// payouts are concurrent, and the leader chooses their number.
     pub fn open_payouts_max(&self) -> ViewResult<usize> {
         let defined = self.coin_params()?.map_or(1, |params| params.open_payouts_max);
-        if defined > 1 && self.finalized_version()?.version >= LARGE_POOL_VERSION {
+        if defined > 1 && self.has_rule(Rule::MoreOpenPayouts)? {
             return Ok(OPEN_PAYOUTS_LIMIT as usize);
         }
         Ok(defined as usize)

@@ -14,8 +14,7 @@ use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::payouts::{moved, recovery};
 use crate::record::{damaged, decode_u128, encode_u128};
-use crate::version::{has_correction_rules, is_finalized};
-use crate::{ACCESS_VERSION, key};
+use crate::{Rule, key};
 
 /// Prevents a bonus announced by new settings from being paid for a period that has already ended.
 pub(crate) fn announce(draft: &mut Draft<'_>, settings: &Settings) -> Result<(), CommandError> {
@@ -46,7 +45,9 @@ pub(crate) fn check_uncommitted(
 /// resumed payouts.
 pub(super) fn is_held(draft: &Draft<'_>, settings: &Settings) -> Result<bool, CommandError> {
     let is_paused = draft.get(&key::pause())?.is_some();
-    Ok(is_paused && has_correction_rules(draft)? && was_bonus_due_at_restore(draft, settings)?)
+    Ok(is_paused
+        && draft.has_rule(Rule::RestoreOffsets)?
+        && was_bonus_due_at_restore(draft, settings)?)
 }
 
 /// Adds the bonus of the latest completed period to a starting run, unless that period already had
@@ -86,7 +87,7 @@ pub(super) fn enter(
     // By placing holds, a single operator can choose who shares the bonus.
     bonus.is_moved |= moved::requires_two_approvals(settings)
         && party.iter().any(|each| each.is_held() && each.days.work(period) > 0)
-        && is_finalized(draft, ACCESS_VERSION)?;
+        && draft.has_rule(Rule::MovedFunds)?;
     let members = party.iter().filter(|each| each.is_bonus_eligible(pool_address));
     let progress = DailyWork::combine(members.clone()).progress(period);
     if !progress.reaches(&bonus.rules.unwrap_or_default(), decode_u128(&bonus.pool_work)?) {
@@ -113,7 +114,7 @@ pub(super) fn pay_some(
     let day = bonus.last_day;
     if run.last_miner == 0 {
         bonus.pot_atomic = draft.account(Account::Bonus)?;
-        if has_correction_rules(draft)? {
+        if draft.has_rule(Rule::RestoreOffsets)? {
             bonus.pot_index = draft.entry.index;
         }
     }

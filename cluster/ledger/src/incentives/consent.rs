@@ -1,6 +1,6 @@
 //! Consent to a new commission payee (guarantee P13).
 //!
-//! From `ACCESS_VERSION` on, an account that has had a payee only proposes another one. The wallet of
+//! From `Rule::PayeeSignatures` on, an account that has had a payee only proposes another one. The wallet of
 //! the previous payee must sign for it, or an operator must confirm it on the admin socket. A payee that
 //! was removed remains the signer, because a password is enough to remove it.
 
@@ -112,7 +112,7 @@ pub(crate) fn confirm(
     })
 }
 
-/// Migrates existing records when `ACCESS_VERSION` is finalized: a pending change now needs
+/// Migrates existing records when `Rule::PayeeSignatures` is finalized: a pending change now needs
 /// consent, and a previously removed payee is recovered from its last commission.
 pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
     let mut pending = Vec::new();

@@ -12,8 +12,7 @@ use crate::users::check::require;
 use crate::users::check_wallet;
 use crate::users::following::{follows_in, owns};
 use crate::users::policy::{self, Subject};
-use crate::version::{has_security_rules, is_finalized};
-use crate::{ACCESS_VERSION, UserRejection, key};
+use crate::{Rule, UserRejection, key};
 
 /// Sets a user's payee in the draft's coin, and assigns a referral code if the user has none.
 pub(crate) fn set(
@@ -112,7 +111,9 @@ pub(crate) fn remove_address(
     user: &User,
     miner: &str,
 ) -> Result<(), CommandError> {
-    let (true, Some(mut referrer)) = (has_security_rules(draft)?, load(draft, user.id)?) else {
+    let (true, Some(mut referrer)) =
+        (draft.has_rule(Rule::SensitiveChanges)?, load(draft, user.id)?)
+    else {
         return Ok(());
     };
     if referrer.next_payee == miner {
@@ -144,7 +145,7 @@ pub(super) fn load(draft: &Draft<'_>, user_id: u64) -> Result<Option<Referrer>, 
 
 fn remove_payee(ledger: &Draft<'_>, referrer: &mut Referrer) -> Result<(), CommandError> {
     let removed = std::mem::take(&mut referrer.payee);
-    if !removed.is_empty() && is_finalized(ledger, ACCESS_VERSION)? {
+    if !removed.is_empty() && ledger.has_rule(Rule::PayeeSignatures)? {
         referrer.removed_payee = removed;
     }
     Ok(())
@@ -162,7 +163,7 @@ pub(super) fn needs_consent(
     user_id: u64,
     payee: &str,
 ) -> Result<bool, CommandError> {
-    if !is_finalized(ledger, ACCESS_VERSION)? {
+    if !ledger.has_rule(Rule::PayeeSignatures)? {
         return Ok(false);
     }
     let signer = ledger.view().payee_signer(user_id, ledger.coin.id)?;

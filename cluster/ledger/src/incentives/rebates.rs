@@ -10,12 +10,10 @@ use crate::arithmetic::{add, basis_points, share_of};
 use crate::command::{Account, Incentives};
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::key;
 use crate::miners::OpenMiner;
 use crate::payouts::recovery;
 use crate::record::damaged;
-use crate::version::is_finalized;
-use crate::version::supported::ARCHIVE_VERSION;
+use crate::{Rule, key};
 
 /// Credits one day's incentives to a party of addresses.
 pub(super) fn pay(
@@ -45,7 +43,7 @@ pub(super) fn pay(
             draft.put(key::credit(open.miner.number, day), &credit);
             // Account ownership changes, so only this record can later show whose work the rebate
             // was based on.
-            if party.len() > 1 && is_finalized(draft, ARCHIVE_VERSION)? {
+            if party.len() > 1 && draft.has_rule(Rule::RebateParties)? {
                 let miners = party.iter().map(|member| member.miner.number).collect();
                 draft.put(key::credit_party(open.miner.number, day), &Party { miners });
             }

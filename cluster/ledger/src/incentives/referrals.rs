@@ -19,15 +19,12 @@ use crate::payouts::recovery;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::damaged;
 use crate::users::check::require;
-use crate::version::is_finalized;
-use crate::{Rejection, key};
+use crate::{Rejection, Rule, key};
 
 /// Number of days after its first share during which an address can be bound to a referrer.
 pub const BINDING_DAYS: u64 = 30;
 /// Number of days that earn commissions, starting with the day of the binding.
 pub const REFERRAL_DAYS: u64 = 365;
-/// The command version from which a share can carry the referral code of its miner's login.
-pub const LOGIN_REFERRALS_VERSION: u32 = 8;
 
 const CODE: &str = "referral_code";
 
@@ -83,7 +80,7 @@ pub(crate) fn bind_from_login(
     number: u64,
     code: &str,
 ) -> Result<(), CommandError> {
-    if !is_finalized(draft, LOGIN_REFERRALS_VERSION)? {
+    if !draft.has_rule(Rule::LoginReferrals)? {
         return Ok(());
     }
     let found = draft.view().referrer_of_code(code)?;

@@ -10,6 +10,7 @@ use std::ops::ControlFlow::{Break, Continue};
 use raftpool_proto::ledger::{self as row, EntryKind};
 
 use super::{NEVER, load_intact};
+use crate::Rule;
 use crate::coin::CoinState;
 use crate::command::Account;
 use crate::draft::Draft;
@@ -18,7 +19,6 @@ use crate::key::{self, Key, Mark};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::record::{each_key, keys, load, text};
 use crate::state::Direction;
-use crate::version::supported::LARGE_POOL_VERSION;
 
 /// The maximum number of miners that one command reviews.
 const REVIEW_BATCH_MAX: usize = 1_024;
@@ -26,7 +26,7 @@ const REVIEW_BATCH_MAX: usize = 1_024;
 /// The order in which balances are paid.
 #[derive(Clone, Copy)]
 pub(crate) enum PayoutOrder {
-    /// Before [`LARGE_POOL_VERSION`]. Miners with their own threshold are in a separate index, and
+    /// Before `Rule::PayoutQueue`. Miners with their own threshold are in a separate index, and
     /// only while their balance reaches it.
     LargestFirst,
     Queue {
@@ -145,7 +145,7 @@ impl LedgerView<'_> {
     }
 
     pub(crate) fn payout_order(&self) -> ViewResult<PayoutOrder> {
-        if self.finalized_version()?.version < LARGE_POOL_VERSION {
+        if !self.has_rule(Rule::PayoutQueue)? {
             return Ok(PayoutOrder::LargestFirst);
         }
         let threshold_atomic = self.settings()?.map_or(NEVER, |it| it.payout_threshold_atomic);

@@ -48,7 +48,7 @@ pub struct Miner {
 pub struct Worker {
     /// Unique per miner.
     pub name: String,
-    /// Scheme of the newest share; `None` if it predates [`crate::TERMS_VERSION`].
+    /// Scheme of the newest share; `None` if it predates `Rule::WorkerSchemes`.
     pub scheme: Option<Scheme>,
     /// The scheme that PPLNS replaced for that share, because the reserve was exhausted.
     pub fallback_from: Option<Scheme>,

@@ -17,8 +17,7 @@ use crate::users::check::{check_count, check_id, check_sealed, require};
 use crate::users::pending_until_ms;
 use crate::users::policy::{self, Subject};
 use crate::users::store::{self, check_not_operator};
-use crate::version::{has_security_rules, is_finalized};
-use crate::{ACCESS_VERSION, Outcome, UserRejection, quota};
+use crate::{Outcome, Rule, UserRejection, quota};
 
 /// Maximum number of contacts per user.
 pub const CONTACTS_MAX: usize = 5;
@@ -41,7 +40,9 @@ pub(crate) fn add(
     check_hash("fingerprint", &new.fingerprint)?;
     check_hash("code_hash", &new.code_hash)?;
     check_hash("network_hash", &new.network_hash)?;
-    let pending = has_security_rules(draft)?.then_some(Pending { until_ms: u64::MAX, session_id });
+    let pending = draft
+        .has_rule(Rule::SensitiveChanges)?
+        .then_some(Pending { until_ms: u64::MAX, session_id });
     change_settings(draft, user_id, |draft, settings| {
         let contacts = &mut settings.contacts;
         let is_same =
@@ -64,7 +65,7 @@ pub(crate) fn add(
     })?;
     // Every account gets its first code, so that other accounts cannot exhaust a mailbox's quota.
     let own = [&new.fingerprint[..], &user_id.to_be_bytes()].concat();
-    if has_security_rules(draft)? && quota::CONFIRMATIONS.used(draft, &own)? == 0 {
+    if draft.has_rule(Rule::MessageQuotas)? && quota::CONFIRMATIONS.used(draft, &own)? == 0 {
         quota::CONFIRMATIONS.take(draft, &own)?;
         quota::CONFIRMATIONS.try_take(draft, &new.fingerprint)?;
     } else {
@@ -99,7 +100,7 @@ pub(crate) fn confirm(
     // Notify before enabling the contact, because this notification is for the existing contacts.
     let effective_at_ms = Subject::Contacts.effective_at_ms(draft, &user)?;
     let mut event = security_payload(SecurityEvent::ContactAdded);
-    if has_security_rules(draft)? {
+    if draft.has_rule(Rule::SecurityNotifications)? {
         event.contact_id = command.contact_id;
         event.effective_at_ms = effective_at_ms.unwrap_or(0);
     }
@@ -160,7 +161,7 @@ pub(crate) fn remove(draft: &mut Draft<'_>, user: &User, id: u64) -> Result<(), 
         if let Some(mut kept_until_ms) = kept_until_ms.filter(|_| was_confirmed) {
             // Otherwise it would become a recovery method after its removal.
             if let Some(until_ms) = pending_until_ms(removed.pending, draft.time_ms)
-                && is_finalized(draft, ACCESS_VERSION)?
+                && draft.has_rule(Rule::SecuredAccounts)?
             {
                 kept_until_ms = kept_until_ms.min(until_ms);
             }
@@ -192,7 +193,7 @@ pub(crate) fn cancel(
     user_id: u64,
     is_cancelled: impl Fn(Option<Pending>) -> bool,
 ) -> Result<bool, CommandError> {
-    if !has_security_rules(draft)? {
+    if !draft.has_rule(Rule::SensitiveChanges)? {
         return Ok(false);
     }
     change_settings(draft, user_id, |_, settings| {
@@ -204,10 +205,10 @@ pub(crate) fn cancel(
     })
 }
 
-/// Restores the removed contacts. From [`ACCESS_VERSION`] on, those that can reset the password stay
+/// Restores the removed contacts. From `Rule::SecuredAccounts` on, those that can reset the password stay
 /// removed.
 pub(crate) fn restore_removed(draft: &mut Draft<'_>, user_id: u64) -> Result<(), CommandError> {
-    let restores_mailboxes = !is_finalized(draft, ACCESS_VERSION)?;
+    let restores_mailboxes = !draft.has_rule(Rule::SecuredAccounts)?;
     change_settings(draft, user_id, |_, settings| {
         let contacts = &mut settings.contacts;
         contacts.retain(is_confirmed);
@@ -267,7 +268,7 @@ fn count_reset(
     fingerprint: &[u8],
     user_id: u64,
 ) -> Result<(), CommandError> {
-    if !has_security_rules(draft)? {
+    if !draft.has_rule(Rule::MessageQuotas)? {
         return quota::RESETS.take(draft, fingerprint);
     }
     let period = (draft.time_ms / RESET_PERIOD_MS).to_be_bytes();

@@ -19,8 +19,7 @@ use crate::error::CommandError;
 use crate::payouts::check_term;
 use crate::text::sanitize_text;
 use crate::users::check::{check_count, check_id, require};
-use crate::version::has_security_rules;
-use crate::{Outcome, quota};
+use crate::{Outcome, Rule, quota};
 
 /// Maximum number of notifications per claim, and of results per command.
 pub const BATCH_MAX: usize = 100;
@@ -91,12 +90,13 @@ fn drop_reason(
         }
         let settings = draft.view().notification_settings(notification.user_id)?;
         let is_ours = |contact: &&Contact| contact.id == notification.contact_id;
-        let is_wanted =
-            if notification.kind() == NotificationKind::Security && has_security_rules(draft)? {
-                all_contacts(&settings).find(is_ours).is_some_and(is_reachable)
-            } else {
-                settings.contacts.iter().find(is_ours).is_some_and(is_on)
-            };
+        let is_wanted = if notification.kind() == NotificationKind::Security
+            && draft.has_rule(Rule::SecurityNotifications)?
+        {
+            all_contacts(&settings).find(is_ours).is_some_and(is_reachable)
+        } else {
+            settings.contacts.iter().find(is_ours).is_some_and(is_on)
+        };
         if !is_wanted {
             return Ok(Some("the contact was switched off or removed"));
         }
@@ -163,7 +163,8 @@ fn update_contact_state(
                 Delivery::Refused => contact.refusals.saturating_add(1),
                 _ => contact.refusals,
             };
-            let is_in_use = is_on(contact) || (is_reachable(contact) && has_security_rules(draft)?);
+            let is_in_use = is_on(contact)
+                || (is_reachable(contact) && draft.has_rule(Rule::SecurityNotifications)?);
             if is_in_use && (delivery == Delivery::Gone || contact.refusals >= REJECTIONS_MAX) {
                 contact.set_state(ContactState::Bounced);
             }

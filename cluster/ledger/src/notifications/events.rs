@@ -5,6 +5,7 @@ use raftpool_proto::ledger as row;
 use row::payout::End;
 
 use super::outbox::{change_totals, notify_user};
+use crate::Rule;
 use crate::check::hex;
 use crate::coin::CoinId;
 use crate::command::{NotificationEvent, NotificationKind, Payee};
@@ -13,7 +14,6 @@ use crate::error::CommandError;
 use crate::key::{self, Key};
 use crate::record::keys;
 use crate::users::following::{follows_in, owns};
-use crate::version::has_security_rules;
 
 /// Maximum number of queued events. Further events are dropped.
 const EVENTS_MAX: u64 = 100_000;
@@ -51,7 +51,9 @@ fn announce_payout(
     amount: fn(&Payee) -> u64,
 ) -> Result<(), CommandError> {
     let transaction = match &payout.end {
-        Some(End::Confirmed(confirmed)) if has_security_rules(draft)? => hex(&confirmed.tx_hash),
+        Some(End::Confirmed(confirmed)) if draft.has_rule(Rule::PayoutHashNotifications)? => {
+            hex(&confirmed.tx_hash)
+        }
         _ => String::new(),
     };
     for payee in &payout.payees {

@@ -11,6 +11,7 @@ use raftpool_proto::ledger::{
 use super::kinds::security_payload;
 use super::settings::{all_contacts, change_settings, is_on, is_reachable};
 use super::{is_mandatory, switch};
+use crate::Rule;
 use crate::check::invalid;
 use crate::command::{
     Channel, NotificationEvent, NotificationKind, Role, SecurityEvent, UserState,
@@ -20,8 +21,6 @@ use crate::error::CommandError;
 use crate::key::{self, Key};
 use crate::quota::{self, Quota};
 use crate::users::store::adjust_count;
-use crate::version::supported::ACCESS_VERSION;
-use crate::version::{has_security_rules, is_finalized};
 
 /// Maximum number of stored notifications. Beyond it, the oldest finished one is evicted.
 pub const NOTIFICATIONS_MAX: u64 = 200_000;
@@ -81,7 +80,7 @@ pub(crate) fn notify_user(
         event.time_ms = draft.time_ms;
     }
     change_settings(draft, user.id, |draft, settings| {
-        if kind == NotificationKind::Security && has_security_rules(draft)? {
+        if kind == NotificationKind::Security && draft.has_rule(Rule::SecurityNotifications)? {
             let contacts = settings.contacts.iter_mut().chain(&mut settings.former_contacts);
             return contacts.filter(|each| is_reachable(each)).try_for_each(|contact| {
                 if is_guaranteed {
@@ -131,7 +130,7 @@ pub(super) fn is_guaranteed(
     );
     Ok(is_about_destination
         && event.kind() == NotificationKind::Security
-        && is_finalized(ledger, ACCESS_VERSION)?)
+        && ledger.has_rule(Rule::DestinationNotifications)?)
 }
 
 /// Queues a notification without recording it as the contact's newest, so that nothing is merged

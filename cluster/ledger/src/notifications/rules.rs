@@ -5,6 +5,7 @@ use raftpool_proto::ledger::User;
 use super::KINDS;
 use super::outbox::{is_waiting, replace};
 use super::settings::{change_settings, scope};
+use crate::Rule;
 use crate::check::invalid;
 use crate::command::{Group, NotificationKind, NotificationRule, QuietHours, SetNotificationRules};
 use crate::draft::Draft;
@@ -13,18 +14,14 @@ use crate::groups::view::group_position;
 use crate::groups::workers;
 use crate::users::check::{check_count, require};
 use crate::users::following::check_followed;
-use crate::version::{has_security_rules, is_finalized};
 
 /// Maximum number of rules per user.
 pub const RULES_MAX: usize = 200;
 
-/// The command version from which a new account starts with a rule.
-const INITIAL_RULES_VERSION: u32 = 8;
-
 /// Enables "back online" for a new account. Changing the default would also affect existing
 /// accounts.
 pub(crate) fn set_initial(draft: &mut Draft<'_>, user_id: u64) -> Result<(), CommandError> {
-    if !is_finalized(draft, INITIAL_RULES_VERSION)? {
+    if !draft.has_rule(Rule::WorkerBackNotification)? {
         return Ok(());
     }
     change_settings(draft, user_id, |_, settings| {
@@ -74,7 +71,7 @@ pub(crate) fn set_quiet_hours(
         settings.quiet_hours = (hours.from_minute != hours.until_minute).then_some(hours);
         Ok(())
     })?;
-    if !has_security_rules(draft)? {
+    if !draft.has_rule(Rule::QuietHoursChanges)? {
         return Ok(());
     }
     // Make postponed notifications due, so that the sender re-evaluates them against the new hours.

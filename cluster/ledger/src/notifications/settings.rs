@@ -7,12 +7,12 @@ use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::{Contact, ContactState, NotificationSettings, Reference};
 
 use super::is_on_by_default;
+use crate::Rule;
 use crate::command::{Channel, NotificationKind, NotificationRule};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
 use crate::users::store::{recount_sealed, sealing_key};
-use crate::version::has_security_rules;
 
 /// The only function that writes a user's notification settings. `change` must not re-enter it for
 /// the same user.
@@ -26,7 +26,7 @@ pub(crate) fn change_settings<T>(
     let mut settings = before.clone();
     drop_expired(&mut settings, draft.time_ms);
     let result = change(draft, &mut settings)?;
-    if has_security_rules(draft)? {
+    if draft.has_rule(Rule::EmailLogin)? {
         for contact in &mut settings.contacts {
             contact.is_login = is_mailbox(contact);
         }

@@ -18,9 +18,7 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::sales::{self, are_terms_worse};
 use crate::settings::offered;
 use crate::users::{DELAY_MS, has_second_factor};
-use crate::version::is_finalized;
-use crate::version::supported::SECURITY_VERSION;
-use crate::{ACCESS_VERSION, Rejection, TERMS_VERSION, UserRejection};
+use crate::{Rejection, Rule, UserRejection};
 
 /// Time after its creation during which an operator account can add its first 2FA method without a
 /// delay.
@@ -34,8 +32,7 @@ impl LedgerView<'_> {
         current: &Settings,
         body: &Body,
     ) -> ViewResult<Option<Rejection>> {
-        let version = self.finalized_version()?.version;
-        if version >= SECURITY_VERSION && weakens_two_approvals(current, body) {
+        if self.has_rule(Rule::StrictApprovals)? && weakens_two_approvals(current, body) {
             return Ok(Some(UserRejection::ApprovalsWeakened.into()));
         }
         let problem = "can be changed only on the command line while two approvals are required";
@@ -45,7 +42,7 @@ impl LedgerView<'_> {
         Ok(match body {
             Body::SetPrice(_) if !self.is_price_set_in_panel()? => Some(invalid("price", problem)),
             Body::ChangeSettings(ChangeSettings { settings: Some(proposed), .. })
-                if version >= ACCESS_VERSION =>
+                if self.has_rule(Rule::RestrictedSettings)? =>
             {
                 settings_restriction(self, current, proposed)?
             }
@@ -58,7 +55,7 @@ impl LedgerView<'_> {
     pub fn is_price_set_in_panel(&self) -> ViewResult<bool> {
         // Sales need two approvals even when payouts need none.
         let do_sales_need_two = self.settings()?.is_some_and(|it| it.payout_two_approvals);
-        Ok(self.finalized_version()?.version >= ACCESS_VERSION
+        Ok(self.has_rule(Rule::PanelPrice)?
             && !do_sales_need_two
             && !any_coin_requires_two_approvals(self)?)
     }
@@ -105,7 +102,7 @@ fn settings_restriction(
     let restricted = if relaxes_2fa && any_coin_requires_two_approvals(view)? {
         Some(("operator_second_factor", "relaxed"))
     } else if requires_two_approvals(current) {
-        let restricts_schemes = view.finalized_version()?.version >= TERMS_VERSION;
+        let restricts_schemes = view.has_rule(Rule::RestrictedSchemes)?;
         let scheme_change = scheme_change(current, proposed).filter(|_| restricts_schemes);
         restricted_change(current, proposed).or(scheme_change.map(|field| (field, "changed")))
     } else {
@@ -188,7 +185,7 @@ pub(crate) fn delay_first_factor(
         && user.role() != Role::None
         && !has_second_factor(user)
         && ledger.time_ms.saturating_sub(user.registered_at_ms) >= ENROLMENT_MS
-        && is_finalized(ledger, ACCESS_VERSION)?;
+        && ledger.has_rule(Rule::OperatorFactorDelay)?;
     if !is_delayed {
         return Ok(());
     }

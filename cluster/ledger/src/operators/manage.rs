@@ -21,8 +21,7 @@ use crate::sales::destination;
 use crate::users::check::check_total;
 use crate::users::credentials::end_sessions;
 use crate::users::{DELAY_MS, lifecycle, locks, secrets, securing, store};
-use crate::version::{has_security_rules, is_finalized};
-use crate::{ACCESS_VERSION, Outcome, key};
+use crate::{Outcome, Rule, key};
 
 /// Maximum number of users with a role.
 pub const OPERATORS_MAX: u64 = 100;
@@ -46,7 +45,7 @@ pub(crate) fn manage(
     check_reason(&command.reason)?;
     let mut user = store::find(ledger, command.user_id)?;
     let role_before = user.role();
-    let has_security = has_security_rules(ledger)?;
+    let has_policy = ledger.has_rule(Rule::SensitiveChanges)?;
     let action = match &command.action {
         None => return Err(invalid("action", "is missing").into()),
         Some(Action::SetRole(role)) => {
@@ -75,7 +74,7 @@ pub(crate) fn manage(
             user.passkeys.clear();
             secrets::remove_totp(ledger, &mut user)?;
             end_sessions(&mut user, None);
-            if has_security {
+            if has_policy {
                 user.former_factors = None;
                 user.credentials.clear();
             }
@@ -86,7 +85,7 @@ pub(crate) fn manage(
             UserAction::CredentialsEnded
         }
         Some(Action::SetPassword(sealed)) => {
-            if has_security {
+            if has_policy {
                 securing::recover(ledger, &mut user, sealed)?
             } else {
                 secrets::set_password(ledger, &mut user, sealed, None)?
@@ -104,7 +103,7 @@ pub(crate) fn manage(
         _ => store::save(ledger, &user)?,
     }
     let may_approve = user.role() >= Role::Cashier && user.state() == UserState::Active;
-    if has_security
+    if ledger.has_rule(Rule::StrictApprovals)?
         && role_before >= Role::Cashier
         && (!may_approve || action == UserAction::Deleted)
     {
@@ -132,10 +131,13 @@ pub(super) fn set_role(
         (user.approves_from_ms, user.factor_counts_from_ms) = (0, 0);
         user.is_unconfirmed_approver = false;
     }
-    if user.role() < Role::Cashier && role >= Role::Cashier && has_security_rules(draft)? {
+    if user.role() < Role::Cashier
+        && role >= Role::Cashier
+        && draft.has_rule(Rule::StrictApprovals)?
+    {
         if is_from_panel {
             // No delay could prevent an owner from acting as both approvers.
-            user.is_unconfirmed_approver = is_finalized(draft, ACCESS_VERSION)?
+            user.is_unconfirmed_approver = draft.has_rule(Rule::ConfirmedApprovers)?
                 && any_coin_requires_two_approvals(&draft.view())?;
             user.approves_from_ms = if user.is_unconfirmed_approver {
                 0

@@ -16,8 +16,7 @@ use crate::incentives::referrals;
 use crate::notifications::kinds::address_security_payload;
 use crate::users::following::check_coin;
 use crate::users::{self, policy};
-use crate::version::is_finalized;
-use crate::{Outcome, Rejection, key, miner_settings, retirement, tokens};
+use crate::{Outcome, Rejection, Rule, key, miner_settings, retirement, tokens};
 
 /// The daily limit before version 3, when changes were not counted per session.
 const LEGACY_CHANGES_PER_DAY_MAX: u64 = 200;
@@ -94,7 +93,7 @@ fn authorize_and_count(draft: &mut Draft<'_>, command: &ChangeByOwner) -> Result
     if owner.day != day {
         (owner.day, owner.changes) = (day, 0);
     }
-    let is_by_session = is_finalized(draft, 3)?;
+    let is_by_session = draft.has_rule(Rule::SessionLimits)?;
     if is_by_session {
         count_session_change(&mut owner, &command.session_hash)?;
     }

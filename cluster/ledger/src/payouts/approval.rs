@@ -18,8 +18,7 @@ use crate::payouts::moved;
 use crate::payouts::open::{all_open, open, refund_payout};
 use crate::payouts::pause::pause_for;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::version::has_security_rules;
-use crate::{Outcome, Rejection, UserRejection, key, sales};
+use crate::{Outcome, Rejection, Rule, UserRejection, key, sales};
 
 /// Starts or extends a 24-hour period in which payouts count cumulatively, if a command changes who
 /// is paid. Otherwise one operator could split a large payout into several that need no approval.
@@ -43,7 +42,7 @@ pub(crate) fn watch(
     };
     if selects_payees
         && settings.payout_approval_above_atomic.is_some()
-        && has_security_rules(draft)?
+        && draft.has_rule(Rule::StrictApprovals)?
     {
         let running = draft.view().approval_watch(draft.time_ms)?;
         let watch = row::ApprovalWatch {
@@ -139,7 +138,7 @@ pub(crate) fn add_approval(
         return Ok(false);
     }
     if first.as_ref().is_some_and(|it| is_by(it, draft.author)) {
-        return if has_security_rules(draft)? {
+        return if draft.has_rule(Rule::StrictApprovals)? {
             Err(UserRejection::AlreadyApproved.into())
         } else {
             Ok(false)

@@ -15,8 +15,7 @@ use crate::notifications::events;
 use crate::payouts::open::{close, find, open_ids, split_fee, sums};
 use crate::payouts::sign::find_variant;
 use crate::payouts::{fee_budget, late, request};
-use crate::version::has_correction_rules;
-use crate::{Outcome, Rejection, key};
+use crate::{Outcome, Rejection, Rule, key};
 
 /// Ends a payout with the variant that executed.
 ///
@@ -39,7 +38,7 @@ pub(crate) fn confirm(
         Some(End::Confirmed(known)) if known.tx_hash == command.tx_hash => {
             return Ok(Outcome::Done);
         }
-        Some(End::Abandoned(_)) if is_current_wallet && has_correction_rules(draft)? => true,
+        Some(End::Abandoned(_)) if is_current_wallet && draft.has_rule(Rule::LatePayouts)? => true,
         Some(_) => return Err(Rejection::PayoutNotOpen(id).into()),
     };
     let Some(variant) = find_variant(draft, &payout, &command.tx_hash)? else {

@@ -21,14 +21,14 @@ use crate::payouts::open::{all_open, find, withdraw};
 /// Maximum number of inputs per transaction.
 const INPUTS_MAX: usize = 256;
 
-pub(crate) fn needs_version_9(command: &ReservePayout) -> bool {
+pub(crate) fn reservation_uses_outputs(command: &ReservePayout) -> bool {
     !command.inputs.is_empty()
         || command.reserved_height > 0
         || command.continues_round
         || !command.defunct_payout_ids.is_empty()
 }
 
-pub(crate) fn spend_needs_version_9(spend: &ExecutedSpend) -> bool {
+pub(crate) fn spend_uses_outputs(spend: &ExecutedSpend) -> bool {
     !spend.inputs.is_empty() || spend.amount_atomic > 0 || spend.is_written_off
 }
 

@@ -18,8 +18,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::record::each;
 use crate::state::Direction;
-use crate::version::is_finalized;
-use crate::{REPAIR_VERSION, key};
+use crate::{Rule, key};
 
 /// The longest that a mempool keeps a transaction, which is Monero's for one from a dropped block.
 const PENDING_MAX_MS: u64 = 7 * DAY_MS;
@@ -30,7 +29,7 @@ const PENDING_MAX_MS: u64 = 7 * DAY_MS;
 /// and that branch lacks the restored ledger's payouts.
 pub(crate) fn may_have_appeared(draft: &Draft<'_>) -> Result<bool, CommandError> {
     let restored_at_ms = restored_at_ms(draft)?;
-    if restored_at_ms == 0 || !is_finalized(draft, REPAIR_VERSION)? {
+    if restored_at_ms == 0 || !draft.has_rule(Rule::LostBlocks)? {
         return Ok(false);
     }
     let pause = draft.get_or_default(&key::pause())?;
@@ -72,7 +71,7 @@ pub(super) fn check_reopened(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result
 /// Returns how much of a recovered payment is missing from the payee's balance only because the
 /// restored ledger has paid it too, or is paying it.
 pub(super) fn paid_again_atomic(draft: &Draft<'_>, payee: &Payee) -> Result<u64, CommandError> {
-    if !is_finalized(draft, REPAIR_VERSION)? {
+    if !draft.has_rule(Rule::LostBlocks)? {
         return Ok(0);
     }
     let restored_at_ms = restored_at_ms(draft)?;

@@ -36,8 +36,7 @@ use crate::payouts::{daily_limit, fee_budget, inputs, lost, recovery, wallet_his
 use crate::record::each;
 use crate::settings::pool_pays_network_fee;
 use crate::state::Direction;
-use crate::version::{has_correction_rules, is_finalized};
-use crate::{Outcome, REPAIR_VERSION, Rejection, differences, key};
+use crate::{Outcome, Rejection, Rule, differences, key};
 
 /// Records one transaction, completes the reconciliation, or both.
 pub(crate) fn reconcile(
@@ -50,8 +49,8 @@ pub(crate) fn reconcile(
         return Err(Rejection::PayoutsNotPaused.into());
     };
     check_blocks(draft, command.stable_height)?;
-    let has_corrections = has_correction_rules(draft)?;
-    let is_restored = pause.until_reconciled && has_corrections;
+    let has_offsets = draft.has_rule(Rule::RestoreOffsets)?;
+    let is_restored = pause.until_reconciled && has_offsets;
     let mut is_late = false;
     if let Some(spend) = &command.spend
         && !is_recorded(draft, spend)?
@@ -76,7 +75,7 @@ pub(crate) fn reconcile(
     if is_late {
         wallet_history::scan_again(draft)?;
     }
-    if is_late || (command.is_complete && has_corrections) {
+    if is_late || (command.is_complete && has_offsets) {
         recovery::cover(draft, settings, is_restored || is_late, &command.reason)?;
     }
     if command.is_complete {
@@ -137,8 +136,8 @@ fn check_spend(
         return Err(invalid("fee_atomic", "exceeds the maximum supply").into());
     }
     let is_nonce_write_off =
-        spend.is_written_off && spend.inputs.is_empty() && is_finalized(draft, REPAIR_VERSION)?;
-    if inputs::spend_needs_version_9(spend) && !is_nonce_write_off {
+        spend.is_written_off && spend.inputs.is_empty() && draft.has_rule(Rule::Repairs)?;
+    if inputs::spend_uses_outputs(spend) && !is_nonce_write_off {
         inputs::check_spend(draft, spend)?;
     }
     let payees_max = draft.coin.payees_max;
@@ -183,7 +182,7 @@ fn matching_payout(
     let head = draft.get_or_default(&key::payout_head())?;
     if let Some(owner) = draft.get(&key::variant_owner(&spend.tx_hash))?
         && owner.number != head.open_id
-        && has_correction_rules(draft)?
+        && draft.has_rule(Rule::LatePayouts)?
     {
         return Ok(Some(confirmation(owner.number)));
     }
@@ -192,7 +191,7 @@ fn matching_payout(
     }
     let payout = open(draft, head.open_id)?;
     // A reorganization can free a nonce below that of a reopened payout.
-    if spend.nonce < payout.nonce && is_finalized(draft, REPAIR_VERSION)? {
+    if spend.nonce < payout.nonce && draft.has_rule(Rule::Repairs)? {
         return Ok(None);
     }
     if payout.nonce != spend.nonce {
@@ -219,7 +218,7 @@ fn record_spend(
     let mut head = draft.get_or_default(&key::payout_head())?;
     let id = add(head.last_id, 1, "payout id")?;
     draft.begin_entry(EntryKind::PayoutReconciled, Subject::Payout(id), reason);
-    let has_repairs = is_finalized(draft, REPAIR_VERSION)?;
+    let has_repairs = draft.has_rule(Rule::Repairs)?;
     if spend.is_written_off && has_repairs {
         differences::record_loss(draft, spend.amount_atomic.saturating_add(spend.fee_atomic))?;
     }

@@ -23,10 +23,8 @@ use crate::error::CommandError;
 use crate::incentives::day_of;
 use crate::incentives::rules::was_bonus_due_at_restore;
 use crate::journal::Subject;
-use crate::key;
 use crate::miners::OpenMiner;
-use crate::version::is_finalized;
-use crate::version::supported::WALLET_VERSION;
+use crate::{Rule, key};
 
 /// Adds a recovered payout's excess to the advance.
 pub(super) fn record_advance(
@@ -73,7 +71,7 @@ pub(crate) fn cover(
     reason: &str,
 ) -> Result<(), CommandError> {
     let mut sources = SOURCES.to_vec();
-    if is_finalized(draft, WALLET_VERSION)? {
+    if draft.has_rule(Rule::BoughtCoinsCover)? {
         sources.push(Account::Bought);
     }
     sources.insert(if is_restored { 0 } else { sources.len() }, Account::Reserve);

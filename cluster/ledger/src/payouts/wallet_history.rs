@@ -11,9 +11,7 @@ use crate::command::{RecordWalletHistory, Settings, WalletFunding, WalletStart};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::version::is_finalized;
-use crate::version::supported::REPAIR_VERSION;
-use crate::{Outcome, key};
+use crate::{Outcome, Rule, key};
 
 /// Recorded history of the coin's current wallet.
 #[derive(Debug, Clone, PartialEq)]
@@ -96,7 +94,7 @@ pub(crate) fn scan_again(draft: &mut Draft<'_>) -> Result<(), CommandError> {
 /// Returns the blocks that were scanned since the restored backup. The lost cluster may have made
 /// the same move, and mined some of them to the new wallet.
 fn scanned_since_restore(draft: &Draft<'_>) -> Result<Option<row::Rescan>, CommandError> {
-    if !is_finalized(draft, REPAIR_VERSION)? {
+    if !draft.has_rule(Rule::WalletRescan)? {
         return Ok(None);
     }
     let restore = draft.get(&key::beginning())?;

@@ -24,9 +24,7 @@ use crate::users::check::{check_bytes, check_id, require};
 use crate::users::following::{check_followed, coin_of, owns};
 use crate::users::policy::{self, Subject};
 use crate::users::{pending_until_ms, store};
-use crate::version::is_finalized;
-use crate::version::supported::{ACCESS_VERSION, STOPPED_SALES_VERSION, WALLET_VERSION};
-use crate::{Outcome, UserRejection, owners};
+use crate::{Outcome, Rule, UserRejection, owners};
 
 const SEALED_BYTES_MAX: usize = 512;
 /// Maximum number of returns caused by a destination. Without it, a miner could keep leaving
@@ -66,7 +64,7 @@ pub(crate) fn set(
     require(is_offered(&gateway_settings, provider), "provider", "is not offered by this pool")?;
     let effective_at_ms = Subject::Payee.effective_at_ms(ledger, user)?;
     let user_id = user.id;
-    let needs_signature = is_finalized(ledger, ACCESS_VERSION)?;
+    let needs_signature = ledger.has_rule(Rule::DestinationSignatures)?;
     let is_same = |known: &Destination| known.id == command.destination_id;
     let Some(entry) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
         return Ok(());
@@ -123,7 +121,7 @@ pub(crate) fn sign(
 /// Destinations that were never signed are removed, so the owner cannot confirm an intruder's by
 /// mistake. The caller saves the user.
 pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
-    if !is_finalized(ledger, ACCESS_VERSION)? {
+    if !ledger.has_rule(Rule::DestinationSignatures)? {
         return Ok(());
     }
     for miner in Vec::from_iter(user.addresses.iter().map(|it| it.miner.clone())) {
@@ -136,7 +134,7 @@ pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), 
             Consent::Awaited => remove(ledger, user, &miner)?,
             Consent::Inherited | Consent::Signed => {
                 destination.set_consent(Consent::Lapsed);
-                let waits = is_finalized(ledger, STOPPED_SALES_VERSION)?
+                let waits = ledger.has_rule(Rule::StoppedSalesWait)?
                     && ledger.view().in_coin(coin, |it| it.is_paid_in_fiat(&miner))?;
                 let from_ms = waits.then(|| ledger.time_ms.saturating_add(WALLET_DELAY_MS));
                 destination.wallet_payouts_from_ms = from_ms.unwrap_or(0);
@@ -253,7 +251,7 @@ pub(super) fn review_restored(
     ledger: &mut Draft<'_>,
     kept_until_ms: u64,
 ) -> Result<(), CommandError> {
-    let restarts_wait = is_finalized(ledger, WALLET_VERSION)?;
+    let restarts_wait = ledger.has_rule(Rule::RestoredDestinations)?;
     let addresses = ledger.view().addresses_with_destination()?;
     for miner in addresses {
         let Some((user_id, destination)) = ledger.view().destination(&miner)? else {

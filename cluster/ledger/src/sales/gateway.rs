@@ -11,8 +11,7 @@ use crate::error::CommandError;
 use crate::payouts::pause_for;
 use crate::text::sanitize;
 use crate::users::check::require;
-use crate::version::is_finalized;
-use crate::{ACCESS_VERSION, Outcome, key};
+use crate::{Outcome, Rule, key};
 
 /// Maximum number of differences in one reconciliation report.
 pub const DIFFERENCES_MAX: usize = 32;
@@ -28,7 +27,7 @@ pub(crate) fn pause(
     command: &PauseGateway,
 ) -> Result<Outcome, CommandError> {
     pause_in_coin(ledger, command)?;
-    if command.paused && !command.until_reconciled && is_finalized(ledger, ACCESS_VERSION)? {
+    if command.paused && !command.until_reconciled && ledger.has_rule(Rule::UrgentGatewayPause)? {
         let provider = command.provider();
         ledger.in_each_coin(|coin| {
             let open = coin.view().open_sales()?;

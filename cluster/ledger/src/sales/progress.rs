@@ -13,9 +13,7 @@ use crate::payouts::check_term;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::text::is_plain;
 use crate::users::check::require;
-use crate::version::is_finalized;
-use crate::version::supported::ACCESS_VERSION;
-use crate::{Outcome, Rejection, key};
+use crate::{Outcome, Rejection, Rule, key};
 
 const PROVIDER_ID_BYTES_MAX: usize = 255;
 
@@ -111,8 +109,8 @@ pub(crate) fn attempt(
     Ok(Outcome::Done)
 }
 
-/// Returns whether the command has a field or result that a version 11 node does not support.
-pub(crate) fn needs_version_12(command: &RecordSaleResult) -> bool {
+/// Returns whether the command has a field or result that needs [`Rule::Refunds`].
+pub(crate) fn uses_refunds_or_retries(command: &RecordSaleResult) -> bool {
     command.result() == SaleResult::Retrying
         || command.refunded_minor > 0
         || command.attempt_without_effect > 0
@@ -130,15 +128,15 @@ pub(crate) fn record_result(
     // An earlier attempt that got no response may still have been executed.
     let is_only_attempt = sale.attempts == sale.attempts_without_effect.saturating_add(1)
         && sale.attempt_term == command.term;
-    let is_v12 = is_finalized(ledger, ACCESS_VERSION)?;
+    let has_refunds = ledger.has_rule(Rule::Refunds)?;
     let is_refunded = matches!(
         (from, result),
         (S::Sending | S::Sent | S::Paid, R::Reversed) | (S::Paid, R::Failed)
     );
     let to = match (from, result) {
-        _ if is_refunded && is_v12 => S::Paid,
+        _ if is_refunded && has_refunds => S::Paid,
         _ if is_refunded => S::Reversed,
-        (S::Sending, R::Retrying) if is_v12 => S::Sending,
+        (S::Sending, R::Retrying) if has_refunds => S::Sending,
         (S::Reserved | S::Returned, R::Cancelled) => S::Returned,
         (S::Sending, R::Declined) if is_only_attempt => S::Returned,
         (S::Sending, R::Declined) | (S::Sending | S::Sent | S::Unknown, R::Unknown) => S::Unknown,
@@ -153,14 +151,14 @@ pub(crate) fn record_result(
     let cites_payment = matches!(result, R::Sent | R::Paid | R::Failed | R::Reversed);
     let is_identified = !cites_payment || !sale.provider_id.is_empty();
     require(is_identified, "provider_id", "must not be empty")?;
-    if is_refunded && is_v12 {
+    if is_refunded && has_refunds {
         refund::report(ledger, &mut sale, command.refunded_minor);
     }
     if result == R::Retrying && is_only_attempt && command.attempt_without_effect == sale.attempts {
         sale.attempts_without_effect = sale.attempts;
     }
     if from == to {
-        if is_v12 && matches!(to, S::Sending | S::Sent) {
+        if has_refunds && matches!(to, S::Sending | S::Sent) {
             set_reason(&mut sale, &command.reason);
         }
         save(ledger, &sale)?;

@@ -10,8 +10,7 @@ use crate::notifications::outbox::notify_user;
 use crate::price::is_currency;
 use crate::users::check::require;
 use crate::users::{DELAY_MS, store};
-use crate::version::is_finalized;
-use crate::{ACCESS_VERSION, Rejection, key};
+use crate::{Rejection, Rule, key};
 
 const CHARGE_BPS_MAX: u32 = 2_000;
 const AMOUNT_MINOR_MAX: u64 = 1_000_000_000_000;
@@ -42,7 +41,7 @@ pub(crate) fn announce_worse_terms(
     let Some(after) = proposed.gateway.as_deref() else {
         return Ok(());
     };
-    if !is_finalized(ledger, ACCESS_VERSION)?
+    if !ledger.has_rule(Rule::DestinationNotifications)?
         || !are_terms_worse(&ledger.view().gateway_settings()?, after)
     {
         return Ok(());

@@ -12,16 +12,14 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::day_of;
 use crate::journal::Subject;
-use crate::key;
 use crate::notifications::events::address_event;
 use crate::notifications::outbox::notify_user;
 use crate::payouts::fee_budget::SOURCES;
 use crate::payouts::recovery;
 use crate::users::check::require;
 use crate::users::store::{recount_sealed, sealing_key};
-use crate::version::is_finalized;
-use crate::version::supported::ACCESS_VERSION;
 use crate::view::JournalEntry;
+use crate::{Rule, key};
 
 /// Prefix of the sale ID in a journal entry's reason, which is the entry's only reference to the
 /// sale.
@@ -175,7 +173,7 @@ fn undo_purchase(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Comma
         ledger.transfer(source, Account::Exchanged, part_atomic)?;
         left_atomic -= part_atomic;
     }
-    if left_atomic > 0 && is_finalized(ledger, ACCESS_VERSION)? {
+    if left_atomic > 0 && ledger.has_rule(Rule::Refunds)? {
         let missing = ledger.coin.currency.amount(left_atomic);
         let problem = format!("the bought coins and the fees are {missing} short of the sale");
         return Err(invalid("to", problem).into());

@@ -13,8 +13,7 @@ use crate::command::{
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::miners::queue;
-use crate::version::has_security_rules;
-use crate::{Outcome, Rejection, archive, incentives, key, sales};
+use crate::{Outcome, Rejection, Rule, archive, incentives, key, sales};
 
 pub(crate) fn apply(
     draft: &mut Draft<'_>,
@@ -31,7 +30,7 @@ pub(crate) fn apply(
     if let Some(current) = &current {
         check_fixed("network", &current.network, &settings.network)?;
         check_fixed("pool_address", &current.pool_address, &settings.pool_address)?;
-    } else if draft.coin.id.is_default() && has_security_rules(draft)? {
+    } else if draft.coin.id.is_default() && draft.has_rule(Rule::OperatorSecondFactor)? {
         let number = draft.view().finalized_version()?.version.into();
         draft.put(key::created_with(), &row::Reference { number });
     }

@@ -21,8 +21,7 @@ use crate::reserve::can_resume;
 use crate::settings::is_offered;
 use crate::shares::score::{BLOCK_SCORE, Work};
 use crate::shares::terms::{SchemeChoice, current_rates};
-use crate::version::is_finalized;
-use crate::{Rejection, TERMS_VERSION, key, network};
+use crate::{Rejection, Rule, key, network};
 
 /// A share whose scheme and payment have been determined.
 #[derive(Debug, Clone, Copy)]
@@ -119,7 +118,7 @@ impl<'a> SchemeSelector<'a> {
         }
         let admitted = admitted.unwrap_or_else(|| self.fallback(work, scheme));
         let is_window_closed = admitted.scheme == Scheme::Pplns && !self.settings.pplns_offered;
-        if is_window_closed && is_finalized(draft, TERMS_VERSION)? {
+        if is_window_closed && draft.has_rule(Rule::JobTerms)? {
             // A closed window hardly moves, so it would pay its last miners indefinitely. The block
             // goes to the reserve instead.
             let scheme = if is_paid_per_share(scheme) { scheme } else { Scheme::Pps };

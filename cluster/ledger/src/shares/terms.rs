@@ -10,13 +10,13 @@ use crate::reader::{LedgerView, Result as ViewResult};
 use crate::reserve::{self, ReserveLevel};
 use crate::settings::{fee_bps, is_offered};
 use crate::shares::schemes::is_paid_per_share;
-use crate::{Rejection, TERMS_VERSION, key, network};
+use crate::{Rejection, Rule, key, network};
 
 /// How the shares of one job are paid.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PaymentTerms {
     pub scheme: Scheme,
-    /// `None` until [`TERMS_VERSION`] is finalized.
+    /// `None` until `Rule::JobTerms` is finalized.
     pub rates: Option<ShareRates>,
 }
 
@@ -104,7 +104,7 @@ impl LedgerView<'_> {
             && reserve::read(self.state, &settings)?.level >= ReserveLevel::Exhausted;
         let network_fees_atomic =
             if settings.fpps_offered { network::average_fees_atomic(self.state)? } else { 0 };
-        let has_rates = self.finalized_version()?.version >= TERMS_VERSION;
+        let has_rates = self.has_rule(Rule::JobTerms)?;
         Ok(Some(Offer { settings, is_reserve_exhausted, network_fees_atomic, has_rates }))
     }
 

@@ -22,9 +22,7 @@ use crate::record::{each, encode_u128};
 use crate::settings::fee_bps;
 use crate::shares::score::network_difficulty;
 use crate::state::Direction;
-use crate::version::is_finalized;
-use crate::version::supported::REPAIR_VERSION;
-use crate::{Outcome, Rejection, blocks, key};
+use crate::{Outcome, Rejection, Rule, blocks, key};
 
 /// PPLNS weights that a stray block can borrow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,7 +56,7 @@ pub(crate) fn adopt(
         is_moved: draft.journal.is_marking,
         ..allocate_row(draft, &stray.hash)?
     };
-    if is_finalized(draft, REPAIR_VERSION)? {
+    if draft.has_rule(Rule::LostBlocks)? {
         block.adopted_topoheight = stray.topoheight;
     }
     let total = match command.scheme() {

@@ -19,8 +19,7 @@ use crate::incentives::payees;
 use crate::miner_settings::check_known;
 use crate::notifications::kinds::address_security_payload;
 use crate::notifications::{outbox, rules};
-use crate::version::has_security_rules;
-use crate::{Rejection, UserRejection, groups, key, owners, quota};
+use crate::{Rejection, Rule, UserRejection, groups, key, owners, quota};
 
 /// Maximum number of addresses per user.
 pub const ADDRESSES_MAX: usize = 100;
@@ -173,8 +172,8 @@ pub(crate) fn authorize_owner_change(
                 && owns(&user, &command.miner)
                 && !command.evicts_account =>
         {
-            let is_sensitive =
-                Subject::of_owner_change(command).is_some() && has_security_rules(draft)?;
+            let is_sensitive = Subject::of_owner_change(command).is_some()
+                && draft.has_rule(Rule::SensitiveChanges)?;
             if is_sensitive && !credentials::is_stepped_up(&session, draft.time_ms) {
                 return Err(UserRejection::StepUpNeeded.into());
             }

@@ -17,8 +17,7 @@ use crate::incentives::payees;
 use crate::notifications::{contacts, rules};
 use crate::quota::{CHANGES, SECURITY_CHANGES};
 use crate::sales::destination;
-use crate::version::has_security_rules;
-use crate::{Outcome, UserRejection, groups, operators};
+use crate::{Outcome, Rule, UserRejection, groups, operators};
 
 /// Builds the command for a change authorized by a credential.
 pub fn by_user(credential_hash: &[u8], change: Change) -> Body {
@@ -39,17 +38,8 @@ pub(crate) fn change(draft: &mut Draft<'_>, command: &ByUser) -> Result<Outcome,
     Ok(Outcome::Done)
 }
 
-/// Returns whether nodes before command version 6 would drop part of the command.
-pub(crate) fn needs_version_6(command: &ByUser) -> bool {
-    match &command.change {
-        Some(Change::SecureAccount(_)) => true,
-        Some(Change::StepUp(proof)) => proof.source.is_some(),
-        _ => false,
-    }
-}
-
 /// Returns whether the command concerns a payment destination.
-pub(crate) fn needs_version_11(command: &ByUser) -> bool {
+pub(crate) fn concerns_destination(command: &ByUser) -> bool {
     matches!(command.change, Some(Change::SetDestination(_) | Change::RemoveDestination(_)))
 }
 
@@ -74,7 +64,7 @@ fn authorize(
 ) -> Result<(), CommandError> {
     let (required, quota) = match (subject, change) {
         (Some(subject), _) => {
-            (AuthLevel::StepUp, subject.rule().is_counted.then_some(SECURITY_CHANGES))
+            (AuthLevel::StepUp, subject.restrictions().is_counted.then_some(SECURITY_CHANGES))
         }
         (None, Change::Touch(_)) => return Ok(()),
         (
@@ -112,7 +102,7 @@ fn audit_operator(
     subject: Option<Subject>,
 ) -> Result<(), CommandError> {
     let action = match subject {
-        _ if user.role() == Role::None || !has_security_rules(draft)? => return Ok(()),
+        _ if user.role() == Role::None || !draft.has_rule(Rule::CompleteAuditLog)? => return Ok(()),
         Some(Subject::Password) => UserAction::PasswordSet,
         Some(Subject::SecondFactors) => UserAction::FactorsChanged,
         _ => return Ok(()),

@@ -14,8 +14,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::referrals;
 use crate::notifications::settings::change_settings;
-use crate::version::{REWIND_VERSION, has_security_rules, is_finalized};
-use crate::{Outcome, UserRejection, groups, key, notifications, quota};
+use crate::{Outcome, Rule, UserRejection, groups, key, notifications, quota};
 
 /// Registration stops at this number of users. Operator accounts can still be created.
 pub const USERS_MAX: u64 = 100_000;
@@ -107,7 +106,7 @@ pub(super) fn delete_own_account(draft: &mut Draft<'_>, user: &User) -> Result<(
     check_not_operator(draft, user)?;
     let settings = draft.view().notification_settings(user.id)?;
     delete(draft, user)?;
-    if has_security_rules(draft)? {
+    if draft.has_rule(Rule::SecurityNotifications)? {
         notifications::outbox::report_deletion(draft, user, &settings)
     } else {
         Ok(())
@@ -120,10 +119,12 @@ pub(crate) fn review(draft: &mut Draft<'_>) -> Result<(), CommandError> {
     for mut user in draft.view().users_in(key::user_reviews_until(now_ms), REVIEW_BATCH_MAX)? {
         let idle_at_ms = idle_at_ms(draft, &user)?;
         // A suspended user cannot be active, and deletion would end the suspension.
-        let is_exempt = user.state() == UserState::Suspended && has_security_rules(draft)?;
+        let is_exempt =
+            user.state() == UserState::Suspended && draft.has_rule(Rule::SuspendedAccounts)?;
         let is_idle = idle_at_ms <= now_ms && user.role() == Role::None && !is_exempt;
         remove_expired(&mut user, now_ms);
-        if is_idle && (user.found_idle_at_ms >= idle_at_ms || !is_finalized(draft, REWIND_VERSION)?)
+        if is_idle
+            && (user.found_idle_at_ms >= idle_at_ms || !draft.has_rule(Rule::IdleAccountReview)?)
         {
             return delete(draft, &user);
         }

@@ -14,8 +14,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::outbox::warn;
 use crate::quota::LOCK_WARNINGS;
-use crate::version::has_security_rules;
-use crate::{Outcome, UserRejection};
+use crate::{Outcome, Rule, UserRejection};
 
 /// Number of failures allowed without a delay.
 const FREE_FAILURES: u32 = 5;
@@ -122,7 +121,7 @@ pub(crate) fn record_failure(
         }
         // Unauthenticated attackers must not exhaust the daily quota of security notifications.
         is_last
-            && (!has_security_rules(draft)?
+            && (!draft.has_rule(Rule::MessageQuotas)?
                 || LOCK_WARNINGS.try_take(draft, &user.id.to_be_bytes())?)
     };
     store::save(draft, &user)?;

@@ -8,13 +8,12 @@ use raftpool_base::time::HOUR_MS;
 use raftpool_proto::ledger::{ContactState, Pending, User};
 
 use super::following::{coin_of, owns};
-use crate::ACCESS_VERSION;
+use crate::Rule;
 use crate::command::by_user::Change;
 use crate::command::{ChangeByOwner, NotificationEvent};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::outbox::notify_user;
-use crate::version::{has_security_rules, is_finalized};
 
 /// Waiting period for a new recovery method or payee, and the time for which a removed recovery
 /// method still works.
@@ -38,7 +37,7 @@ pub(crate) enum Subject {
 }
 
 /// The restrictions on a subject in addition to authentication and notification.
-pub(crate) struct Rule {
+pub(crate) struct Restrictions {
     /// Whether the change waits for [`DELAY_MS`].
     is_delayed: bool,
     /// Whether the change counts against the daily quota. Changes that lock out an intruder do not,
@@ -47,13 +46,13 @@ pub(crate) struct Rule {
 }
 
 impl Subject {
-    pub(crate) const fn rule(self) -> Rule {
+    pub(crate) const fn restrictions(self) -> Restrictions {
         let (is_delayed, is_counted) = match self {
             Self::Password | Self::Deletion => (false, false),
             Self::SecondFactors | Self::Contacts | Self::Ownership | Self::Payee => (true, true),
             Self::Tokens | Self::MinerSettings => (false, true),
         };
-        Rule { is_delayed, is_counted }
+        Restrictions { is_delayed, is_counted }
     }
 
     /// Returns the subject of a user's change, or `None` if it is not sensitive.
@@ -72,7 +71,9 @@ impl Subject {
             | Change::AddPasskey(_)
             | Change::RemovePasskey(_) => Self::SecondFactors,
             Change::AddContact(_) | Change::RemoveContact(_) => Self::Contacts,
-            Change::ChangeContact(requested) if !requested.is_on && has_security_rules(draft)? => {
+            Change::ChangeContact(requested)
+                if !requested.is_on && draft.has_rule(Rule::SensitiveChanges)? =>
+            {
                 let contacts = draft.view().notification_settings(user.id)?.contacts;
                 let contact = contacts.iter().find(|it| it.id == requested.contact_id);
                 let is_on = contact.is_some_and(|it| it.state() == ContactState::On);
@@ -80,7 +81,7 @@ impl Subject {
             }
             Change::OwnAddress(_) => Self::Ownership,
             Change::UnfollowAddress(miner) if owns(user, miner) => Self::Ownership,
-            Change::UnfollowAddress(miner) if has_security_rules(draft)? => {
+            Change::UnfollowAddress(miner) if draft.has_rule(Rule::SensitiveChanges)? => {
                 let coin = coin_of(draft, user, miner);
                 let referrer = draft.view().in_coin(coin, |view| view.referrer(user.id))?;
                 let referrer = referrer.unwrap_or_default();
@@ -106,8 +107,9 @@ impl Subject {
         draft: &Draft<'_>,
         user: &User,
     ) -> Result<Option<u64>, CommandError> {
-        let waits =
-            self.rule().is_delayed && has_security_rules(draft)? && !is_being_set_up(draft, user)?;
+        let waits = self.restrictions().is_delayed
+            && draft.has_rule(Rule::SensitiveChanges)?
+            && !is_being_set_up(draft, user)?;
         Ok(waits.then(|| draft.time_ms.saturating_add(DELAY_MS)))
     }
 }
@@ -125,7 +127,7 @@ pub(crate) fn changes_other_settings(change: &ChangeByOwner) -> bool {
 /// Counts a new session towards the end of the account's setup.
 pub(super) fn count_session(ledger: &Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     let is_new = ledger.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS;
-    if is_new && user.sessions_opened < 2 && is_finalized(ledger, ACCESS_VERSION)? {
+    if is_new && user.sessions_opened < 2 && ledger.has_rule(Rule::AccountSetup)? {
         user.sessions_opened += 1;
     }
     Ok(())
@@ -158,5 +160,9 @@ pub(crate) fn report(
     user: &User,
     security_payload: NotificationEvent,
 ) -> Result<(), CommandError> {
-    if has_security_rules(draft)? { notify_user(draft, user, security_payload) } else { Ok(()) }
+    if draft.has_rule(Rule::SecurityNotifications)? {
+        notify_user(draft, user, security_payload)
+    } else {
+        Ok(())
+    }
 }

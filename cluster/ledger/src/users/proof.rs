@@ -8,8 +8,7 @@ use crate::command::{LogIn, NotificationEvent, NotificationKind, PasskeyUse, Pro
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::outbox::notify_user;
-use crate::version::has_security_rules;
-use crate::{Outcome, UserRejection};
+use crate::{Outcome, Rule, UserRejection};
 
 pub fn has_second_factor(user: &User) -> bool {
     !user.sealed_totp.is_empty() || !user.passkeys.is_empty()
@@ -33,7 +32,7 @@ pub(crate) fn log_in(draft: &mut Draft<'_>, command: &LogIn) -> Result<Outcome, 
         text: session.label.clone(),
         ..NotificationEvent::default()
     };
-    if has_security_rules(draft)? {
+    if draft.has_rule(Rule::SecurityNotifications)? {
         payload.sealed_origin.clone_from(&session.sealed_origin);
     }
     notify_user(draft, &user, payload)?;

@@ -19,8 +19,7 @@ use crate::error::CommandError;
 use crate::notifications::contacts::check_mailbox;
 use crate::notifications::outbox::warn;
 use crate::text::is_plain;
-use crate::version::has_security_rules;
-use crate::{Outcome, UserRejection};
+use crate::{Outcome, Rule, UserRejection};
 
 pub const PASSKEYS_MAX: usize = 8;
 pub const RECOVERY_CODES_MAX: usize = 10;
@@ -31,8 +30,8 @@ pub(crate) fn reset_password(
 ) -> Result<Outcome, CommandError> {
     let mut user = store::find(draft, command.user_id)?;
     let now_ms = draft.time_ms;
-    let has_security = has_security_rules(draft)?;
-    let is_current = if has_security {
+    let has_policy = draft.has_rule(Rule::SensitiveChanges)?;
+    let is_current = if has_policy {
         accepts_reset(&user, command.secrets_version)
     } else {
         user.secrets_version == command.secrets_version
@@ -60,7 +59,7 @@ pub(crate) fn reset_password(
     check_not_operator(draft, &user)?;
     restore_factors(&mut user, now_ms);
     prove_second_factor(&mut user, &command.proof.clone().unwrap_or_default(), now_ms)?;
-    if has_security {
+    if has_policy {
         securing::recover(draft, &mut user, &command.sealed_password)?;
     } else {
         set_password(draft, &mut user, &command.sealed_password, None)?;

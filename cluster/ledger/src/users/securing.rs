@@ -4,7 +4,7 @@
 //! changes, because removed methods and replaced factors stay valid for that long.
 //!
 //! The ledger cannot distinguish a holder who removed a stolen method from an intruder who removed
-//! the holder's. From [`ACCESS_VERSION`] on, securing an account therefore neither reverts nor
+//! the holder's. From `Rule::SecuredAccounts` on, securing an account therefore neither reverts nor
 //! completes a removal: the method works until its delay ends, and its holder can add it again.
 
 use raftpool_proto::ledger::{FormerAddress, Pending, User};
@@ -21,8 +21,7 @@ use crate::incentives::payees;
 use crate::notifications::contacts;
 use crate::notifications::kinds::security_payload;
 use crate::sales::destination;
-use crate::version::is_finalized;
-use crate::{ACCESS_VERSION, key};
+use crate::{Rule, key};
 
 /// Sets a new password, ends every credential, and reverts the changes that are still pending.
 pub(super) fn secure(
@@ -36,7 +35,7 @@ pub(super) fn secure(
     cancel_pending(draft, user, None)?;
     destination::stop_sales(draft, user)?;
     contacts::restore_removed(draft, user.id)?;
-    if !is_finalized(draft, ACCESS_VERSION)? {
+    if !draft.has_rule(Rule::SecuredAccounts)? {
         restore_addresses(draft, user)?;
     }
     user.credentials.clear();

@@ -18,14 +18,13 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::settings::is_offered;
 use crate::tokens::{self, TOKEN_ID_BYTES};
-use crate::version::is_finalized;
-use crate::{ACCESS_VERSION, Outcome, key, miner_settings};
+use crate::{Outcome, Rule, key, miner_settings};
 
 const REASON: &str = "reverted by securing the account";
 
 /// Records a change before it is applied, if it comes from an account session.
 pub(crate) fn record(ledger: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), CommandError> {
-    if Subject::of_owner_change(command).is_none() || !is_finalized(ledger, ACCESS_VERSION)? {
+    if Subject::of_owner_change(command).is_none() || !ledger.has_rule(Rule::SecuredAccounts)? {
         return Ok(());
     }
     let miner = &command.miner;

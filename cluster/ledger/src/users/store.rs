@@ -3,12 +3,11 @@
 
 use raftpool_proto::ledger::{Reference, User};
 
-use crate::UserRejection;
 use crate::command::{Role, UserState};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
-use crate::version::has_security_rules;
+use crate::{Rule, UserRejection};
 
 pub(crate) fn find(draft: &Draft<'_>, id: u64) -> Result<User, CommandError> {
     Ok(draft.view().user(id)?.ok_or(UserRejection::Unknown("account"))?)
@@ -129,7 +128,7 @@ pub(crate) fn invalidate_all_credentials(draft: &mut Draft<'_>) -> Result<(), Co
 
 /// Rejects operator accounts, which the public site must not reset or delete.
 pub(crate) fn check_not_operator(draft: &Draft<'_>, user: &User) -> Result<(), CommandError> {
-    if user.role() != Role::None && has_security_rules(draft)? {
+    if user.role() != Role::None && draft.has_rule(Rule::SensitiveChanges)? {
         Err(UserRejection::OperatorAccount.into())
     } else {
         Ok(())

@@ -1,13 +1,13 @@
 //! Finalizes a command version, and migrates the records that its rules affect.
 
-use super::{COMMAND_VERSION, FinalizedVersion, is_finalized, supported};
+use super::{COMMAND_VERSION, FinalizedVersion};
 use crate::check::{check_reason, invalid};
 use crate::command::FinalizeVersion;
 use crate::draft::Draft;
 use crate::error::{ApplyError, CommandError};
 use crate::journal::earnings;
 use crate::miners::queue;
-use crate::{Outcome, Rejection, key, sales};
+use crate::{Outcome, Rejection, Rule, key, sales};
 
 /// Raises the finalized version.
 pub(crate) fn apply(
@@ -40,16 +40,14 @@ pub(crate) fn apply(
 
 /// Raises the finalized version to `version` if it is lower.
 pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result<(), CommandError> {
-    if is_finalized(draft, version)? {
+    let before = draft.view().finalized_version()?.version;
+    if version <= before {
         return Ok(());
     }
-    let starts_access_rules =
-        version >= supported::ACCESS_VERSION && !is_finalized(draft, supported::ACCESS_VERSION)?;
-    if starts_access_rules {
+    let starts = |rule: Rule| rule.applies_at(version) && !rule.applies_at(before);
+    if starts(Rule::DestinationSignatures) {
         sales::inherited::start(draft)?;
     }
-    let starts_large_pool_rules = version >= supported::LARGE_POOL_VERSION
-        && !is_finalized(draft, supported::LARGE_POOL_VERSION)?;
     let record = FinalizedVersion {
         version,
         index: draft.entry.index,
@@ -58,11 +56,13 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
         reason: reason.to_owned(),
     };
     draft.put(key::finalized_version(), &record);
-    if starts_access_rules {
+    if starts(Rule::PayeeSignatures) {
         crate::incentives::consent::upgrade(draft)?;
     }
-    if starts_large_pool_rules {
+    if starts(Rule::PayoutQueue) {
         draft.in_each_coin(queue::start_review)?;
+    }
+    if starts(Rule::HourlyEarnings) {
         earnings::start(draft);
     }
     Ok(())

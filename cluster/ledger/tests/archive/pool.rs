@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use raftpool_base::time::DAY_MS;
-use raftpool_ledger::archive::{ARCHIVE_VERSION, ArchivedState, RECORDS_PER_STEP, Segment};
+use raftpool_ledger::Rule;
+use raftpool_ledger::archive::{ArchivedState, RECORDS_PER_STEP, Segment};
 use raftpool_ledger::coin::{CoinId, CoinState};
 use raftpool_ledger::series::Step;
 use raftpool_ledger::testing::{abandon_payout, orphan_block, reserve_payout, set_paused};
@@ -41,7 +42,7 @@ impl Pool {
             ledger.coin = coin;
             ledger.apply_ok(move_funds(Account::Deposits, Account::Reserve, 1 << 46));
         }
-        let history_days = if version < ARCHIVE_VERSION { 0 } else { 100 };
+        let history_days = if !Rule::Archive.applies_at(version) { 0 } else { 100 };
         ledger.apply_ok(change_settings(retention_settings(history_days)));
         let archive = MemoryArchive::default();
         let mut pool = Self { ledger, archive };

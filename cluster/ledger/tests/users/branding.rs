@@ -2,7 +2,7 @@
 
 use raftpool_ledger::branding::{LOGO_BYTES_MAX, headline_of};
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::{TERMS_VERSION, version_needed};
+use raftpool_ledger::{Rule, version_needed};
 
 use super::fixture::*;
 
@@ -42,9 +42,12 @@ fn operators_are_notified_of_changed_texts() {
         let facts = facts.filter(|it| it.security() == SecurityEvent::BrandingChanged);
         facts.map(|it| format!("{}: {}", it.name, it.text)).collect::<Vec<_>>()
     };
-    assert_eq!(notified(TERMS_VERSION, Role::Viewer), ["ann: announcement, terms"]);
-    assert!(notified(TERMS_VERSION, Role::None).is_empty());
-    assert!(notified(TERMS_VERSION - 1, Role::Viewer).is_empty());
+    assert_eq!(
+        notified(Rule::BrandingNotification.version(), Role::Viewer),
+        ["ann: announcement, terms"]
+    );
+    assert!(notified(Rule::BrandingNotification.version(), Role::None).is_empty());
+    assert!(notified(Rule::BrandingNotification.version() - 1, Role::Viewer).is_empty());
 }
 
 #[test]

@@ -5,11 +5,9 @@ use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::command::Provider::Paypal;
 use raftpool_ledger::command::SecurityEvent as Event;
 use raftpool_ledger::notifications::NOTIFICATIONS_MAX;
-use raftpool_ledger::sales::{
-    REVIEW_BATCH_MAX, SALES_VERSION, SaleBlocker, SaleStep, awaits_signature,
-};
+use raftpool_ledger::sales::{REVIEW_BATCH_MAX, SaleBlocker, SaleStep, awaits_signature};
 use raftpool_ledger::users::DELAY_MS;
-use raftpool_ledger::{ACCESS_VERSION, COMMAND_VERSION, version_needed};
+use raftpool_ledger::{COMMAND_VERSION, Rule, version_needed};
 
 use super::fixture::*;
 use super::sales::pending_in;
@@ -23,7 +21,7 @@ fn requested(version: u32) -> TestLedger {
 /// Like `requested`, but with the destination in effect and a fresh session `u`.
 fn in_effect(version: u32) -> TestLedger {
     let mut ledger = requested(version);
-    if version >= ACCESS_VERSION {
+    if Rule::DestinationSignatures.applies_at(version) {
         ledger.apply_ok(sign_destination("a", 7));
     }
     ledger.advance(DELAY_MS);
@@ -80,11 +78,11 @@ fn notifications(ledger: &TestLedger, event: Event) -> Vec<Notification> {
 
 #[test]
 fn a_password_alone_redirects_income_only_before_the_upgrade() {
-    let mut released = requested(SALES_VERSION);
+    let mut released = requested(Rule::Sales.version());
     released.advance(DELAY_MS);
     released.apply_ok(reserve_sale(1, "a"));
 
-    let mut ledger = requested(ACCESS_VERSION);
+    let mut ledger = requested(Rule::DestinationSignatures.version());
     let events = ledger.security_events(1, ledger.now_ms);
     assert_eq!(events, [Event::DestinationAwaited]);
     ledger.apply_ok(confirm_destination("a", 7));
@@ -102,8 +100,8 @@ fn a_password_alone_redirects_income_only_before_the_upgrade() {
 
 #[test]
 fn signature_confirms_one_destination_once_and_keeps_the_delay() {
-    let mut ledger = requested(ACCESS_VERSION);
-    assert_eq!(version_needed(&signature(1)), ACCESS_VERSION);
+    let mut ledger = requested(Rule::DestinationSignatures.version());
+    assert_eq!(version_needed(&signature(1)), Rule::DestinationSignatures.version());
     ledger.assert_invalid(sign_destination("a", 8), "destination_id");
     ledger.assert_invalid(sign_destination("b", 7), "destination_id");
     ledger.apply_ok(signature(1));
@@ -136,13 +134,13 @@ fn securing_reset_or_suspension_stops_sales_until_signed_again() {
         },
     ];
     for stop in stops {
-        let mut released = in_effect(SALES_VERSION);
+        let mut released = in_effect(Rule::Sales.version());
         stop(&mut released);
         assert_eq!(sale_blocker(&released), None);
 
-        let mut inherited = in_effect(SALES_VERSION);
+        let mut inherited = in_effect(Rule::Sales.version());
         inherited.apply_ok(finalize_version(1));
-        for mut ledger in [inherited, in_effect(ACCESS_VERSION)] {
+        for mut ledger in [inherited, in_effect(Rule::DestinationSignatures.version())] {
             ledger.apply_ok(reserve_sale(1, "a"));
             stop(&mut ledger);
             assert_eq!(notifications(&ledger, Event::DestinationStopped).len(), 1);
@@ -166,7 +164,7 @@ fn balance_waits_a_week_after_a_reset_before_it_is_paid_to_the_wallet() {
         assert_eq!(ledger.reset(version, reset_password::By::ContactId(1)), Outcome::Done);
         ledger
     };
-    assert!(is_paid_on_chain(&reset(in_effect(ACCESS_VERSION))));
+    assert!(is_paid_on_chain(&reset(in_effect(Rule::DestinationSignatures.version()))));
     assert!(is_paid_on_chain(&reset(requested(COMMAND_VERSION))));
 
     let mut ledger = reset(in_effect(COMMAND_VERSION));
@@ -199,7 +197,7 @@ fn balance_waits_a_week_after_a_reset_before_it_is_paid_to_the_wallet() {
 
 #[test]
 fn a_signature_from_before_securing_cannot_be_replayed() {
-    let mut ledger = in_effect(ACCESS_VERSION);
+    let mut ledger = in_effect(Rule::DestinationSignatures.version());
     ledger.apply_ok(signature(1));
     ledger.apply_ok(secure("u"));
     ledger.assert_rejected(signature(1), Rejection::ChallengeUsed);
@@ -207,7 +205,7 @@ fn a_signature_from_before_securing_cannot_be_replayed() {
 
 #[test]
 fn securing_removes_a_destination_for_which_the_wallet_never_signed() {
-    let mut ledger = requested(ACCESS_VERSION);
+    let mut ledger = requested(Rule::DestinationSignatures.version());
     ledger.advance(DELAY_MS);
     ledger.log_in("u");
     ledger.apply_ok(secure("u"));
@@ -216,7 +214,7 @@ fn securing_removes_a_destination_for_which_the_wallet_never_signed() {
 
 #[test]
 fn suspended_account_is_notified_and_cannot_resume_sales() {
-    let mut ledger = in_effect(ACCESS_VERSION);
+    let mut ledger = in_effect(Rule::DestinationSignatures.version());
     ledger.apply_ok(manage_user(1, Action::Suspend(true)));
     ledger.assert_rejected(signature(1), Suspended);
     claim_all(&mut ledger, 0);
@@ -225,7 +223,7 @@ fn suspended_account_is_notified_and_cannot_resume_sales() {
 
 #[test]
 fn the_wallet_removes_a_destination_and_the_account_keeps_the_address() {
-    let mut ledger = in_effect(ACCESS_VERSION);
+    let mut ledger = in_effect(Rule::DestinationSignatures.version());
     let removal = |session_hash| {
         Body::ChangeByOwner(ChangeByOwner {
             miner: "a".into(),
@@ -237,7 +235,7 @@ fn the_wallet_removes_a_destination_and_the_account_keeps_the_address() {
     let other_session = hash(&ledger.register(2));
     ledger.assert_rejected(removal(other_session), Rejection::OwnerSessionExpired);
     let removal = removal(ledger.sign("a").owner_session_hash);
-    assert_eq!(version_needed(&removal), ACCESS_VERSION);
+    assert_eq!(version_needed(&removal), Rule::DestinationSignatures.version());
     ledger.apply_ok(removal);
     assert!(is_paid_on_chain(&ledger));
     assert_eq!(notifications(&ledger, Event::DestinationRemoved).len(), 1);
@@ -246,15 +244,15 @@ fn the_wallet_removes_a_destination_and_the_account_keeps_the_address() {
 
 #[test]
 fn finalizing_keeps_only_the_destinations_that_are_in_effect() {
-    let mut kept = in_effect(SALES_VERSION);
+    let mut kept = in_effect(Rule::Sales.version());
     kept.apply_ok(finalize_version(1));
     kept.apply_ok(finalize_version(1));
     assert_eq!(notifications(&kept, Event::DestinationKept).len(), 1);
     assert_eq!(sale_blocker(&kept), None);
 
-    let mut suspended = in_effect(SALES_VERSION);
+    let mut suspended = in_effect(Rule::Sales.version());
     suspended.apply_ok(manage_user(1, Action::Suspend(true)));
-    for mut ledger in [requested(SALES_VERSION), suspended] {
+    for mut ledger in [requested(Rule::Sales.version()), suspended] {
         ledger.apply_ok(finalize_version(1));
         assert_eq!(notifications(&ledger, Event::DestinationStopped).len(), 1);
         ledger.advance(DELAY_MS);
@@ -264,7 +262,7 @@ fn finalizing_keeps_only_the_destinations_that_are_in_effect() {
 
 #[test]
 fn many_inherited_destinations_are_reviewed_in_steps_and_each_once() {
-    let mut ledger = requested(SALES_VERSION);
+    let mut ledger = requested(Rule::Sales.version());
     let count = 2 * REVIEW_BATCH_MAX + 1;
     for number in 1..count {
         let miner = format!("m{number}");
@@ -289,8 +287,8 @@ fn many_inherited_destinations_are_reviewed_in_steps_and_each_once() {
 #[test]
 fn destination_notification_is_crowded_out_only_before_the_upgrade() {
     for (version, event, expected) in [
-        (SALES_VERSION, Event::DestinationChanged, vec![]),
-        (ACCESS_VERSION, Event::DestinationAwaited, vec![1]),
+        (Rule::Sales.version(), Event::DestinationChanged, vec![]),
+        (Rule::DestinationSignatures.version(), Event::DestinationAwaited, vec![1]),
     ] {
         let mut ledger = in_effect(version);
         for number in 0..34 {
@@ -310,7 +308,7 @@ fn destination_notification_is_crowded_out_only_before_the_upgrade() {
 
 #[test]
 fn destination_changes_are_rate_limited_and_always_notified() {
-    let mut ledger = in_effect(ACCESS_VERSION);
+    let mut ledger = in_effect(Rule::DestinationSignatures.version());
     let accepted = ledger.count_until_limit(|_, id| sample_destination("u", "a", Paypal, id));
     assert_eq!(accepted, 20);
     assert_eq!(notifications(&ledger, Event::DestinationAwaited).len(), 21);
@@ -319,7 +317,7 @@ fn destination_changes_are_rate_limited_and_always_notified() {
 
 #[test]
 fn a_full_outbox_rejects_a_new_destination_and_still_reports_a_removal() {
-    let mut ledger = in_effect(ACCESS_VERSION);
+    let mut ledger = in_effect(Rule::DestinationSignatures.version());
     let shift = |ledger: &mut TestLedger, by: i64| {
         let mut outbox = ledger.view().outbox().unwrap();
         outbox.notices = outbox.notices.strict_add_signed(by);
@@ -336,7 +334,7 @@ fn a_full_outbox_rejects_a_new_destination_and_still_reports_a_removal() {
 
 #[test]
 fn destination_sms_over_the_pool_limit_is_deferred_to_the_next_day() {
-    let mut ledger = in_effect(ACCESS_VERSION);
+    let mut ledger = in_effect(Rule::DestinationSignatures.version());
     ledger.apply_ok(add_contact("u", 2, Channel::Sms, b"phone"));
     ledger.apply_ok(confirm_contact(1, 2));
     ledger.apply_ok(sample_destination("u", "a", Paypal, 8));

@@ -3,7 +3,7 @@
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::luck::BlockCount;
 use raftpool_ledger::testing::{credit_shares, orphan_block, sample_share};
-use raftpool_ledger::{BLOCK_SCORE, TERMS_VERSION};
+use raftpool_ledger::{BLOCK_SCORE, Rule};
 
 use super::fixture::*;
 
@@ -32,7 +32,7 @@ fn findings(pool: &TestLedger) -> Vec<(Option<String>, BlockCount)> {
 
 #[test]
 fn work_of_50_blocks_without_a_block_names_the_address_for_three_days() {
-    let mut pool = TestLedger::of_version(TERMS_VERSION);
+    let mut pool = TestLedger::of_version(Rule::Luck.version());
     for number in 1..=50 {
         withhold(&mut pool, "cheat", 1);
         find(&mut pool, "honest", number, 0);
@@ -51,14 +51,14 @@ fn work_of_50_blocks_without_a_block_names_the_address_for_three_days() {
 
 #[test]
 fn withholding_under_many_addresses_is_reported_for_the_pool() {
-    let mut pool = TestLedger::of_version(TERMS_VERSION);
+    let mut pool = TestLedger::of_version(Rule::Luck.version());
     (0..50).for_each(|number| withhold(&mut pool, &format!("cheat{number}"), 1));
     assert_eq!(findings(&pool), [(None, count(40, 0))]);
 }
 
 #[test]
 fn orphaned_blocks_count_as_missing_only_if_they_were_late() {
-    let mut pool = TestLedger::of_version(TERMS_VERSION);
+    let mut pool = TestLedger::of_version(Rule::Luck.version());
     for number in 1..=50 {
         find(&mut pool, "late", number, 30);
         find(&mut pool, "prompt", 100 + number, 0);
@@ -72,7 +72,7 @@ fn orphaned_blocks_count_as_missing_only_if_they_were_late() {
 
 #[test]
 fn luck_is_not_stored_before_its_version_is_finalized() {
-    let mut pool = TestLedger::of_version(TERMS_VERSION - 1);
+    let mut pool = TestLedger::of_version(Rule::Luck.version() - 1);
     withhold(&mut pool, "cheat", 50);
     find(&mut pool, "cheat", 1, 0);
     assert_eq!(pool.view().miner_luck("cheat").unwrap(), None);

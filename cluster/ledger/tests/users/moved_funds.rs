@@ -2,7 +2,7 @@
 //! (guarantee P13).
 
 use raftpool_base::time::DAY_MS;
-use raftpool_ledger::ACCESS_VERSION;
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::Account::{Bonus, Deposits, FeesPplns, Mature};
 use raftpool_ledger::sales::awaits_approval;
 use raftpool_ledger::testing::{move_miner_funds, report_block, reserve_payout, sample_payee};
@@ -51,9 +51,9 @@ pub fn by_owner(pool: &mut TestLedger, body: Body) {
     assert_eq!(act(pool, 10, body), Outcome::Done);
 }
 
-/// Runs `scenario` under the command version before `ACCESS_VERSION`, and under `ACCESS_VERSION`.
+/// Runs `scenario` under the command version before `Rule::MovedFunds`, and under `Rule::MovedFunds`.
 pub fn before_and_after<T>(scenario: impl Fn(u32) -> T) -> [T; 2] {
-    [ACCESS_VERSION - 1, ACCESS_VERSION].map(scenario)
+    [Rule::MovedFunds.version() - 1, Rule::MovedFunds.version()].map(scenario)
 }
 
 /// Sets up `a` to be paid through PayPal at 1 USD per coin, in sales of at most 9.80 USD.
@@ -65,7 +65,7 @@ pub fn sell_through_paypal(pool: &mut TestLedger) {
     pool.apply_ok(sample_price("USD", 1_000_000_000, pool.now_ms));
     pool.log_in("seller");
     pool.apply_ok(sample_destination("seller", "a", Provider::Paypal, 7));
-    if pool.view().finalized_version().unwrap().version >= ACCESS_VERSION {
+    if pool.view().has_rule(Rule::MovedFunds).unwrap() {
         pool.apply_ok(sign_destination("a", 7));
     }
     pool.advance(DELAY_MS);
@@ -152,7 +152,7 @@ fn payout_names_who_moved_how_much_from_whom() {
     let give = |miner, coins| move_miner_funds(FeesPplns, Mature, miner, coins * COIN);
     let advance = |coins| move_miner_funds(Deposits, Mature, "own", coins * COIN);
     let explained = |before: &[Body], after: &[Body]| {
-        let mut pool = with_operators(ACCESS_VERSION, two_approvals());
+        let mut pool = with_operators(Rule::MovedFunds.version(), two_approvals());
         pool.apply_ok(credit("own", 30 * COIN));
         before.iter().for_each(|body| by_owner(&mut pool, body.clone()));
         let balance_atomic = pool.view().miner("own").unwrap().unwrap().balance_atomic;
@@ -317,12 +317,12 @@ fn bonus_funded_or_narrowed_by_an_owner_counts_as_moved_funds() {
     }
     let ordinary: fn(&mut TestLedger) =
         |pool| pool.apply_ok(move_funds(Deposits, Bonus, 160 * COIN));
-    assert_eq!(paid(ACCESS_VERSION, ordinary), 4);
+    assert_eq!(paid(Rule::MovedFunds.version(), ordinary), 4);
 }
 
 #[test]
 fn delaying_a_payout_or_crediting_during_one_gains_nothing() {
-    let mut pool = with_operators(ACCESS_VERSION, two_approvals());
+    let mut pool = with_operators(Rule::MovedFunds.version(), two_approvals());
     let (earned, _) = reserve(&mut pool, "b", LIMIT);
     by_owner(&mut pool, move_miner_funds(Deposits, Mature, "b", 2 * LIMIT));
     send(&mut pool, earned);
@@ -336,7 +336,7 @@ fn delaying_a_payout_or_crediting_during_one_gains_nothing() {
 
 #[test]
 fn earnings_are_exempt_and_approval_does_not_reset_the_limit() {
-    let mut pool = with_operators(ACCESS_VERSION, two_approvals());
+    let mut pool = with_operators(Rule::MovedFunds.version(), two_approvals());
     pool.apply_ok(credit("c", 2 * LIMIT));
     by_owner(&mut pool, move_miner_funds(Deposits, Mature, "c", LIMIT));
     by_owner(&mut pool, move_miner_funds(Deposits, Mature, "own", 2 * LIMIT));
@@ -356,7 +356,7 @@ fn earnings_are_exempt_and_approval_does_not_reset_the_limit() {
 
 #[test]
 fn small_reversed_and_cancelled_corrections_need_no_approval() {
-    let mut pool = with_operators(ACCESS_VERSION, two_approvals());
+    let mut pool = with_operators(Rule::MovedFunds.version(), two_approvals());
     by_owner(&mut pool, move_miner_funds(Deposits, Mature, "b", 100 * COIN));
     let reversal = reverse(pool.index);
     by_owner(&mut pool, reversal);
@@ -369,7 +369,7 @@ fn small_reversed_and_cancelled_corrections_need_no_approval() {
 
 #[test]
 fn moves_via_admin_socket_or_with_one_approval_are_not_tracked() {
-    let mut pool = with_operators(ACCESS_VERSION, two_approvals());
+    let mut pool = with_operators(Rule::MovedFunds.version(), two_approvals());
     assert_eq!(unapproved_payouts(&mut pool, "b", 3), 3);
     pool.apply_ok(change_settings(Settings { payout_two_approvals: false, ..two_approvals() }));
     by_owner(&mut pool, move_miner_funds(Deposits, Mature, "c", 3 * LIMIT));

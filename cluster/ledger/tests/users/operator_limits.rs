@@ -1,7 +1,7 @@
 //! Tests of the changes that a single operator account cannot make on its own (guarantee P13).
 
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
-use raftpool_ledger::ACCESS_VERSION;
+use raftpool_ledger::Rule;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::sales::SaleBlocker;
 use raftpool_ledger::users::DELAY_MS;
@@ -73,7 +73,7 @@ fn limits_fees_and_incentives_are_relaxed_only_on_the_admin_socket() {
         assert_eq!(rejected, [None, Some(name)]);
 
         let one_approval = Settings { payout_two_approvals: false, ..limited() };
-        let mut pool = with_operators(ACCESS_VERSION, one_approval);
+        let mut pool = with_operators(Rule::RestrictedSettings.version(), one_approval);
         let change = edited(&pool, edit);
         by_owner(&mut pool, change);
     }
@@ -88,7 +88,7 @@ fn an_owner_can_still_tighten_limits_and_lower_fees() {
         |it| it.gateway = None,
         |it| it.set_operator_second_factor(SecondFactorRule::Required),
     ];
-    let mut pool = with_operators(ACCESS_VERSION, limited());
+    let mut pool = with_operators(Rule::RestrictedSettings.version(), limited());
     for edit in edits {
         let change = edited(&pool, edit);
         by_owner(&mut pool, change);
@@ -138,7 +138,7 @@ fn appointed_approver_needs_confirmation_on_the_admin_socket() {
 
 #[test]
 fn two_approvals_in_any_coin_protect_roles_and_the_2fa_rule() {
-    let mut pool = with_strict_second_coin(ACCESS_VERSION);
+    let mut pool = with_strict_second_coin(Rule::RestrictedSettings.version());
     let optional = edited(&pool, |it| {
         it.set_operator_second_factor(SecondFactorRule::Optional);
     });
@@ -188,7 +188,7 @@ fn first_2fa_method_unlocks_the_panel_after_delay_or_confirmation() {
     let at_once = before_and_after(|version| hold_b(&mut with_new_factor(version)));
     assert_eq!(at_once, [Outcome::Done, pending()]);
 
-    let mut pool = with_new_factor(ACCESS_VERSION);
+    let mut pool = with_new_factor(Rule::RestrictedSettings.version());
     let warnings = pool.security_events(1, pool.now_ms);
     assert_eq!(warnings, [SecurityEvent::OperatorFactorAdded]);
     let mut confirmed = pool.clone();
@@ -252,7 +252,7 @@ fn worse_sale_terms_are_announced_48_hours_in_advance() {
     for edits in [&[harsh][..], &[remove, harsh]] {
         let at_once = before_and_after(|version| sale_blocker(&selling(version, edits)));
         assert_eq!(at_once, [None, Some(SaleBlocker::Waiting)]);
-        let mut pool = selling(ACCESS_VERSION, edits);
+        let mut pool = selling(Rule::RestrictedSettings.version(), edits);
         let warnings = pool.security_events(1, pool.now_ms);
         assert_eq!(warnings, [SecurityEvent::SaleTermsChanged]);
         pool.advance(DELAY_MS - 1);
@@ -260,7 +260,7 @@ fn worse_sale_terms_are_announced_48_hours_in_advance() {
         pool.advance(1);
         pool.apply_ok(reserve_sale(1, "a"));
     }
-    let pool = selling(ACCESS_VERSION, &[|it| terms(it).fee_minor = 0]);
+    let pool = selling(Rule::RestrictedSettings.version(), &[|it| terms(it).fee_minor = 0]);
     assert_eq!(sale_blocker(&pool), None);
     assert_eq!(pool.security_events(1, pool.now_ms), []);
 }

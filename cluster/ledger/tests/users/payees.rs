@@ -2,11 +2,11 @@
 
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::users::DELAY_MS;
-use raftpool_ledger::{ACCESS_VERSION, version_needed};
+use raftpool_ledger::{Rule, version_needed};
 
 use super::fixture::*;
 
-const RELEASED: u32 = ACCESS_VERSION - 1;
+const RELEASED: u32 = Rule::PayeeSignatures.version() - 1;
 
 /// Applies `change` in a new session, as anyone with the password could.
 fn as_holder(ledger: &mut TestLedger, change: Change) {
@@ -69,7 +69,7 @@ fn earn(ledger: &mut TestLedger) -> String {
 
 #[test]
 fn a_password_alone_redirects_commissions_only_before_the_upgrade() {
-    let paid = [RELEASED, ACCESS_VERSION].map(|version| {
+    let paid = [RELEASED, Rule::PayeeSignatures.version()].map(|version| {
         let mut ledger = TestLedger::established(version);
         ledger.log_in("intruder");
         ledger.own("intruder", "b");
@@ -86,7 +86,7 @@ fn a_password_alone_redirects_commissions_only_before_the_upgrade() {
 fn removing_the_payee_or_securing_a_new_one_does_not_avoid_its_signature() {
     let routes: [fn(&mut TestLedger); 2] = [|ledger| remove(ledger, "a"), secure];
     for route in routes {
-        for (version, expected) in [(RELEASED, "b"), (ACCESS_VERSION, "")] {
+        for (version, expected) in [(RELEASED, "b"), (Rule::PayeeSignatures.version(), "")] {
             let mut ledger = without_code(version);
             ledger.advance(DAY_MS);
             choose(&mut ledger, "a");
@@ -94,7 +94,7 @@ fn removing_the_payee_or_securing_a_new_one_does_not_avoid_its_signature() {
             secure(&mut ledger);
             choose(&mut ledger, "b");
             assert_eq!(payee_after_delay(&mut ledger), expected);
-            if version == ACCESS_VERSION {
+            if version == Rule::PayeeSignatures.version() {
                 ledger.apply_ok(sign_payee(1, "a", "b"));
                 assert_eq!(ledger.payee(), "b");
             }
@@ -104,7 +104,7 @@ fn removing_the_payee_or_securing_a_new_one_does_not_avoid_its_signature() {
 
 #[test]
 fn a_new_account_needs_the_signature_too() {
-    for (version, expected) in [(RELEASED, "b"), (ACCESS_VERSION, "a")] {
+    for (version, expected) in [(RELEASED, "b"), (Rule::PayeeSignatures.version(), "a")] {
         let mut ledger = without_code(version);
         ledger.apply_ok(follow_address("s", "b"));
         ledger.apply_ok(set_payee("s", "a"));
@@ -115,7 +115,7 @@ fn a_new_account_needs_the_signature_too() {
 
 #[test]
 fn the_removed_payee_can_be_selected_again_without_a_signature() {
-    let mut ledger = TestLedger::established(ACCESS_VERSION);
+    let mut ledger = TestLedger::established(Rule::PayeeSignatures.version());
     remove(&mut ledger, "a");
     choose(&mut ledger, "a");
     assert_eq!(payee_after_delay(&mut ledger), "a");
@@ -123,7 +123,7 @@ fn the_removed_payee_can_be_selected_again_without_a_signature() {
 
 #[test]
 fn a_new_payee_needs_both_the_previous_ones_signature_and_the_delay() {
-    let mut ledger = TestLedger::established(ACCESS_VERSION);
+    let mut ledger = TestLedger::established(Rule::PayeeSignatures.version());
     let since_ms = ledger.now_ms;
     ledger.work("c", &["w"]);
     choose(&mut ledger, "b");
@@ -148,7 +148,7 @@ fn a_new_payee_needs_both_the_previous_ones_signature_and_the_delay() {
 
 #[test]
 fn signature_confirms_one_payee_change_once() {
-    let mut ledger = TestLedger::established(ACCESS_VERSION);
+    let mut ledger = TestLedger::established(Rule::PayeeSignatures.version());
     ledger.work("c", &["w"]);
     choose(&mut ledger, "b");
     ledger.apply_ok(sign_payee(1, "a", "b"));
@@ -161,7 +161,7 @@ fn signature_confirms_one_payee_change_once() {
 
 #[test]
 fn securing_cancels_an_unsigned_payee_of_any_age() {
-    let mut ledger = TestLedger::established(ACCESS_VERSION);
+    let mut ledger = TestLedger::established(Rule::PayeeSignatures.version());
     choose(&mut ledger, "b");
     ledger.advance(30 * DAY_MS);
     secure(&mut ledger);
@@ -172,14 +172,14 @@ fn securing_cancels_an_unsigned_payee_of_any_age() {
 
 #[test]
 fn only_the_admin_socket_replaces_the_signature() {
-    let mut ledger = TestLedger::established(ACCESS_VERSION);
+    let mut ledger = TestLedger::established(Rule::PayeeSignatures.version());
     choose(&mut ledger, "b");
     let owner = ledger.register(2);
     ledger.apply_ok(manage_user(2, Action::SetRole(Role::Owner.into())));
     ledger.apply_ok(log_in(2, CredentialKind::PanelSession, "panel"));
     ledger.author = owner;
     for body in [confirm("b"), sign_payee(1, "a", "b")] {
-        assert_eq!(version_needed(&body), ACCESS_VERSION);
+        assert_eq!(version_needed(&body), Rule::PayeeSignatures.version());
         ledger.assert_rejected(as_operator("panel", body), SocketOnly);
     }
     ledger.assert_invalid(confirm("c"), "payee");

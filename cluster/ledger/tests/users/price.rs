@@ -1,7 +1,7 @@
 //! Tests of the coin's price. An expired or held price is never the current price.
 
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
-use raftpool_ledger::{ACCESS_VERSION, view};
+use raftpool_ledger::{Rule, view};
 
 use super::fixture::*;
 
@@ -260,11 +260,11 @@ fn in_panel(ledger: &TestLedger, action: PriceAction) -> Body {
 
 #[test]
 fn panel_can_override_but_not_report_a_price_from_version_12() {
-    let mut earlier = with_owner(ACCESS_VERSION - 1);
+    let mut earlier = with_owner(Rule::PanelPrice.version() - 1);
     earlier.assert_rejected(in_panel(&earlier, PriceAction::Override), SocketOnly);
     assert!(!earlier.view().is_price_set_in_panel().unwrap());
 
-    let mut ledger = with_owner(ACCESS_VERSION);
+    let mut ledger = with_owner(Rule::PanelPrice.version());
     ledger.assert_rejected(in_panel(&ledger, PriceAction::Report), SocketOnly);
     ledger.apply_ok(in_panel(&ledger, PriceAction::Override));
     assert_eq!(current(&ledger), Some(100));
@@ -285,7 +285,7 @@ fn two_approvals_restrict_price_changes_to_the_command_line() {
         change_settings(two(None, sample_settings())),
         add_coin(sample_coin(), two(Some(5), sample_coin_settings())),
     ] {
-        let mut ledger = with_owner(ACCESS_VERSION);
+        let mut ledger = with_owner(Rule::PanelPrice.version());
         ledger.apply_ok(requirement);
         for action in [PriceAction::Override, PriceAction::Accept, PriceAction::Clear] {
             let Outcome::Rejected(rejection) = ledger.run(in_panel(&ledger, action)) else {

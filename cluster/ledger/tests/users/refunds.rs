@@ -1,9 +1,9 @@
 //! Tests of refunded payments and of attempts that had no effect.
 
 use raftpool_base::time::DAY_MS;
-use raftpool_ledger::ACCESS_VERSION;
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::SaleState as State;
-use raftpool_ledger::sales::{SALES_VERSION, Sale};
+use raftpool_ledger::sales::Sale;
 use raftpool_ledger::testing::move_miner_funds;
 
 use super::fixture::*;
@@ -16,7 +16,7 @@ const NET_MINOR: u64 = 1_431;
 /// Returns a ledger in which sale 1 holds the 15 coins of `a` and its first attempt is committed.
 fn sending(version: u32) -> TestLedger {
     let mut ledger = pending_in(version, sample_settings());
-    if version >= ACCESS_VERSION {
+    if Rule::Refunds.applies_at(version) {
         ledger.apply_ok(sign_destination("a", 7));
     }
     ledger.apply_ok(confirm_destination("a", 7));
@@ -48,9 +48,10 @@ fn withdraw_bought(ledger: &mut TestLedger) {
 
 #[test]
 fn refund_of_withdrawn_coins_is_uncovered_only_before_the_upgrade() {
-    for (version, state, credited) in
-        [(SALES_VERSION, State::Reversed, 15 * COIN), (ACCESS_VERSION, State::Paid, 0)]
-    {
+    for (version, state, credited) in [
+        (Rule::Sales.version(), State::Reversed, 15 * COIN),
+        (Rule::Refunds.version(), State::Paid, 0),
+    ] {
         for result in [SaleResult::Reversed, SaleResult::Failed] {
             let mut ledger = paid(version);
             withdraw_bought(&mut ledger);
@@ -70,7 +71,7 @@ fn refund_buys_at_the_current_price_up_to_the_amount_sold() {
         (500_000_000, NET_MINOR, 15 * COIN),
         (500_000_000, NET_MINOR / 3, 5 * COIN),
     ] {
-        let mut ledger = paid(ACCESS_VERSION);
+        let mut ledger = paid(Rule::Refunds.version());
         ledger.apply_ok(note_refund(1, refunded_minor));
         assert_eq!(ledger.view().refunded_sales().unwrap(), [sale(&ledger)]);
         ledger.advance(31 * DAY_MS);
@@ -89,7 +90,7 @@ fn refund_buys_at_the_current_price_up_to_the_amount_sold() {
 
 #[test]
 fn an_operator_credits_only_coins_that_the_pool_has() {
-    let mut ledger = paid(ACCESS_VERSION);
+    let mut ledger = paid(Rule::Refunds.version());
     ledger.assert_invalid(settle_refund(1, NET_MINOR, Account::Bought), "sale_id");
     withdraw_bought(&mut ledger);
     ledger.apply_ok(note_refund(1, 2 * NET_MINOR));
@@ -108,7 +109,7 @@ fn an_operator_credits_only_coins_that_the_pool_has() {
 
 #[test]
 fn undoing_a_sale_discards_its_unsettled_refund() {
-    let mut ledger = paid(ACCESS_VERSION);
+    let mut ledger = paid(Rule::Refunds.version());
     ledger.apply_ok(record_sale_result(1, SaleResult::Reversed));
     ledger.apply_ok(resolve_sale(1, State::Paid, State::Returned));
     ledger.assert_invalid(settle_refund(1, NET_MINOR, Account::Bought), "sale_id");
@@ -124,7 +125,7 @@ fn declined_sale_is_returned_only_if_earlier_attempts_had_no_effect() {
         ([1, 1], State::Unknown),
         ([2, 2], State::Unknown),
     ] {
-        let mut ledger = sending(ACCESS_VERSION);
+        let mut ledger = sending(Rule::Refunds.version());
         for (attempt_without_effect, next) in without_effect.into_iter().zip(2..) {
             let retrying = RecordSaleResult {
                 term: 1,

@@ -2,9 +2,10 @@
 //! and coins).
 
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::Provider::{Paypal, Stripe};
 use raftpool_ledger::command::SaleState as State;
-use raftpool_ledger::sales::{SALES_VERSION, Sale, SaleBlocker, SaleStep, awaits_approval};
+use raftpool_ledger::sales::{Sale, SaleBlocker, SaleStep, awaits_approval};
 use raftpool_ledger::testing::{move_miner_funds, set_paused};
 use raftpool_ledger::users::DELAY_MS;
 
@@ -301,7 +302,7 @@ fn rewind_does_not_extend_an_idempotency_keys_lifetime() {
 /// Returns a backup from the first version that supports sales, with the destination of `a` in
 /// effect.
 fn older_backup() -> TestLedger {
-    let mut ledger = pending_in(SALES_VERSION, sample_settings());
+    let mut ledger = pending_in(Rule::Sales.version(), sample_settings());
     ledger.advance(DELAY_MS);
     ledger
 }
@@ -412,7 +413,7 @@ fn restore_logged_by_the_previous_version_keeps_its_old_effects() {
     let mut ledger = older_backup();
     sell(&mut ledger, 1, SaleResult::Paid);
     let bought = sale(&ledger, 1).amount_atomic;
-    restore_with(&mut ledger, SALES_VERSION);
+    restore_with(&mut ledger, Rule::Sales.version());
     assert_eq!(ledger.security_events(1, ledger.now_ms), []);
     assert!(ledger.view().is_paid_in_fiat("a").unwrap());
     pause_until_reconciled(&mut ledger);

@@ -4,14 +4,14 @@
 use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::users::DELAY_MS;
-use raftpool_ledger::{ACCESS_VERSION, COMMAND_VERSION, version_needed};
+use raftpool_ledger::{COMMAND_VERSION, Rule, version_needed};
 use reset_password::By;
 
 use super::fixture::*;
 
 #[track_caller]
 fn happens_only_before_version_12(happens: impl Fn(u32) -> bool) {
-    assert_eq!([11, ACCESS_VERSION].map(happens), [true, false]);
+    assert_eq!([11, Rule::SecuredAccounts.version()].map(happens), [true, false]);
 }
 
 fn secure(ledger: &mut TestLedger) {
@@ -98,7 +98,7 @@ fn securing_removes_methods_even_when_the_quota_is_exhausted() {
     assert!(!ledger.try_apply(as_user("holder", Change::RemoveContact(1))));
     ledger.assert_rejected(change(secure_and_remove()), StepUpNeeded);
     let command = as_user("holder", secure_and_remove());
-    assert_eq!(version_needed(&command), ACCESS_VERSION);
+    assert_eq!(version_needed(&command), Rule::SecuredAccounts.version());
     ledger.apply_ok(command);
     assert!(!ledger.authenticates("intruder"));
     ledger.advance(DELAY_MS);
@@ -221,7 +221,7 @@ fn take_over(ledger: &mut TestLedger) {
 fn securing_and_resets_revert_tokens_and_thresholds_in_every_coin() {
     let own = (500_000, Scheme::Unspecified, false, vec!["rig".to_owned()]);
     let attackers = (3_000_000, Scheme::Solo, true, vec!["two".to_owned()]);
-    for (version, expected) in [(11, attackers), (ACCESS_VERSION, own)] {
+    for (version, expected) in [(11, attackers), (Rule::SecuredAccounts.version(), own)] {
         for is_reset in [false, true] {
             let mut ledger = with_terms(version);
             take_over(&mut ledger);

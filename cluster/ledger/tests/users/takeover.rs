@@ -2,7 +2,7 @@
 //! sensitive change. If the owner secures the account within the delay, the attacker retains no
 //! access and is paid nothing.
 
-use raftpool_ledger::ACCESS_VERSION;
+use raftpool_ledger::Rule;
 use raftpool_ledger::users::DELAY_MS;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -149,7 +149,7 @@ fn take_over(seed: u64, version: u32) {
     assert_eq!(secured, Outcome::Done, "seed {seed}");
     it.assert_locked_out();
     let mut contact_id = 1;
-    if version >= ACCESS_VERSION {
+    if Rule::SecuredAccounts.applies_at(version) {
         it.assert_terms_are_reverted();
         contact_id = it.add_removed_methods();
     }
@@ -166,6 +166,6 @@ fn securing_in_time_locks_out_the_attacker_and_pays_them_nothing() {
     let seed = raftpool_testkit::seed(7);
     for seed in seed..seed + 500 {
         println!("seed {seed}");
-        take_over(seed, [6, ACCESS_VERSION][seed as usize % 2]);
+        take_over(seed, [6, Rule::SecuredAccounts.version()][seed as usize % 2]);
     }
 }

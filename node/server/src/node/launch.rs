@@ -20,7 +20,7 @@ use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::coin::{CoinCluster, CoinParams};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AddCoin, Settings};
-use raftpool_ledger::{COINS_VERSION, Cluster, Outcome};
+use raftpool_ledger::{Cluster, Outcome, Rule};
 use raftpool_payout::BackedUp;
 use raftpool_raft::RaftNode;
 use raftpool_stratum::Availability;
@@ -165,10 +165,9 @@ impl Launcher {
             coin.record_waiting("the pool does not mine this coin".into());
             return Ok(None);
         };
-        if self.raft.finalized_version()?.version < COINS_VERSION {
-            coin.record_waiting(format!(
-                "waiting for command version {COINS_VERSION} to be finalized"
-            ));
+        let needed = Rule::Coins.version();
+        if self.raft.finalized_version()?.version < needed {
+            coin.record_waiting(format!("waiting for command version {needed} to be finalized"));
             return Ok(None);
         }
         // A node without a wallet waits here until one with a wallet has added the coin.

@@ -15,10 +15,10 @@ use raftpool_leader::{ControlLoop, Next};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::Price;
 use raftpool_ledger::price::{
-    JUMP_PERCENT_MAX, PRICE_VERSION, Prices, format_nano, format_price, is_jump, jump_origin_nano,
+    JUMP_PERCENT_MAX, Prices, format_nano, format_price, is_jump, jump_origin_nano,
 };
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, StateError};
+use raftpool_ledger::{Clock, Cluster, Rule, StateError};
 use tokio::time::Instant;
 
 use super::coin::NodeCoin;
@@ -151,7 +151,7 @@ impl Snapshot {
             None => None,
         };
         Ok(Self {
-            is_supported: view.finalized_version()?.version >= PRICE_VERSION,
+            is_supported: view.has_rule(Rule::Prices)?,
             current,
             reference,
             prices: view.prices()?,

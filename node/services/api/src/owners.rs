@@ -31,7 +31,7 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::owners::{SESSION_PREFIX, session_hash};
 use raftpool_ledger::users::followed;
-use raftpool_ledger::{Rejection, UserRejection, compose};
+use raftpool_ledger::{Rejection, Rule, UserRejection, compose};
 
 use crate::accounts::Caller;
 use crate::http::app::App;
@@ -50,8 +50,6 @@ pub(crate) const SESSION_LIFETIME_MS: u64 = 1_800_000;
 const SESSION_CHARS: usize = SESSION_PREFIX.len() + 43;
 /// Maximum length of a signature that is passed to a coin for verification.
 const SIGNATURE_BYTES_MAX: usize = 512;
-/// First command version in which all nodes accept challenges that name a site.
-const SITES_SINCE_VERSION: u32 = 3;
 
 /// Evidence that the owner signed a challenge that is currently valid for this pool.
 #[derive(Clone, Copy)]
@@ -381,7 +379,7 @@ async fn pool_identity(app: &App, miner: &str) -> Result<At<PoolIdentity>, Probl
     let wanted = miner.to_owned();
     let found = app.private.read(None, move |view| {
         let (miner, settings) = (view.miner(&wanted)?, view.settings()?);
-        let names_sites = view.finalized_version()?.version >= SITES_SINCE_VERSION;
+        let names_sites = view.has_rule(Rule::SiteChallenges)?;
         Ok(miner
             .and(settings)
             .map(|settings| PoolIdentity { address: settings.pool_address, names_sites }))

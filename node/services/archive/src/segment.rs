@@ -3,11 +3,11 @@
 
 use std::fs::File;
 
-use raftpool_ledger::Cluster;
-use raftpool_ledger::archive::{ContentHash, PAGED_FILES_VERSION, Row, Segment, Table, month_name};
+use raftpool_ledger::archive::{ContentHash, Row, Segment, Table, month_name};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::{ArchiveFile, SegmentRange};
 use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Cluster, Rule};
 
 use crate::checked::Digest;
 use crate::directory::{ArchiveDirectory, has_content};
@@ -33,9 +33,8 @@ pub(crate) fn write_table(
 ) -> Result<ArchiveFile, ArchiverError> {
     let (number, month) = (range.number, month_name(range));
     let stem = format!("{coin_name}/{}/{number:04}-{month}", table.name());
-    let finalized = read(cluster, |state| LedgerView::new(state).finalized_version())?;
-    let layout =
-        if finalized.version < PAGED_FILES_VERSION { Layout::Grouped } else { Layout::Paged };
+    let is_paged = read(cluster, |state| LedgerView::new(state).has_rule(Rule::PagedArchive))?;
+    let layout = if is_paged { Layout::Paged } else { Layout::Grouped };
     write_rows(directory, &stem, (table, layout), |sink| each_row(cluster, range, table, sink))
 }
 

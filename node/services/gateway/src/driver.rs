@@ -21,7 +21,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PauseGateway, Provider as ProviderId, ReserveSale};
 use raftpool_ledger::sales::{Gateway, Sale, provider_name};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{ACCESS_VERSION, Clock, Cluster, Outcome, StateError, command_name};
+use raftpool_ledger::{Clock, Cluster, Outcome, Rule, StateError, command_name};
 use raftpool_secrets::Keyring;
 
 use crate::{Metrics, Provider, ProviderError};
@@ -264,8 +264,8 @@ impl Driver {
     }
 
     /// Returns whether the finalized version supports refunds and retries.
-    fn is_finalized(&self) -> Step<bool> {
-        self.view(|view| Ok(view.finalized_version()?.version >= ACCESS_VERSION))
+    fn has_refunds(&self) -> Step<bool> {
+        self.view(|view| view.has_rule(Rule::Refunds))
     }
 
     fn view<T: Send>(

@@ -11,7 +11,7 @@ use raftpool_coin_traits::payout::{ChainBlock, Slots};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{RecordWalletHistory, command::Body};
 use raftpool_ledger::view::{LedgerView, WalletFunding, WalletHistory, WalletStart};
-use raftpool_ledger::{StateError, WALLET_VERSION};
+use raftpool_ledger::{Rule, StateError};
 
 use crate::chain::slots::Nonces;
 use crate::chain::{Chain, Tip};
@@ -57,7 +57,7 @@ impl StartEvidence {
                 .map(|restore| restore.kept_until_ms.min(since_ms))
                 .or(must_reconcile.then_some(since_ms)),
             must_reconcile,
-            is_finalized: view.finalized_version()?.version >= WALLET_VERSION,
+            is_finalized: view.has_rule(Rule::WalletHistory)?,
         })
     }
 

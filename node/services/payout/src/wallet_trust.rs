@@ -16,7 +16,7 @@ use raftpool_coin_traits::payout::{
     ChainBlock, EntryKind, HistoryEntry, NonceSource, Slots, Wallet, WalletError,
 };
 use raftpool_ledger::view::{Block, BlockStatus, LedgerView, PayoutStatus};
-use raftpool_ledger::{StateError, WALLET_VERSION};
+use raftpool_ledger::{Rule, StateError};
 use tokio::time::Instant;
 
 use crate::context::Context;
@@ -75,7 +75,7 @@ pub(crate) async fn check(ctx: &Context, wallet: &dyn Wallet) -> Result<(), Wait
         // Until the upgrade is finalized, a peer may run a release without these requests.
         Err(WaitReason::Wallet { .. })
             if own_name != Some(wallet.name())
-                && ctx.read(|view| view.finalized_version())?.version < WALLET_VERSION =>
+                && !ctx.read(|view| view.has_rule(Rule::PeerWallets))? =>
         {
             Ok(())
         }

@@ -22,11 +22,11 @@ use raftpool_ledger::coin::{Coin, CoinCluster, CoinParams};
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
-use raftpool_ledger::sales::{PROVIDERS, SALES_VERSION, Sale};
+use raftpool_ledger::sales::{PROVIDERS, Sale};
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::*;
 use raftpool_ledger::view::{BlockStatus, LedgerView};
-use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
+use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, Rule, StateError, compose};
 use raftpool_payout::testing::{
     Alarms, Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries, surplus_atomic,
 };
@@ -180,7 +180,7 @@ impl<N: Network> Pool<N> {
         let mut version = COMMAND_VERSION;
         if pool.below(5) == 0 {
             pool.situations.insert("a backup of the previous version");
-            version = SALES_VERSION;
+            version = Rule::Sales.version();
         }
         pool.create(version);
         pool
@@ -373,7 +373,7 @@ impl<N: Network> Pool<N> {
         let proof = AddressProof { miner: miner.into(), owner_session_hash: vec![1; 32] };
         self.done(as_user("session", Change::OwnAddress(proof)));
         self.done(sample_destination("session", miner, Provider::Paypal, 1));
-        if self.view(|view| view.finalized_version()).version > SALES_VERSION {
+        if self.view(|view| view.finalized_version()).version > Rule::Sales.version() {
             self.done(sign_destination(miner, 1));
         }
         self.done(confirm_destination(miner, 1));

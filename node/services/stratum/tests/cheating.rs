@@ -13,7 +13,7 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, AddressProof, Incentives, Scheme, SetReferrer};
 use raftpool_ledger::testing::*;
-use raftpool_ledger::{Clock, Outcome, TERMS_VERSION};
+use raftpool_ledger::{Clock, Outcome, Rule};
 use raftpool_testkit::{Random, seed, setting};
 use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_testkit::*;
@@ -66,7 +66,7 @@ impl Strategy {
             Protocol::Xatum,
         ]);
         Self {
-            version: random.pick(&[TERMS_VERSION - 1, TERMS_VERSION]),
+            version: random.pick(&[Rule::JobTerms.version() - 1, Rule::JobTerms.version()]),
             protocol,
             scheme: random.pick(&SCHEMES),
             hashes_before_login: protocol == Protocol::Stratum && random.chance(400),

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use raftpool_coin_traits::payout::{DaemonError, WalletError};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Cluster, WALLET_VERSION};
+use raftpool_ledger::{Cluster, Rule};
 use raftpool_monero_chain::daemon::{FeeEstimate, KeyImageStatus};
 use raftpool_monero_chain::wallet::Priority;
 use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, KeyImage, Network, ViewKey};
@@ -86,8 +86,9 @@ impl Pool {
     /// Until the upgrade is finalized, a peer may ignore the priority and use the lowest. With a
     /// higher estimate, all of its transactions would look underpriced and be replaced.
     fn wallet_priority(&self, link: &WalletLink) -> Result<Priority, WalletError> {
-        let finalized = read(&*self.cluster, |state| LedgerView::new(state).finalized_version());
-        let is_finalized = finalized.map_err(unavailable)?.version >= WALLET_VERSION;
+        let has_rule =
+            read(&*self.cluster, |state| LedgerView::new(state).has_rule(Rule::PeerWallets));
+        let is_finalized = has_rule.map_err(unavailable)?;
         Ok(match link {
             WalletLink::Peer(..) if !is_finalized => Priority::Low,
             _ => self.fee_priority,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use raftpool_coin_traits::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
-use raftpool_ledger::version::CORRECTIONS_VERSION;
+use raftpool_ledger::Rule;
 use raftpool_stratum::{
     Coin, Handler, NodeIdentity, Protocol, StratumConfig, StratumDeps, StratumError, StratumServer,
 };
@@ -95,7 +95,9 @@ impl Payees for Xelis {
             return Ok(());
         }
         XelisAddresses::new(self.network).check_payee(address, pool_address)?;
-        if version < CORRECTIONS_VERSION && parse_payee(address, self.network)?.is_integrated() {
+        if !Rule::IntegratedAddresses.applies_at(version)
+            && parse_payee(address, self.network)?.is_integrated()
+        {
             let problem =
                 "integrated addresses are accepted once the pool has finished its upgrade";
             return Err(problem.to_owned());

@@ -12,7 +12,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{
     MemoryCluster, change_settings, finalize_at, sample_gateway, sample_price, sample_settings,
 };
-use raftpool_ledger::{COMMAND_VERSION, Outcome, compose};
+use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule, compose};
 use raftpool_testkit::TestClock;
 use tokio::net::{TcpListener, TcpSocket};
 
@@ -175,7 +175,7 @@ async fn only_the_leader_of_a_finalized_cluster_reports() {
     let base = sources().await;
     let follower = cluster(COMMAND_VERSION);
     follower.set_leadership(Leadership { node_id: 1, term: 2, leader_id: Some(2) });
-    for cluster in [follower, cluster(PRICE_VERSION - 1)] {
+    for cluster in [follower, cluster(Rule::Prices.version() - 1)] {
         let proposals = cluster.proposal_count();
         let mut feed = feed(&cluster, ["a", "b"].map(|path| format!("{base}/{path}")));
         assert_eq!(feed.step().await, []);

@@ -8,9 +8,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CredentialKind, GuessSource};
 use raftpool_ledger::users::normalize_user_name;
 use raftpool_ledger::view::{LedgerView, User};
-use raftpool_ledger::{
-    Clock, Cluster, Rejection, SECURITY_VERSION, StateError, UserRejection, compose,
-};
+use raftpool_ledger::{Clock, Cluster, Rejection, Rule, StateError, UserRejection, compose};
 use raftpool_net::limit::source_of;
 use raftpool_secrets::{Keyring, Purpose};
 use tokio::sync::Semaphore;
@@ -26,8 +24,6 @@ use crate::notifications::{ContactChannel, Recipient, fingerprints};
 
 /// Author of account commands. Not the account's name, because the log outlives a deleted account.
 const AUTHOR: &str = "account";
-/// Command version that accounts require.
-const SINCE_VERSION: u32 = 3;
 /// Maximum number of concurrent authentication lookups. Each reads only a few records.
 const LOOKUPS_MAX: usize = 8;
 /// Maximum number of attempts with a secret per network and minute. Half of them may come in a
@@ -149,9 +145,9 @@ impl UserService {
     /// Returns the source under which a client's failed guesses are counted, or `None` until the
     /// finalized version supports sources.
     pub(super) async fn source(&self, id: u64) -> Result<Option<GuessSource>, Problem> {
-        let finalized = self.lookup(|view, _| view.finalized_version()).await?;
+        let has_sources = self.lookup(|view, _| view.has_rule(Rule::LoginSources)).await?;
         let is_panel = self.listener == ListenerKind::Panel;
-        Ok((finalized.version >= SECURITY_VERSION).then_some(GuessSource { id, is_panel }))
+        Ok(has_sources.then_some(GuessSource { id, is_panel }))
     }
 
     /// Finds an account by name or by verified email address.
@@ -240,10 +236,10 @@ impl UserService {
     pub(super) async fn check_ready(&self) -> Result<(), Problem> {
         let accounts = self.accounts.clone();
         let read = self.lookup(move |view, _| {
-            Ok((view.finalized_version()?, view.user_totals()?, accounts.may_seal(view)?))
+            Ok((view.has_rule(Rule::Accounts)?, view.user_totals()?, accounts.may_seal(view)?))
         });
-        let (finalized, totals, may_seal) = read.await?;
-        if finalized.version < SINCE_VERSION {
+        let (has_accounts, totals, may_seal) = read.await?;
+        if !has_accounts {
             return Err(rejection_problem(&Rejection::User(UserRejection::NotFinalized)));
         }
         let (own, used) = (self.keys().ids(), totals.sealing_keys);

@@ -1,7 +1,8 @@
 //! Public endpoints for fee tiers, referrals and bonuses.
 
 use axum::extract::State;
-use raftpool_ledger::incentives::{Bonus, BonusPart, Credit, LOGIN_REFERRALS_VERSION};
+use raftpool_ledger::Rule;
+use raftpool_ledger::incentives::{Bonus, BonusPart, Credit};
 
 use super::readers::IncentivesReader;
 use super::types::{
@@ -45,7 +46,7 @@ pub(crate) async fn referral_code_status(
     app.reader
         .read(query.min_index, move |view| {
             let is_valid = view.is_referral_code_valid(&code)?;
-            let is_upgraded = view.finalized_version()?.version >= LOGIN_REFERRALS_VERSION;
+            let is_upgraded = view.has_rule(Rule::LoginReferrals)?;
             Ok(ReferralCodeStatus { is_valid, applies_at_login: is_valid && is_upgraded })
         })
         .await

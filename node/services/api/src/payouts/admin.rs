@@ -3,7 +3,7 @@
 
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
-use raftpool_ledger::SECURITY_VERSION;
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     AbandonPayout, ApprovePayout, HoldAddress, PausePayouts, RejectPayout, ReleasePayout,
@@ -116,13 +116,9 @@ pub(crate) async fn release(
     // Capture the term now, so that the ledger rejects the command if it is appended in another
     // term.
     let term = admin.cluster.leadership().term;
-    let finalized = admin.reader.read(None, |view| view.finalized_version()).await?;
-    let body = Body::ReleasePayout(ReleasePayout {
-        is_manual: finalized.value.version >= SECURITY_VERSION,
-        payout_id,
-        reason,
-        term,
-    });
+    let is_audited = admin.reader.read(None, |view| view.has_rule(Rule::CompleteAuditLog)).await?;
+    let body =
+        Body::ReleasePayout(ReleasePayout { is_manual: is_audited.value, payout_id, reason, term });
     let released = admin.propose(&author, ChangeKind::PayoutReleased, body).await?;
     Ok(Changed { payout_id: Some(payout_id), ..released })
 }

@@ -4,9 +4,9 @@ use std::convert::Infallible;
 
 use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, Settings};
-use raftpool_ledger::version::REWIND_VERSION;
 
 use super::types::incentives::canonicalize_addresses;
 use super::types::{ALL_SETTINGS, AdminSettings, is_newer_key};
@@ -73,8 +73,8 @@ pub(crate) async fn change(
                       changed, so review the current settings and retry";
         return Err(Problem::new(problem::OVERTAKEN, detail).at_index(index));
     }
-    let version = admin.reader.read(None, |view| view.finalized_version());
-    let replaces = if version.await?.value.version >= REWIND_VERSION {
+    let has_rule = admin.reader.read(None, |view| view.has_rule(Rule::SettingsConflicts));
+    let replaces = if has_rule.await?.value {
         value.map(Box::new)
     } else {
         author.seen = value;

@@ -214,7 +214,7 @@ impl Driver {
             return Ok(());
         };
         tracing::warn!(sale_id = sale.id, "a payment has come back");
-        if !self.is_finalized()? {
+        if !self.has_refunds()? {
             self.leader_state.unrecorded_refunds.insert(sale.id);
             return Ok(());
         }

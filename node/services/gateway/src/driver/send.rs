@@ -153,7 +153,7 @@ impl Driver {
     /// Records the reason for a failed attempt, and the attempt's number if it certainly created no
     /// payment.
     async fn record_retry(&self, sale: &Sale, reason: &str, without_effect: Option<u32>) -> Step {
-        if !self.is_finalized()? {
+        if !self.has_refunds()? {
             return Ok(());
         }
         let note = RecordSaleResult {
@@ -182,7 +182,7 @@ impl Driver {
 
     /// Updates an open sale from the provider's record of its accepted payment.
     pub(super) async fn apply_record(&self, sale: &Sale, record: &Record) -> Step {
-        let is_finalized = self.is_finalized()?;
+        let has_refunds = self.has_refunds()?;
         let (result, reason, needs_operator) = match (record.status, record.attribution) {
             _ if !self.matches_sale(sale, record) => {
                 let reason = "the provider has a different payment under this key";
@@ -190,12 +190,12 @@ impl Driver {
             }
             (Status::Pending | Status::Unclaimed, _) => {
                 let reason = with_cause("the provider has not completed the payment", record);
-                if !is_finalized || record.cause.is_empty() || reason == sale.reason {
+                if !has_refunds || record.cause.is_empty() || reason == sale.reason {
                     return Ok(());
                 }
                 (SaleResult::Sent, reason, false)
             }
-            (Status::Reversed, _) if is_finalized => (SaleResult::Reversed, String::new(), false),
+            (Status::Reversed, _) if has_refunds => (SaleResult::Reversed, String::new(), false),
             // An older ledger would return the coins of a reversal, so leave it to the
             // reconciliation to report.
             (Status::Paid | Status::Reversed, _) => (SaleResult::Paid, String::new(), false),

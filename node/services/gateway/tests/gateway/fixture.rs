@@ -23,9 +23,7 @@ use raftpool_ledger::sales::{Gateway, Sale};
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{self, MemoryCluster, finalize_at};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{
-    ACCESS_VERSION, COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose,
-};
+use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, Rule, StateError, compose};
 use raftpool_net::http::Client;
 use raftpool_secrets::{Keyring, Purpose};
 use raftpool_testkit::{ClusterHooks, TestClock};
@@ -198,7 +196,7 @@ impl GatewayFixture {
             destination_id: 1,
         };
         self.apply(testing::as_user(SESSION, Change::SetDestination(destination)));
-        if version >= ACCESS_VERSION {
+        if Rule::DestinationSignatures.applies_at(version) {
             self.apply(testing::sign_destination(MINER, 1));
         }
     }

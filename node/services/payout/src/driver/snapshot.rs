@@ -1,9 +1,8 @@
 //! A consistent snapshot of the ledger state needed for the next payout step.
 
 use raftpool_ledger::command::{Difference, Settings};
-use raftpool_ledger::version::CORRECTIONS_VERSION;
 use raftpool_ledger::view::{Accounts, LedgerView, Payout, PayoutStatus};
-use raftpool_ledger::{REPAIR_VERSION, StateError};
+use raftpool_ledger::{Rule, StateError};
 
 use crate::chain::slots::PayoutSlot;
 use crate::context::Context;
@@ -86,8 +85,8 @@ impl LedgerSnapshot {
             taken_today_atomic: view.payout_debits_on_day(now_ms.max(view.time_ms()?))?,
             maturing: view.blocks_maturing()?.iter().map(|block| block.hash).collect(),
             abandoned_ids: view.abandoned_payout_ids()?,
-            has_corrections: view.finalized_version()?.version >= CORRECTIONS_VERSION,
-            has_repairs: view.finalized_version()?.version >= REPAIR_VERSION,
+            has_corrections: view.has_rule(Rule::LatePayouts)?,
+            has_repairs: view.has_rule(Rule::Repairs)?,
         })
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, DifferenceKind, RecordRestore};
 use raftpool_ledger::testing::{abandon_payout, finalize_at, move_funds, set_paused};
-use raftpool_ledger::{COMMAND_VERSION, Outcome, WALLET_VERSION};
+use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule};
 use raftpool_payout::testing::{PayoutDriver, queries};
 use raftpool_payout::{AlarmKind, PayoutConfig, Statements};
 
@@ -218,7 +218,7 @@ async fn theft_from_an_idle_pool_is_reported_in_five_minutes_and_written_off() {
 #[tokio::test]
 async fn old_surplus_raises_no_alarm_before_or_after_the_upgrade() {
     let fixture = PayoutFixture::not_finalized(settings());
-    fixture.propose(finalize_at(WALLET_VERSION, 1));
+    fixture.propose(finalize_at(Rule::WalletHistory.version(), 1));
     fixture.chain.lock().mine_for_pool(777);
     let mut driver = fixture.driver();
     pay_two_blocks(&fixture, &mut driver).await;

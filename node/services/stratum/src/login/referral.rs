@@ -3,9 +3,8 @@
 
 use std::sync::Arc;
 
-use raftpool_ledger::StateError;
-use raftpool_ledger::incentives::LOGIN_REFERRALS_VERSION;
 use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Rule, StateError};
 
 /// Maximum number of characters that are kept of a code; valid codes are shorter.
 const CHARS_MAX: usize = 32;
@@ -35,7 +34,7 @@ impl Referral {
             Self::Absent
         } else if !view.is_referral_code_valid(code)? {
             Self::Ignored("the referral code was ignored: it is not valid on this pool")
-        } else if view.finalized_version()?.version < LOGIN_REFERRALS_VERSION {
+        } else if !view.has_rule(Rule::LoginReferrals)? {
             // A batch with the code would be rejected as a whole.
             Self::Ignored("the referral code was ignored: apply it on the pool's site")
         } else {

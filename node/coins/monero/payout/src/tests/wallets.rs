@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_ledger::WALLET_VERSION;
+use raftpool_ledger::Rule;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::transport::Bytes;
@@ -88,10 +88,10 @@ async fn peer_builds_at_estimated_priority_capped_by_budget() {
     use Priority::{Elevated, Low, Normal};
     // The budget of 0.01 XMR covers a normal fee but not an elevated one.
     for (version, configured, estimated, built) in [
-        (WALLET_VERSION, Low, Low, Low),
-        (WALLET_VERSION, Normal, Normal, Normal),
-        (WALLET_VERSION, Elevated, Elevated, Normal),
-        (WALLET_VERSION - 1, Normal, Low, Low),
+        (Rule::PeerWallets.version(), Low, Low, Low),
+        (Rule::PeerWallets.version(), Normal, Normal, Normal),
+        (Rule::PeerWallets.version(), Elevated, Elevated, Normal),
+        (Rule::PeerWallets.version() - 1, Normal, Low, Low),
     ] {
         let (ledger, mut payouts) = payouts(version, configured).await;
         reserve(&ledger, &address(1));
@@ -119,7 +119,7 @@ async fn refresh_failure_reports_offline_with_wallet_error() {
     let message = "Unexpected hard fork version v16 at height 1";
     let wallet = FixedTransport(json!({"error": {"code": -1, "message": message}}));
     let wallet = Wallet::new(Arc::new(wallet), Network::Regtest);
-    let (_, mut payouts) = payouts(WALLET_VERSION, Priority::Low).await;
+    let (_, mut payouts) = payouts(Rule::PeerWallets.version(), Priority::Low).await;
     payouts.wallet = Some(LocalWallet::new(wallet));
     let wallet = payouts.into_coin().wallet.unwrap();
     assert_eq!(wallet.is_online().await, Ok(false));

@@ -1,0 +1,193 @@
+//! The table of versioned rules: everything that depends on the finalized command version.
+//!
+//! Code never compares a version with a number. It names its rule, with `has_rule` or in the command
+//! table. A released rule and the branch for ledgers without it both stay, because old logs must
+//! keep producing the same ledger.
+
+/// Defines [`Rule`]. A group has a command version and the release that introduced it, and a row has
+/// a name and a line for the upgrade guide, whose links are relative to that page.
+macro_rules! rules {
+    ($($version:literal in $release:literal { $($name:ident $description:literal;)+ })+) => {
+        /// A behaviour that applies from the finalization of its command version.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum Rule {
+            $($(#[doc = $description] $name,)+)+
+        }
+
+        impl Rule {
+            /// All rules, oldest first.
+            pub const ALL: &[Self] = &[$($(Self::$name,)+)+];
+
+            /// Returns the command version that introduced the rule.
+            pub const fn version(self) -> u32 {
+                match self {
+                    $($(Self::$name)|+ => $version,)+
+                }
+            }
+
+            #[cfg(test)]
+            fn documentation(self) -> (&'static str, &'static str) {
+                match self {
+                    $($(Self::$name => ($release, $description),)+)+
+                }
+            }
+        }
+    };
+}
+
+rules! {
+    1 in "0.1.0" {
+        Initial "Shares, blocks and payouts";
+    }
+    2 in "0.1.0" {
+        Finalization "Finalization of upgrades";
+        Reconciliation "Reconciliation after a restore";
+    }
+    3 in "0.2.0" {
+        Accounts "[Accounts](../features/accounts.md), the [admin panel](../features/panel.md) and [notifications](../features/notifications.md)";
+        Incentives "[Incentives](../features/incentives.md)";
+        RestoreRecord "A restore is recorded, and ends all sessions";
+        PlainText "Names and reasons are stored without invisible characters";
+        SessionLimits "The limits on an address owner's changes apply to each session";
+        SiteChallenges "An ownership message names the pool's site";
+        CertificateRevocation "`cluster revoke`";
+        BlockConfirmation "`block confirm`";
+    }
+    4 in "0.3.0" {
+        Corrections "[Reversals, debits and the distribution of stray blocks](payouts.md#correct-a-mistake)";
+        LatePayouts "An abandoned payout that executes is charged to its payees";
+        RestoreOffsets "After a restore, recovered payouts are offset against repeated credits and bonuses";
+        IntegratedAddresses "Miner logins with integrated addresses";
+    }
+    5 in "0.3.0" {
+        TimeRewind "`cluster set-time`";
+        SettingsConflicts "Protection against concurrent changes to the settings";
+        IdleAccountReview "A second check before an idle account is deleted";
+    }
+    6 in "0.3.0" {
+        SensitiveChanges "The [policy for sensitive changes](../mining/account.md#sensitive-changes)";
+        SecurityNotifications "More security notifications, which also reach disabled and removed contacts";
+        MessageQuotas "Nobody can exhaust another account's quota of codes and warnings";
+        PayoutHashNotifications "A payout's notification names its transaction";
+        QuietHoursChanges "New quiet hours apply to postponed notifications";
+        EmailLogin "Login by email address";
+        LoginSources "Failed logins are counted for each source";
+        SuspendedAccounts "A suspended account is not deleted as idle";
+        StrictApprovals "Stricter [payout approvals](../features/panel.md#two-approvals)";
+        OperatorSecondFactor "The `operator_second_factor` setting";
+        UrgentPayoutPause "Pausing payouts in the panel needs no recent login";
+        CompleteAuditLog "The audit log has cancelled payouts, operators' own credential changes and each author's account";
+        Reencryption "`account reencrypt`";
+    }
+    7 in "0.3.0" {
+        Imports "[Importing balances](../setup/migration.md) from another pool";
+    }
+    8 in "0.3.0" {
+        LoginReferrals "[Referral codes](../mining/incentives.md#referrals) in a miner's login";
+        OperatorInvitations "[Operator invitations](../features/panel.md#invite-an-operator)";
+        Branding "[Branding](../features/branding.md)";
+        Prices "[Fiat values](../features/prices.md)";
+        FeeRecipients "[Fee recipients and withdrawals](payouts.md#pay-out-the-pools-fees)";
+        BroadBans "[Bans](miners.md#bans) of whole addresses and networks";
+        WorkerBackNotification "New accounts start with the `worker_back` notification";
+    }
+    9 in "0.3.0" {
+        Coins "[Several coins](../setup/coins.md)";
+        OutputPayouts "Payouts that spend wallet outputs, for [Monero](../setup/monero.md)";
+    }
+    10 in "0.3.0" {
+        Archive "The [history archive](archive.md); months older than `history_days` move out of the ledger";
+        RebateParties "A rebate records the addresses whose work was counted together";
+    }
+    11 in "0.3.0" {
+        Sales "[Payment gateways](../features/gateways.md)";
+    }
+    12 in "0.4.0" {
+        NodeInvitations "[Invitations for nodes](cluster.md#invitations)";
+        DefaultCoin "A new pool can start with any coin";
+        HeadlineCoin "The branding selects the site's main coin";
+        WalletMove "[Moving a coin to another wallet](../setup/coins.md#move-a-coin-to-another-wallet)";
+        WalletHistory "The [start of each wallet's history](../internals/backups.md#where-the-pools-history-starts)";
+        PeerWallets "A borrowed wallet is compared with the ledger, and uses the leader's fee priority";
+        BoughtCoinsCover "Bought coins cover the losses of a restore";
+        DestinationSignatures "Wallet signatures for [payment destinations](../features/gateways.md#destinations)";
+        DestinationNotifications "Notifications of changed destinations are never dropped, and worse gateway terms are announced";
+        RestoredDestinations "A restore restarts the waiting period of destinations";
+        PayeeSignatures "Wallet signatures for [commission addresses](../features/incentives.md#confirm-a-commission-address)";
+        SecuredAccounts "Securing an account reverts its changes of mining settings, and restores no removed recovery method";
+        AccountSetup "An account's setup period ends with its second session";
+        MovedFunds "The rules for [moved funds](../features/panel.md#moved-funds)";
+        DebitNotification "A miner is notified when an operator debits the balance";
+        RestrictedSettings "[Restricted settings](../features/panel.md#restricted-settings)";
+        ConfirmedApprovers "While two approvals are required, a new approver needs confirmation on the command line";
+        OperatorFactorDelay "An operator's first second factor has a waiting period, unless the account is new";
+        Refunds "[Refunds](../features/gateways.md#refunds), and the reasons for retried gateway payments";
+        UrgentGatewayPause "Pausing a gateway applies to all coins, and needs no recent login in the panel";
+        PriceHistory "The [hourly limit on price moves](../features/prices.md#how-the-price-is-chosen)";
+        PanelPrice "An owner can set the price in the panel";
+        PagedArchive "Smaller archive files";
+    }
+    13 in "0.5.0" {
+        JobTerms "Fees and the reserve's fallback are fixed by a share's job";
+        WorkerSchemes "Each worker's scheme is recorded";
+        BlockWindow "Each block's PPLNS window is recorded";
+        Luck "Counts of [missing blocks](payouts.md#missing-blocks)";
+        RetiredWorkers "Retired worker names";
+        BrandingNotification "Notifications of changes to the branding";
+        RestrictedSchemes "[Two approvals](../features/panel.md#two-approvals) restrict the schemes and the reserve floor";
+        LostBlocks "After a restore, lost blocks repay recovered payouts";
+        WalletRescan "After a restore, a wallet move rescans the chain";
+        Repairs "The [audit's](payouts.md#the-audit) list of differences, and their repair";
+        CaRotation "[CA rotation](cluster.md#rotate-the-ca)";
+        InvitationCancellation "Cancelling a node's invitation";
+        PayoutRequests "`miner pay`";
+        StoppedSalesWait "The [wait after stopped gateway payments](miners.md#miners-who-cannot-sign)";
+        PayoutQueue "Payouts in the order in which balances became due";
+        MoreOpenPayouts "64 open Monero payouts instead of 8";
+        JointDistribution "Several blocks are credited together";
+        HourlyEarnings "Hourly totals of earnings";
+    }
+}
+
+impl Rule {
+    /// Returns whether the rule applies in a cluster that has finalized `version`.
+    pub const fn applies_at(self, version: u32) -> bool {
+        version >= self.version()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fmt::Write;
+
+    use super::*;
+
+    const GUIDE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operations/upgrading.md");
+    const HEADER: &str = "| Command version | Release | Change |\n|---|---|---|\n";
+
+    #[test]
+    fn versions_are_consecutive() {
+        for pair in Rule::ALL.windows(2) {
+            let step = pair[1].version().checked_sub(pair[0].version());
+            assert!(matches!(step, Some(0 | 1)), "{pair:?}");
+        }
+    }
+
+    #[test]
+    fn committed_rule_list_is_current() {
+        let mut rows = String::new();
+        for rule in Rule::ALL {
+            let (release, description) = rule.documentation();
+            writeln!(rows, "| {} | {release} | {description} |", rule.version()).unwrap();
+        }
+        let page = std::fs::read_to_string(GUIDE).unwrap();
+        let (before, rest) = page.split_once(HEADER).unwrap();
+        let (_, after) = rest.split_once("\n\n").unwrap();
+        let current = format!("{before}{HEADER}{rows}\n{after}");
+        if raftpool_testkit::is_updating() {
+            std::fs::write(GUIDE, current).unwrap();
+        } else {
+            assert!(page == current, "the upgrade guide is outdated: run `make generated`");
+        }
+    }
+}
