@@ -1,18 +1,30 @@
 //! Access table of every path by which value changes owner or leaves the pool (guarantee P13).
 //!
-//! It lists every command, every nested action, and every field of the settings and of an address
-//! owner's change, including those that do not affect funds. The build fails until a new one has a
-//! row. The panel's role check reads the table, and `tests/access` compares the rest of it with the
-//! ledger's behaviour. A node and its admin socket are fully trusted and may use every path.
+//! It has the access column of the command table, and lists every nested action, and every field of
+//! the settings and of an address owner's change, including those that do not affect funds. The
+//! build fails until a new one has a row. The panel's role checks read the table, and `tests/access`
+//! compares the rest of it with the ledger's behaviour. A node and its admin socket are fully
+//! trusted and may use every path.
 
 use self::Access::*;
-use crate::command::Role::{Cashier, Owner, Support};
+use crate::command::Role::{Owner, Support};
 use crate::command::by_user::Change;
 use crate::command::command::Body;
 use crate::command::manage_user::Action;
 use crate::command::{
-    Account, ByUser, ChangeByOwner, GatewaySettings, Incentives, ManageUser, PriceAction, Role,
-    SaleState, Settings,
+    ByUser, ChangeByOwner, GatewaySettings, Incentives, ManageUser, Role, Settings,
+};
+use crate::commands::{self, COMMAND_PATHS};
+
+pub use crate::commands::path_of;
+
+/// All rows of the access table.
+pub const PATHS: &[Path] = &{
+    let mut paths = [COMMAND_PATHS[0]; COMMAND_PATHS.len() + NESTED_PATHS.len()];
+    let (of_commands, nested) = paths.split_at_mut(COMMAND_PATHS.len());
+    of_commands.copy_from_slice(COMMAND_PATHS);
+    nested.copy_from_slice(NESTED_PATHS);
+    paths
 };
 
 /// A row of the access table.
@@ -78,42 +90,32 @@ pub enum Effect {
     Payment,
 }
 
-/// Defines the access table. A row consists of a variant, an optional case name and condition, the
-/// access and the effect. The first matching row applies.
+/// Defines the rows of nested actions and fields. A row has the name, the access and the effect.
 macro_rules! paths {
     (
-        commands($it:ident) { $(
-            $command:ident $($case:literal if $condition:expr)? => $access:expr, $effect:ident;
-        )* }
         user_changes { $($change:ident => $change_access:expr, $change_effect:ident;)* }
         account_actions { $($action:ident => $action_access:expr, $action_effect:ident;)* }
         $(fields_of $message:ident { $($field:ident => $field_access:expr, $field_effect:ident;)* })*
     ) => {
-        /// All rows of the access table.
-        pub const PATHS: &[Path] = &[
-            $(row!($command $(" " $case)?, $access, $effect),)*
-            $(row!(ByUser "." stringify!($change), $change_access, $change_effect),)*
-            $(row!(ManageUser "." stringify!($action), $action_access, $action_effect),)*
-            $($(row!($message "." stringify!($field), $field_access, $field_effect),)*)*
+        const NESTED_PATHS: &[Path] = &[
+            $(path_row!(ByUser "." stringify!($change), $change_access, $change_effect),)*
+            $(path_row!(ManageUser "." stringify!($action), $action_access, $action_effect),)*
+            $($(path_row!($message "." stringify!($field), $field_access, $field_effect),)*)*
         ];
 
-        /// Returns the row of a command or of its nested action. Returns `None` if the action is
-        /// missing, and for `ByOperator`, which only authenticates another command.
-        #[allow(unused_variables)]
-        pub fn path_of(body: &Body) -> Option<Path> {
-            Some(match body {
-                $(Body::$command($it) $(if $condition)? => {
-                    row!($command $(" " $case)?, $access, $effect)
+        pub(crate) fn path_of_user_change(command: &ByUser) -> Option<Path> {
+            Some(match command.change.as_ref()? {
+                $(Change::$change(_) => {
+                    path_row!(ByUser "." stringify!($change), $change_access, $change_effect)
                 })*
-                $(Body::ByUser(ByUser { change: Some(Change::$change(_)), .. }) => {
-                    row!(ByUser "." stringify!($change), $change_access, $change_effect)
+            })
+        }
+
+        pub(crate) fn path_of_account_action(command: &ManageUser) -> Option<Path> {
+            Some(match command.action.as_ref()? {
+                $(Action::$action(_) => {
+                    path_row!(ManageUser "." stringify!($action), $action_access, $action_effect)
                 })*
-                $(Body::ManageUser(ManageUser { action: Some(Action::$action(_)), .. }) => {
-                    row!(ManageUser "." stringify!($action), $action_access, $action_effect)
-                })*
-                Body::ByUser(ByUser { change: None, .. })
-                | Body::ManageUser(ManageUser { action: None, .. })
-                | Body::ByOperator(_) => return None,
             })
         }
 
@@ -122,7 +124,7 @@ macro_rules! paths {
     };
 }
 
-macro_rules! row {
+macro_rules! path_row {
     ($name:ident $($separator:literal $suffix:expr)?, $access:expr, $effect:ident) => {
         Path {
             name: concat!(stringify!($name) $(, $separator, $suffix)?),
@@ -131,117 +133,9 @@ macro_rules! row {
         }
     };
 }
+pub(crate) use path_row;
 
 paths! {
-    commands(it) {
-        ChangeSettings => Operator(Owner), Routing;
-        FinalizeVersion => Node, Control;
-        RecordRestore => Node, Control;
-        RewindTime => Node, Terms;
-        AddCoin => Node, Routing;
-        MoveWallet => Node, Routing;
-        InviteNode => Node, Control;
-        CancelNodeInvitation => Node, Control;
-        RedeemNodeInvitation => Node, Control;
-        SetBranding => Operator(Owner), Neutral;
-
-        CreditShares => Node, Transfer;
-        RecordBlock => Node, Transfer;
-        // The node takes the amount from its daemons.
-        SettleBlock "confirm" if !it.reason.is_empty() => Operator(Owner), Transfer;
-        SettleBlock => Node, Transfer;
-        DistributeBlock => Node, Transfer;
-        DistributeBlocks => Node, Transfer;
-        OrphanBlock => Node, Transfer;
-        ReopenBlock => Node, Transfer;
-        ReportBlock => Node, Neutral;
-        AcknowledgeBlock => Operator(Cashier), Neutral;
-        AdoptBlock => Operator(Owner), Transfer;
-        PublishNetworkSample => Node, Terms;
-        // Gateways buy balances at this price.
-        SetPrice "manual" if !matches!(it.action(), PriceAction::Report | PriceAction::Unspecified)
-            => RestrictedOwner, Terms;
-        SetPrice => Node, Terms;
-
-        ReservePayout => Node, Transfer;
-        ApprovePayout => Operator(Cashier), Approval;
-        RejectPayout => Operator(Cashier), Transfer;
-        SignPayout => Node, Approval;
-        ConfirmPayout => Node, Payment;
-        ReleasePayout => Operator(Cashier), Transfer;
-        AbandonPayout => Node, Transfer;
-        // These report an on-chain event or a restore of the ledger.
-        PausePayouts "incident"
-            if it.until_reconciled || it.unexplained_nonce > 0 || !it.executed_tx_hash.is_empty()
-            => Node, Terms;
-        PausePayouts "resume" if !it.paused => Operator(Cashier), Terms;
-        PausePayouts => Operator(Support), Terms;
-        ReconcilePayouts => Node, Payment;
-        ReportDifferences => Node, Terms;
-        RepairDifference => Node, Payment;
-        RecordWalletHistory => Node, Neutral;
-        MoveFunds => Operator(Owner), Transfer;
-        ReverseMove => Operator(Owner), Transfer;
-        PayFeeRecipients => Node, Transfer;
-        WithdrawFees => Operator(Owner), Transfer;
-        ImportBalances => Node, Transfer;
-        CreditMiners => Node, Transfer;
-        SignPayee => Signature, Routing;
-
-        SealSegment => Node, Neutral;
-        StoreSegment => Node, Neutral;
-        PruneSegment => Node, Neutral;
-        DiscardSegment => Node, Neutral;
-
-        ReserveSale => Node, Transfer;
-        ApproveSale => Operator(Cashier), Approval;
-        AttemptSale => Node, Approval;
-        RecordSaleResult => Node, Payment;
-        ResolveSale "reject" if it.from() == SaleState::Reserved => Operator(Cashier), Transfer;
-        ResolveSale => Operator(Owner), Payment;
-        SettleRefund => Node, Transfer;
-        RecordSale => Node, Payment;
-        PauseGateway "restore" if it.until_reconciled => Node, Terms;
-        PauseGateway "resume" if !it.paused => Operator(Cashier), Terms;
-        PauseGateway => Operator(Support), Terms;
-        ReconcileGateway => Node, Terms;
-        WaiveReconciliation => Operator(Owner), Terms;
-        SignDestination => Signature, Routing;
-        ConfirmDestination => Node, Routing;
-
-        HoldAddress => Operator(Support), Terms;
-        RequestPayout => Operator(Cashier), Terms;
-        SetMinerPreferences => Operator(Cashier), Terms;
-        OpenOwnerSession => Signature, Control;
-        CloseOwnerSession => WalletSession, Control;
-        ChangeByOwner => OwnerSession, Routing;
-        CreateToken => Operator(Cashier), Terms;
-        RevokeToken => Operator(Support), Terms;
-        RequireToken => Operator(Cashier), Terms;
-        BanWorker => Operator(Support), Terms;
-        LiftBan => Operator(Support), Terms;
-        ImposeBan => Operator(Support), Terms;
-        LiftBroadBan => Operator(Support), Terms;
-
-        RegisterUser => Public, Neutral;
-        LogIn => Password, Control;
-        RecordFailedLogin => Public, Neutral;
-        ResetPassword => RecoveryMethod, Control;
-        CreateUser => Node, Control;
-        ChangeInvitation => Operator(Owner), Control;
-        AcceptInvitation => Recipient, Control;
-        Reseal => Node, Routing;
-        // Deletes idle accounts together with their destinations.
-        Sweep => Node, Control;
-
-        ConfirmContact => Recipient, Control;
-        Unsubscribe => Recipient, Neutral;
-        CountMessage => Public, Neutral;
-        RaiseNotifications => Node, Neutral;
-        ClaimNotifications => Node, Neutral;
-        RecordDeliveries => Node, Neutral;
-    }
-
     user_changes {
         Touch => ReadOnly, Neutral;
         SetTimeZone => ApiToken, Neutral;
@@ -368,28 +262,57 @@ paths! {
 /// Returns the addresses that an operator's command credits. The ledger cannot parse addresses, so
 /// the proposing node must check that the pool can pay them.
 pub fn credited_addresses(body: &Body) -> Vec<&String> {
-    let mut addresses = match body {
-        Body::MoveFunds(command) if command.to() == Account::Mature => vec![&command.miner],
-        Body::WithdrawFees(command) => vec![&command.miner],
-        Body::AdoptBlock(command) => vec![&command.miner],
-        Body::ImportBalances(command) if !command.is_undo => {
-            command.balances.iter().map(|it| &it.miner).collect()
-        }
-        Body::ChangeSettings(command) => {
-            let settings = command.settings.iter();
-            settings.flat_map(|it| it.fee_recipients_bps.keys()).collect()
-        }
-        _ => Vec::new(),
-    };
+    let mut addresses = commands::credits(body);
     addresses.retain(|address| !address.is_empty());
     addresses
 }
 
 /// Returns the minimum role that may issue a command from the panel, or `None` if no role may.
 pub fn role_needed(body: &Body) -> Option<Role> {
-    match path_of(body)?.access {
-        Operator(role) => Some(role),
-        RestrictedOwner => Some(Owner),
+    path_of(body)?.access.role()
+}
+
+/// Returns the minimum role that may use all the paths with these [names](Path::name) in the panel,
+/// or `None` if no role may.
+///
+/// # Panics
+///
+/// Panics if a name is not in the table, which in a constant fails the build.
+pub const fn role_for_paths(names: &[&str]) -> Option<Role> {
+    let [name, others @ ..] = names else {
+        return None;
+    };
+    let mut index = 0;
+    // Unlike `==`, this comparison is available in constants.
+    while !PATHS[index].name.eq_ignore_ascii_case(name) {
+        index += 1;
+        assert!(index < PATHS.len(), "the access table has no path with this name");
+    }
+    match (PATHS[index].access.role(), role_for_paths(others)) {
+        (role, _) if others.is_empty() => role,
+        (Some(role), Some(other)) => Some(if role as i32 >= other as i32 { role } else { other }),
         _ => None,
+    }
+}
+
+impl Access {
+    const fn role(self) -> Option<Role> {
+        match self {
+            Operator(role) => Some(role),
+            RestrictedOwner => Some(Owner),
+            _ => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn several_paths_need_the_role_of_the_strictest() {
+        assert_eq!(role_for_paths(&["PausePayouts"]), Some(Support));
+        assert_eq!(role_for_paths(&["PausePayouts", "MoveFunds", "LiftBan"]), Some(Owner));
+        assert_eq!(role_for_paths(&["MoveFunds", "PausePayouts incident"]), None);
     }
 }

@@ -8,11 +8,11 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `commands` | The single table of commands, with their versions and handlers |
+//! | `commands::table` | The single table of commands, with their handlers, rules, scope, access and effect on approvals |
 //! | `version::rules` | The single table of behaviours that depend on the command version |
 //! | `key::table` | The single table of records. Keys are typed, so reading a record as the wrong type does not compile |
 //! | `draft` | A command's changes, which are discarded if it is rejected |
-//! | `access` | Who may use each command, and what it does to funds. The panel's role check reads it, and a property test compares it with the ledger's behaviour |
+//! | `access` | Who may use each command, nested action and setting, and what it does to funds. The panel's role check reads it, and a property test compares it with the ledger's behaviour |
 //! | `invariant` | The invariants by ID, starting at L1, and the checks that run on every command |
 //! | `verify` | Makes every subject recompute its totals from individual records |
 //! | `testing` | An in-memory cluster |

@@ -1,4 +1,4 @@
-//! Operators, which are users with a role. The table in `access` defines which role may issue which
+//! Operators, which are users with a role. The command table defines which role may issue which
 //! command.
 //!
 //! A bare command comes from a node or its admin socket and is unrestricted. A command from the
@@ -22,9 +22,10 @@ use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::command::Body;
 use crate::command::{ByOperator, Command, CredentialKind, Role, SecondFactorRule, Settings};
+use crate::commands::Approvals;
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::payouts::moved::{is_cancellation, requires_two_approvals};
+use crate::payouts::moved::requires_two_approvals;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::users::check::require;
 use crate::users::{credentials, has_second_factor, is_stepped_up, store};
@@ -73,12 +74,8 @@ pub(crate) fn run_as_operator(
         return Err(UserRejection::SocketOnly.into());
     }
     check_role(draft, &operator, body)?;
-    // Pausing payments is harmless and may be urgent.
-    let is_pause = match body {
-        Body::PausePayouts(pause) => pause.paused && draft.has_rule(Rule::UrgentPayoutPause)?,
-        Body::PauseGateway(pause) => pause.paused && draft.has_rule(Rule::UrgentGatewayPause)?,
-        _ => false,
-    };
+    let approvals = commands::approvals(settings, body);
+    let is_pause = matches!(approvals, Approvals::Pause(rule) if draft.has_rule(rule)?);
     if !is_pause {
         if !is_stepped_up(&session, draft.time_ms) {
             return Err(UserRejection::StepUpNeeded.into());
@@ -100,7 +97,7 @@ pub(crate) fn run_as_operator(
     let coin = commands::coin_for(body, draft.coin.id);
     let is_marking = draft.has_rule(Rule::MovedFunds)?
         && requires_two_approvals(settings)
-        && !is_cancellation(body);
+        && approvals != Approvals::Cancellation;
     draft.in_coin(coin, |draft| {
         draft.journal.is_marking = is_marking;
         commands::run(draft, body)

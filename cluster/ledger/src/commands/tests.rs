@@ -12,7 +12,7 @@ use raftpool_base::time::HOUR_MS;
 
 use super::*;
 use crate::access::{credited_addresses, path_of};
-use crate::command::{Command, CredentialKind, Role};
+use crate::command::{Command, CredentialKind, Role, Settings};
 use crate::operators::by_operator;
 use crate::state::MemoryState;
 use crate::testing::{apply_entry, change_settings, create_user, finalize_at, log_in};
@@ -136,15 +136,13 @@ fn describe(ledgers: &[MemoryState; 5], body: &Body) -> String {
         write!(text, ", {} {:?} {:?}", path.name, path.access, path.effect).unwrap();
     }
     let settings = Settings { payout_approval_above_atomic: Some(1), ..Settings::default() };
-    let mut draft = Draft::new(&ledgers[4], EntryContext { index: 5, term: 1 }, 1, "").unwrap();
-    payouts::approval::watch(&mut draft, &settings, body).unwrap();
     let not_finalized = Some(UserRejection::NotFinalized.into());
     for (flag, is_set) in [
         ("pool-wide", coin_for(body, CoinId::new(2)).is_default()),
         ("reason", reason(body).is_some()),
         ("needs accounts", rejection(&ledgers[0], body.clone()) == not_finalized),
-        ("selects payees", draft.get(&key::approval_watch()).unwrap().is_some()),
-        ("cancellation", payouts::moved::is_cancellation(body)),
+        ("selects payees", approvals(&settings, body) == Approvals::SelectsPayees),
+        ("cancellation", approvals(&settings, body) == Approvals::Cancellation),
         ("credits", !credited_addresses(body).is_empty()),
     ] {
         if is_set {

@@ -9,8 +9,7 @@ use row::payout::End;
 
 use crate::audits::audit;
 use crate::check::{check_reason, invalid};
-use crate::command::command::Body;
-use crate::command::{ApprovePayout, Payee, RejectPayout, Settings};
+use crate::command::{ApprovePayout, ChangeSettings, Payee, RejectPayout, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::notifications::events;
@@ -20,30 +19,10 @@ use crate::payouts::pause::pause_for;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::{Outcome, Rejection, Rule, UserRejection, key, sales};
 
-/// Starts or extends a 24-hour period in which payouts count cumulatively, if a command changes who
-/// is paid. Otherwise one operator could split a large payout into several that need no approval.
-pub(crate) fn watch(
-    draft: &mut Draft<'_>,
-    settings: &Settings,
-    body: &Body,
-) -> Result<(), CommandError> {
-    let selects_payees = match body {
-        Body::HoldAddress(_)
-        | Body::RequestPayout(_)
-        | Body::SetMinerPreferences(_)
-        | Body::WithdrawFees(_) => true,
-        Body::MoveFunds(funds) => !funds.miner.is_empty(),
-        Body::ChangeSettings(change) => change.settings.as_ref().is_some_and(|new| {
-            new.payout_payees_max < settings.payout_payees_max
-                || new.payout_threshold_atomic != settings.payout_threshold_atomic
-                || new.fee_recipients_bps != settings.fee_recipients_bps
-        }),
-        _ => false,
-    };
-    if selects_payees
-        && settings.payout_approval_above_atomic.is_some()
-        && draft.has_rule(Rule::StrictApprovals)?
-    {
+/// Starts or extends a 24-hour period in which payouts count cumulatively, when a command changes
+/// who is paid. Otherwise one operator could split a large payout into several that need no approval.
+pub(crate) fn watch(draft: &mut Draft<'_>, settings: &Settings) -> Result<(), CommandError> {
+    if settings.payout_approval_above_atomic.is_some() && draft.has_rule(Rule::StrictApprovals)? {
         let running = draft.view().approval_watch(draft.time_ms)?;
         let watch = row::ApprovalWatch {
             until_ms: draft.time_ms.saturating_add(DAY_MS),
@@ -52,6 +31,15 @@ pub(crate) fn watch(
         draft.put(key::approval_watch(), &watch);
     }
     Ok(())
+}
+
+/// Returns whether new settings change who is paid.
+pub(crate) fn changes_payees(current: &Settings, change: &ChangeSettings) -> bool {
+    change.settings.as_ref().is_some_and(|new| {
+        new.payout_payees_max < current.payout_payees_max
+            || new.payout_threshold_atomic != current.payout_threshold_atomic
+            || new.fee_recipients_bps != current.fee_recipients_bps
+    })
 }
 
 /// Returns whether a new payout or sale of `debits` needs approval. If not, counts it towards the

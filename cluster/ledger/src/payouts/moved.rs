@@ -13,8 +13,7 @@ use raftpool_proto::ledger::{EntryKind, Miner, MovedFunds, UnapprovedPayment};
 
 use super::fee_budget::SOURCES;
 use crate::arithmetic::share_of;
-use crate::command::command::Body;
-use crate::command::{Account, Payee, SaleState, Settings};
+use crate::command::{Account, Payee, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::reader::{LedgerView, Result as ViewResult};
@@ -26,15 +25,6 @@ const UNAPPROVED_MAX: usize = 1_024;
 /// Returns whether payments above the approval limit need two operators.
 pub(crate) fn requires_two_approvals(settings: &Settings) -> bool {
     settings.payout_two_approvals && settings.payout_approval_above_atomic.is_some()
-}
-
-/// Returns whether a command only refunds a payment that cannot have been sent.
-pub(crate) fn is_cancellation(body: &Body) -> bool {
-    match body {
-        Body::RejectPayout(_) | Body::ReleasePayout(_) => true,
-        Body::ResolveSale(sale) => sale.from() == SaleState::Reserved,
-        _ => false,
-    }
 }
 
 pub(crate) fn mark(miner: &mut Miner, amount_atomic: u64) {

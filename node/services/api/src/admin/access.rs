@@ -58,6 +58,12 @@ pub(super) fn socket_only<E>(_: &E) -> Option<Permission> {
     None
 }
 
+/// A change whose command no role may send.
+pub(super) fn socket_change<B, T>(_: &Post<B, T>, role: Option<Role>) -> Option<Permission> {
+    debug_assert_eq!(role, None, "the ledger accepts this command from the panel");
+    None
+}
+
 pub(super) fn read<T: ToSchema>(_: &Get<At<T>>, role: Role) -> Option<Permission>
 where
     At<T>: PartialSchema,
@@ -78,11 +84,18 @@ where
     Some(Permission::new(role, Effect::Read, Some(schema_ref::<B>), indexed_schema::<T>))
 }
 
-pub(super) fn change<B: ToSchema, T: ToSchema>(_: &Post<B, T>, role: Role) -> Option<Permission> {
-    Some(Permission::new(role, Effect::Change, Some(schema_ref::<B>), schema_ref::<T>))
+/// A change, with the role that the ledger requires for its commands.
+pub(super) fn change<B: ToSchema, T: ToSchema>(
+    _: &Post<B, T>,
+    role: Option<Role>,
+) -> Option<Permission> {
+    Some(Permission::new(role?, Effect::Change, Some(schema_ref::<B>), schema_ref::<T>))
 }
 
-pub(super) fn pause<B: ToSchema, T: ToSchema>(post: &Post<B, T>, role: Role) -> Option<Permission> {
+pub(super) fn pause<B: ToSchema, T: ToSchema>(
+    post: &Post<B, T>,
+    role: Option<Role>,
+) -> Option<Permission> {
     Some(Permission { effect: Effect::Pause, ..change(post, role)? })
 }
 

@@ -2,16 +2,21 @@
 //! check and OpenAPI document, and the clients' constants in [`crate::paths`] all come from it.
 //!
 //! A row has a name, the request and response types, the path, the handler, the panel's
-//! [access](super::access), and optionally `panel_only()` or `body_bytes_max(..)`.
+//! [access](super::access), and optionally `panel_only()` or `body_bytes_max(..)`. A read names
+//! its role. A change names the [commands](raftpool_ledger::access::Path::name) that it sends, and
+//! takes its role from their rows in the ledger; an unknown name does not compile.
 //!
 //! Handlers do not check permissions. The ledger authorizes every command again, but reads and
 //! node-local actions, such as lifting an IP ban, rely on this table alone.
 
 use std::sync::LazyLock;
 
-use raftpool_ledger::command::Role::{Cashier, Owner, Support, Viewer};
+use raftpool_ledger::access::role_for_paths;
+use raftpool_ledger::command::Role::{Owner, Viewer};
 
-use super::access::{AdminEndpoint, change, pause, query, read, read_unindexed, socket_only};
+use super::access::{
+    AdminEndpoint, change, pause, query, read, read_unindexed, socket_change, socket_only,
+};
 use super::body::ChangeRequest;
 use super::routes;
 use super::types::{
@@ -70,13 +75,15 @@ macro_rules! endpoints {
     ($(
         $(#[$doc:meta])+
         $name:ident: $type:ty = $path:literal
-            => $handler:path, $access:ident($($role:ident)?) $(, $option:ident($($value:path)?))?;
+            => $handler:path, $access:ident($($role:ident)? $($command:literal $(, $more:literal)*)?)
+            $(, $option:ident($($value:path)?))?;
     )+) => {
         $($(#[$doc])+ pub const $name: $type = <$type>::new($path);)+
 
         pub(crate) static ENDPOINTS: LazyLock<Vec<AdminEndpoint>> = LazyLock::new(|| vec![$(
-            Endpoint::new(<$type>::METHOD, $path, $handler, $access(&$name $(, $role)?))
-                $(.$option($($value)?))?,
+            Endpoint::new(<$type>::METHOD, $path, $handler, $access(
+                &$name $(, $role)? $(, const { role_for_paths(&[$command $(, $more)*]) })?
+            ))$(.$option($($value)?))?,
         )+]);
     };
 }
@@ -109,7 +116,7 @@ endpoints! {
         => settings::admin::show, read(Viewer);
     /// Replaces the settings.
     CHANGE_SETTINGS: Post<SettingsRequest, Changed> = "/admin/v1/settings"
-        => settings::admin::change, change(Owner);
+        => settings::admin::change, change("ChangeSettings");
     /// Estimates the cost of proposed incentives. Repeat the request until it has a result.
     FORECAST: Post<ForecastRequest, At<ForecastResponse>> = "/admin/v1/settings/forecast"
         => incentives::forecast::forecast, query(Owner);
@@ -121,32 +128,33 @@ endpoints! {
         => branding::admin::show, read(Viewer);
     /// Changes the branding.
     SET_BRANDING: Post<BrandingRequest, Changed> = "/admin/v1/branding"
-        => branding::admin::change, change(Owner), body_bytes_max(branding::admin::BODY_BYTES_MAX);
+        => branding::admin::change, change("SetBranding"),
+            body_bytes_max(branding::admin::BODY_BYTES_MAX);
     /// The current price, and the latest one of each origin.
     PRICE: Get<At<PriceStatus>> = "/admin/v1/price"
         => price::admin::show, read(Viewer);
     /// Sets, accepts or clears a price.
     CHANGE_PRICE: Post<PriceRequest, Changed> = "/admin/v1/price"
-        => price::admin::change, change(Owner);
+        => price::admin::change, change("SetPrice manual");
 
     /// The ledger accounts, and the reserve's risk of depletion.
     ACCOUNTS: Get<At<AccountsAndReserve>> = "/admin/v1/accounts"
         => ledger::admin::accounts, read(Viewer);
     /// Moves funds between accounts.
     MOVE_FUNDS: Post<MoveRequest, Changed> = "/admin/v1/funds/move"
-        => finance::funds::move_funds, change(Owner);
+        => finance::funds::move_funds, change("MoveFunds");
     /// Reverses a move of funds.
     REVERSE_MOVE: Post<ReverseRequest, Changed> = "/admin/v1/funds/reverse"
-        => finance::funds::reverse, change(Owner);
+        => finance::funds::reverse, change("ReverseMove");
     /// Moves the coin to another wallet.
     MOVE_WALLET: Post<MoveWalletRequest, Changed> = "/admin/v1/wallet/move"
-        => finance::wallet::move_wallet, socket_only();
+        => finance::wallet::move_wallet, socket_change("MoveWallet");
     /// The pool's available fees, and the fee recipients.
     POOL_FEES: Get<At<PoolFees>> = "/admin/v1/fees"
         => finance::admin::fees, read(Viewer);
     /// Credits available fees to an address.
     WITHDRAW_FEES: Post<WithdrawRequest, Changed> = "/admin/v1/fees/withdraw"
-        => finance::admin::withdraw, change(Owner);
+        => finance::admin::withdraw, change("WithdrawFees");
     /// The pool's income per day (`since_ms`, `from_index`).
     INCOME: Get<At<IncomePage>> = "/admin/v1/income"
         => finance::admin::income, read(Viewer);
@@ -167,7 +175,8 @@ endpoints! {
 
     /// Credits or reverses a batch of opening balances.
     IMPORT: Post<ImportRequest, Changed> = "/admin/v1/imports"
-        => finance::import::import, socket_only(), body_bytes_max(finance::import::BODY_BYTES_MAX);
+        => finance::import::import, socket_change("ImportBalances"),
+            body_bytes_max(finance::import::BODY_BYTES_MAX);
     /// Returns the opening balances of some addresses.
     IMPORT_LOOKUP: Post<ImportLookup, OpeningBalances> = "/admin/v1/imports/lookup"
         => finance::import::lookup, socket_only(), body_bytes_max(finance::import::BODY_BYTES_MAX);
@@ -186,37 +195,37 @@ endpoints! {
         => payouts::admin::simulation, read(Viewer);
     /// Approves a payout for signing.
     APPROVE: Post<DecisionRequest, Changed> = "/admin/v1/payouts/approve"
-        => payouts::admin::approve, change(Cashier);
+        => payouts::admin::approve, change("ApprovePayout");
     /// Cancels a payout that awaits approval.
     REJECT: Post<DecisionRequest, Changed> = "/admin/v1/payouts/reject"
-        => payouts::admin::reject, change(Cashier);
+        => payouts::admin::reject, change("RejectPayout");
     /// Cancels an unsigned payout.
     RELEASE: Post<ReleaseRequest, Changed> = "/admin/v1/payouts/release"
-        => payouts::admin::release, change(Cashier);
+        => payouts::admin::release, change("ReleasePayout");
     /// Abandons a signed payout.
     ABANDON: Post<AbandonRequest, Changed> = "/admin/v1/payouts/abandon"
-        => payouts::admin::abandon, socket_only();
+        => payouts::admin::abandon, socket_change("AbandonPayout");
     /// Pauses payouts.
     PAUSE: Post<PauseRequest, Changed> = "/admin/v1/payouts/pause"
-        => payouts::admin::pause, pause(Support);
+        => payouts::admin::pause, pause("PausePayouts");
     /// Resumes payouts.
     RESUME: Post<PauseRequest, Changed> = "/admin/v1/payouts/resume"
-        => payouts::admin::resume, change(Cashier);
+        => payouts::admin::resume, change("PausePayouts resume");
     /// The differences between a restored ledger and the chain.
     RECONCILIATION: Get<At<Reconciliation>> = "/admin/v1/payouts/reconciliation"
         => payouts::reconcile::preview, socket_only();
     /// Records those differences.
     RECONCILE: Post<ReconcileRequest, Changed> = "/admin/v1/payouts/reconciliation"
-        => payouts::reconcile::reconcile, socket_only();
+        => payouts::reconcile::reconcile, socket_change("ReconcilePayouts", "RepairDifference");
     /// Lists the addresses whose payouts are on hold (`after`, `limit`).
     HOLDS: Get<At<Holds>> = "/admin/v1/holds"
         => payouts::admin::holds, read(Viewer);
     /// Places or lifts a hold.
     HOLD: Post<HoldRequest, Changed> = "/admin/v1/holds"
-        => payouts::admin::hold, change(Support);
+        => payouts::admin::hold, change("HoldAddress");
     /// Includes a miner's balance in the next payout, even if it is below the payout threshold.
     PAY_MINER: Post<PayMinerRequest, Changed> = "/admin/v1/miners/pay"
-        => payouts::admin::pay_miner, change(Cashier);
+        => payouts::admin::pay_miner, change("RequestPayout");
 
     /// Lists sales, newest first (`address`, `before`, `limit`).
     SALES: Get<At<SalesPage>> = "/admin/v1/sales"
@@ -226,35 +235,35 @@ endpoints! {
         => gateways::sales_export::export, read(Viewer);
     /// Approves a sale.
     APPROVE_SALE: Post<SaleDecision, Changed> = "/admin/v1/sales/approve"
-        => gateways::sales::approve, change(Cashier);
+        => gateways::sales::approve, change("ApproveSale");
     /// Returns the coins of a sale that has not been sent.
     REJECT_SALE: Post<SaleDecision, Changed> = "/admin/v1/sales/reject"
-        => gateways::sales::reject, change(Cashier);
+        => gateways::sales::reject, change("ResolveSale reject");
     /// Records the outcome that an operator found at the provider.
     RESOLVE_SALE: Post<SaleResolution, Changed> = "/admin/v1/sales/resolve"
-        => gateways::sales::resolve, change(Owner);
+        => gateways::sales::resolve, change("ResolveSale");
     /// Settles the refund of a paid sale.
     SETTLE_REFUND: Post<RefundSettlement, Changed> = "/admin/v1/sales/settle"
-        => gateways::sales::settle, socket_only();
+        => gateways::sales::settle, socket_change("SettleRefund");
     /// Records a payment that a restored ledger lacks.
     RECORD_SALE: Post<SaleRecord, Changed> = "/admin/v1/sales/record"
-        => gateways::sales::record, socket_only();
+        => gateways::sales::record, socket_change("RecordSale");
     /// The state of the payment gateways, today's budget and the open sales.
     GATEWAYS: Get<At<GatewayStatus>> = "/admin/v1/gateways"
         => gateways::admin::status, read(Viewer);
     /// Pauses a gateway.
     PAUSE_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/pause"
-        => gateways::admin::pause, pause(Support);
+        => gateways::admin::pause, pause("PauseGateway");
     /// Resumes a gateway.
     RESUME_GATEWAY: Post<GatewayRequest, Changed> = "/admin/v1/gateways/resume"
-        => gateways::admin::resume, change(Cashier);
+        => gateways::admin::resume, change("PauseGateway resume");
     /// Lets on-chain payouts resume before a gateway is reconciled.
     WAIVE_RECONCILIATION: Post<GatewayRequest, Changed> = "/admin/v1/gateways/waive"
         => gateways::admin::waive, socket_only();
     /// Ends the waiting period of a miner's destination.
     CONFIRM_DESTINATION: Post<DestinationConfirmation, Changed> =
         "/admin/v1/gateways/confirm-destination"
-        => gateways::admin::confirm, socket_only();
+        => gateways::admin::confirm, socket_change("ConfirmDestination");
 
     /// Finds miners by a part of their address (`search`, `after`, `limit`).
     MINERS: Get<At<MinersFound>> = "/admin/v1/miners"
@@ -270,17 +279,17 @@ endpoints! {
         => payouts::admin::miner, read(Viewer);
     /// Sets a miner's payout threshold and scheme.
     SET_PREFERENCES: Post<PreferencesRequest, Changed> = "/admin/v1/miners/preferences"
-        => payouts::admin::set_preferences, change(Cashier);
+        => payouts::admin::set_preferences, change("SetMinerPreferences");
 
     /// Lists bans (`after_miner`, `after_worker`).
     BANS: Get<At<Bans>> = "/admin/v1/bans"
         => bans::admin::list, read(Viewer);
     /// Bans a worker, an address or a network on all nodes.
     BAN: Post<BanRequest, BanImposed> = "/admin/v1/bans"
-        => bans::impose::ban, change(Support);
+        => bans::impose::ban, change("BanWorker", "ImposeBan");
     /// Lifts a ban.
     LIFT_BAN: Post<LiftRequest, Changed> = "/admin/v1/bans/lift"
-        => bans::admin::lift, change(Support);
+        => bans::admin::lift, change("LiftBan", "LiftBroadBan");
 
     /// Lists the addresses that have tokens (`after`, `limit`).
     TOKEN_RULES: Get<At<TokenRules>> = "/admin/v1/tokens"
@@ -290,32 +299,32 @@ endpoints! {
         => tokens::admin::tokens, read(Viewer);
     /// Creates a token.
     MAKE_TOKEN: Post<CreateTokenRequest, TokenCreated> = "/admin/v1/tokens/make"
-        => tokens::admin::create, change(Cashier);
+        => tokens::admin::create, change("CreateToken");
     /// Revokes a token.
     REVOKE_TOKEN: Post<RevokeTokenRequest, Changed> = "/admin/v1/tokens/revoke"
-        => tokens::admin::revoke, change(Support);
+        => tokens::admin::revoke, change("RevokeToken");
     /// Sets whether an address requires a token.
     REQUIRE_TOKEN: Post<RequireTokenRequest, Changed> = "/admin/v1/tokens/require"
-        => tokens::admin::require, change(Cashier);
+        => tokens::admin::require, change("RequireToken");
 
     /// Lists blocks that pay the pool but are not in the ledger.
     STRAY_BLOCKS: Get<At<StrayBlocks>> = "/admin/v1/blocks/stray"
         => blocks::admin::list, read(Viewer);
     /// Acknowledges a stray block.
     ACKNOWLEDGE_BLOCK: Post<AcknowledgeRequest, Changed> = "/admin/v1/blocks/acknowledge"
-        => blocks::admin::acknowledge, change(Cashier);
+        => blocks::admin::acknowledge, change("AcknowledgeBlock");
     /// Previews the distribution of a stray block (`hash`, `scheme`, `miner`).
     DISTRIBUTION: Get<At<Distribution>> = "/admin/v1/blocks/distribution"
         => blocks::distribution::preview, read(Viewer);
     /// Distributes a stray block.
     DISTRIBUTE_BLOCK: Post<DistributeRequest, Changed> = "/admin/v1/blocks/distribution"
-        => blocks::distribution::distribute, change(Owner);
+        => blocks::distribution::distribute, change("AdoptBlock");
     /// Orphans a recorded block that cannot be settled.
     DISCARD_BLOCK: Post<AcknowledgeRequest, Changed> = "/admin/v1/blocks/discard"
-        => blocks::admin::discard, socket_only();
+        => blocks::admin::discard, socket_change("OrphanBlock");
     /// Settles a block whose fees no second daemon confirms.
     CONFIRM_BLOCK: Post<ConfirmRequest, Changed> = "/admin/v1/blocks/confirm"
-        => blocks::admin::confirm, change(Owner);
+        => blocks::admin::confirm, change("SettleBlock confirm");
     /// Simulates the credits for a PPLNS block found now (`amount_atomic`, `after`, `limit`).
     BLOCK_SIMULATION: Get<At<BlockProof>> = "/admin/v1/blocks/simulation"
         => ledger::admin::simulate_block, socket_only();
@@ -328,43 +337,43 @@ endpoints! {
         => accounts::admin::show, read(Viewer);
     /// Creates a user, such as the first owner.
     CREATE_USER: Post<CreateUserRequest, Changed> = "/admin/v1/users/create"
-        => accounts::admin::create, socket_only();
+        => accounts::admin::create, socket_change("CreateUser");
     /// Re-encrypts a batch of users' secrets with this node's current key.
     RESEAL: Post<ResealRequest, ResealStep> = "/admin/v1/users/reseal"
-        => accounts::reseal::step, socket_only();
+        => accounts::reseal::step, socket_change("Reseal");
     /// Sets a user's password.
     SET_PASSWORD: Post<PasswordRequest, Changed> = "/admin/v1/users/password"
-        => accounts::admin::set_password, socket_only();
+        => accounts::admin::set_password, socket_change("ManageUser.SetPassword");
     /// Confirms a user's new commission address in place of a wallet signature.
     CONFIRM_PAYEE: Post<PayeeConfirmation, Changed> = "/admin/v1/users/confirm-payee"
-        => accounts::admin::confirm_payee, socket_only();
+        => accounts::admin::confirm_payee, socket_change("ManageUser.ConfirmPayee");
     /// Assigns or removes a user's role.
     SET_ROLE: Post<RoleRequest, Changed> = "/admin/v1/users/role"
-        => accounts::admin::set_role, change(Owner);
+        => accounts::admin::set_role, change("ManageUser.SetRole");
     /// Lists the open invitations of operators.
     INVITATIONS: Get<At<Invitations>> = "/admin/v1/invitations"
         => accounts::invitations::list, read(Viewer), panel_only();
     /// Creates an invitation.
     INVITE: Post<InviteRequest, InvitationCreated> = "/admin/v1/invitations/create"
-        => accounts::invitations::create, change(Owner), panel_only();
+        => accounts::invitations::create, change("ChangeInvitation"), panel_only();
     /// Revokes an invitation.
     REVOKE_INVITATION: Post<UserRequest, Changed> = "/admin/v1/invitations/revoke"
-        => accounts::invitations::revoke, change(Owner), panel_only();
+        => accounts::invitations::revoke, change("ChangeInvitation"), panel_only();
     /// Suspends or activates a user.
     SUSPEND_USER: Post<SuspendRequest, Changed> = "/admin/v1/users/suspend"
-        => accounts::admin::suspend, change(Support);
+        => accounts::admin::suspend, change("ManageUser.Suspend", "ManageUser.Activate");
     /// Clears a user's failed login attempts.
     UNLOCK_USER: Post<UserRequest, Changed> = "/admin/v1/users/unlock"
-        => accounts::admin::unlock, change(Support);
+        => accounts::admin::unlock, change("ManageUser.Unlock");
     /// Revokes a user's sessions, tokens and links.
     LOG_OUT_USER: Post<UserRequest, Changed> = "/admin/v1/users/log-out"
-        => accounts::admin::log_out, change(Support);
+        => accounts::admin::log_out, change("ManageUser.EndCredentials");
     /// Removes a user's second factors.
     RESET_FACTORS: Post<UserRequest, Changed> = "/admin/v1/users/reset-factors"
-        => accounts::admin::reset_factors, change(Support);
+        => accounts::admin::reset_factors, change("ManageUser.RemoveFactors");
     /// Deletes a user.
     DELETE_USER: Post<UserRequest, Changed> = "/admin/v1/users/delete"
-        => accounts::admin::delete, change(Owner);
+        => accounts::admin::delete, change("ManageUser.Delete");
 
     /// The status of the cluster's members.
     CLUSTER: Get<ClusterStatus> = "/admin/v1/cluster"
