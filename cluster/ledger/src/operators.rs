@@ -140,7 +140,13 @@ impl LedgerView<'_> {
 fn check_role(draft: &Draft<'_>, operator: &User, body: &Body) -> Result<(), CommandError> {
     let at_least =
         |role| (operator.role() >= role).then_some(()).ok_or(UserRejection::RoleNeeded(role));
-    at_least(role_needed(body).ok_or(UserRejection::SocketOnly)?)?;
+    let needed = match body {
+        Body::WaiveReconciliation(_) if !draft.has_rule(Rule::SocketOnlyWaiver)? => {
+            Some(Role::Owner)
+        }
+        _ => role_needed(body),
+    };
+    at_least(needed.ok_or(UserRejection::SocketOnly)?)?;
     if let Body::ManageUser(command) = body {
         if command.user_id == operator.id {
             return Err(UserRejection::OwnAccount.into());

@@ -228,7 +228,7 @@ commands! { (draft, settings, it)
     ReconcileGateway "reconcile_gateway" => sales::gateway::reconcile(draft, it);
         rule: Sales; scope: Coin; access: Node, Terms; approvals: Usual; credits: [];
     WaiveReconciliation(reason) "waive_reconciliation" => sales::gateway::waive(draft, it);
-        rule: Sales; scope: Coin; access: Operator(Owner), Terms; approvals: Usual; credits: [];
+        rule: Sales; scope: Coin; access: Node, Terms; approvals: Usual; credits: [];
     SignDestination "sign_destination" => sales::destination::sign(draft, it);
         rule: DestinationSignatures; scope: Coin; access: Signature, Routing;
         approvals: Usual; credits: [];

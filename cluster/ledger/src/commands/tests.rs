@@ -25,7 +25,7 @@ const TAGS: std::ops::Range<u32> = 1..64;
 /// A valid string, and also a message whose first field is one.
 const TEXT: &[u8] = b"\x0a\x01a";
 /// The versions around each change of the panel's checks.
-const VERSIONS: [u32; 5] = [2, 5, 6, 11, 12];
+const VERSIONS: [u32; 6] = [2, 5, 6, 11, 12, 14];
 
 #[test]
 fn committed_command_properties_are_current() {
@@ -127,7 +127,7 @@ fn ledger_with_owner(version: u32) -> MemoryState {
     state
 }
 
-fn describe(ledgers: &[MemoryState; 5], body: &Body) -> String {
+fn describe(ledgers: &[MemoryState], body: &Body) -> String {
     let rejection = |state, body| {
         LedgerView::new(state).preview_rejection(&compose("ann", HOUR_MS / 2, body)).ok().flatten()
     };

@@ -147,6 +147,9 @@ rules! {
         JointDistribution "Several blocks are credited together";
         HourlyEarnings "Hourly totals of earnings";
     }
+    14 in "0.6.0" {
+        SocketOnlyWaiver "The ledger accepts the [waiver of a gateway's reconciliation](../features/gateway-operations.md) only from the command line";
+    }
 }
 
 impl Rule {

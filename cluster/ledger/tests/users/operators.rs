@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use prost::Message;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
-use raftpool_ledger::command_name;
 use raftpool_ledger::operators::{ROLES, by_operator_if_unchanged, role_name};
 use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::view;
+use raftpool_ledger::{Rule, command_name};
 
 use super::fixture::*;
 
@@ -18,7 +18,10 @@ const OWNER: u64 = 14;
 /// Returns a ledger with one operator per role. The role's name is also the operator's name and
 /// session.
 fn with_operators() -> TestLedger {
-    let mut ledger = TestLedger::new();
+    add_operators(TestLedger::new())
+}
+
+fn add_operators(mut ledger: TestLedger) -> TestLedger {
     for (role, id) in ROLES.into_iter().zip(10..).skip(1) {
         ledger.apply_ok(create_user(id, role_name(role), role));
         ledger.apply_ok(log_in(id, CredentialKind::PanelSession, role_name(role)));
@@ -64,7 +67,7 @@ fn role_table() -> Vec<(Body, Option<Role>)> {
         "request_payout" => (body, cashier),
         "withdraw_fees" => (body, owner),
         "approve_sale" | "pause_gateway" => (body, cashier),
-        "resolve_sale" | "waive_reconciliation" => (body, owner),
+        "resolve_sale" => (body, owner),
         "set_branding" => (body, owner),
         "change_settings" | "move_funds" | "reverse_move" | "adopt_block" => (body, owner),
         "change_invitation" => (body, owner),
@@ -115,6 +118,19 @@ fn each_role_is_permitted_exactly_the_listed_commands() {
             assert_eq!(rejection, expected, "{role:?}: {body:?}");
         }
     }
+}
+
+#[test]
+fn owner_can_waive_a_reconciliation_only_in_earlier_logs() {
+    let waiver = || waive_reconciliation(Provider::Paypal);
+    let version = Rule::SocketOnlyWaiver.version();
+    let mut earlier = add_operators(TestLedger::of_version(version - 1));
+    assert_eq!(act(&mut earlier, "cashier", waiver()), rejected(RoleNeeded(Role::Owner)));
+    assert_eq!(act(&mut earlier, "owner", waiver()), Outcome::Done);
+
+    let mut ledger = add_operators(TestLedger::of_version(version));
+    assert_eq!(act(&mut ledger, "owner", waiver()), rejected(SocketOnly));
+    ledger.apply_ok(waiver());
 }
 
 #[test]

@@ -259,7 +259,7 @@ endpoints! {
         => gateways::admin::resume, change("PauseGateway resume");
     /// Lets on-chain payouts resume before a gateway is reconciled.
     WAIVE_RECONCILIATION: Post<GatewayRequest, Changed> = "/admin/v1/gateways/waive"
-        => gateways::admin::waive, socket_only();
+        => gateways::admin::waive, socket_change("WaiveReconciliation");
     /// Ends the waiting period of a miner's destination.
     CONFIRM_DESTINATION: Post<DestinationConfirmation, Changed> =
         "/admin/v1/gateways/confirm-destination"
