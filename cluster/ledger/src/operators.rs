@@ -1,4 +1,4 @@
-//! Operators, which are users with a role. The table in `access` defines which role may issue which
+//! Operators, which are users with a role. The command table defines which role may issue which
 //! command.
 //!
 //! A bare command comes from a node or its admin socket and is unrestricted. A command from the
@@ -22,14 +22,14 @@ use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::command::Body;
 use crate::command::{ByOperator, Command, CredentialKind, Role, SecondFactorRule, Settings};
+use crate::commands::Approvals;
 use crate::draft::Draft;
 use crate::error::CommandError;
-use crate::payouts::moved::{is_cancellation, requires_two_approvals};
+use crate::payouts::moved::requires_two_approvals;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::users::check::require;
 use crate::users::{credentials, has_second_factor, is_stepped_up, store};
-use crate::version::{has_security_rules, is_finalized};
-use crate::{ACCESS_VERSION, Outcome, UserRejection, commands, key};
+use crate::{Outcome, Rule, UserRejection, commands, key};
 
 /// All roles, least privileged first.
 pub const ROLES: [Role; 5] = [Role::None, Role::Viewer, Role::Support, Role::Cashier, Role::Owner];
@@ -69,19 +69,13 @@ pub(crate) fn run_as_operator(
     if session.kind() != CredentialKind::PanelSession {
         return Err(UserRejection::SessionExpired.into());
     }
-    let has_security = has_security_rules(draft)?;
-    let has_access_rules = is_finalized(draft, ACCESS_VERSION)?;
     // Nodes of an earlier version reject it for every role.
-    if matches!(body, Body::SetPrice(_)) && !has_access_rules {
+    if matches!(body, Body::SetPrice(_)) && !draft.has_rule(Rule::PanelPrice)? {
         return Err(UserRejection::SocketOnly.into());
     }
     check_role(draft, &operator, body)?;
-    // Pausing payments is harmless and may be urgent.
-    let is_pause = match body {
-        Body::PausePayouts(pause) => pause.paused && has_security,
-        Body::PauseGateway(pause) => pause.paused && has_access_rules,
-        _ => false,
-    };
+    let approvals = commands::approvals(settings, body);
+    let is_pause = matches!(approvals, Approvals::Pause(rule) if draft.has_rule(rule)?);
     if !is_pause {
         if !is_stepped_up(&session, draft.time_ms) {
             return Err(UserRejection::StepUpNeeded.into());
@@ -101,7 +95,9 @@ pub(crate) fn run_as_operator(
         audit(draft, &ban.reason, row::audit::Change::WorkerBanned(ban.clone()))?;
     }
     let coin = commands::coin_for(body, draft.coin.id);
-    let is_marking = has_access_rules && requires_two_approvals(settings) && !is_cancellation(body);
+    let is_marking = draft.has_rule(Rule::MovedFunds)?
+        && requires_two_approvals(settings)
+        && approvals != Approvals::Cancellation;
     draft.in_coin(coin, |draft| {
         draft.journal.is_marking = is_marking;
         commands::run(draft, body)
@@ -144,7 +140,13 @@ impl LedgerView<'_> {
 fn check_role(draft: &Draft<'_>, operator: &User, body: &Body) -> Result<(), CommandError> {
     let at_least =
         |role| (operator.role() >= role).then_some(()).ok_or(UserRejection::RoleNeeded(role));
-    at_least(role_needed(body).ok_or(UserRejection::SocketOnly)?)?;
+    let needed = match body {
+        Body::WaiveReconciliation(_) if !draft.has_rule(Rule::SocketOnlyWaiver)? => {
+            Some(Role::Owner)
+        }
+        _ => role_needed(body),
+    };
+    at_least(needed.ok_or(UserRejection::SocketOnly)?)?;
     if let Body::ManageUser(command) = body {
         if command.user_id == operator.id {
             return Err(UserRejection::OwnAccount.into());

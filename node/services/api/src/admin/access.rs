@@ -25,7 +25,7 @@ pub(crate) struct Permission {
     is_panel_only: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Effect {
     Read,
     /// Pauses payments. This is harmless and may be urgent, so it needs no step-up.
@@ -58,6 +58,12 @@ pub(super) fn socket_only<E>(_: &E) -> Option<Permission> {
     None
 }
 
+/// A change whose command no role may send.
+pub(super) fn socket_change<B, T>(_: &Post<B, T>, role: Option<Role>) -> Option<Permission> {
+    debug_assert_eq!(role, None, "the ledger accepts this command from the panel");
+    None
+}
+
 pub(super) fn read<T: ToSchema>(_: &Get<At<T>>, role: Role) -> Option<Permission>
 where
     At<T>: PartialSchema,
@@ -78,11 +84,18 @@ where
     Some(Permission::new(role, Effect::Read, Some(schema_ref::<B>), indexed_schema::<T>))
 }
 
-pub(super) fn change<B: ToSchema, T: ToSchema>(_: &Post<B, T>, role: Role) -> Option<Permission> {
-    Some(Permission::new(role, Effect::Change, Some(schema_ref::<B>), schema_ref::<T>))
+/// A change, with the role that the ledger requires for its commands.
+pub(super) fn change<B: ToSchema, T: ToSchema>(
+    _: &Post<B, T>,
+    role: Option<Role>,
+) -> Option<Permission> {
+    Some(Permission::new(role?, Effect::Change, Some(schema_ref::<B>), schema_ref::<T>))
 }
 
-pub(super) fn pause<B: ToSchema, T: ToSchema>(post: &Post<B, T>, role: Role) -> Option<Permission> {
+pub(super) fn pause<B: ToSchema, T: ToSchema>(
+    post: &Post<B, T>,
+    role: Option<Role>,
+) -> Option<Permission> {
     Some(Permission { effect: Effect::Pause, ..change(post, role)? })
 }
 
@@ -93,4 +106,32 @@ where
 {
     schema_ref::<T>(schemas);
     At::<T>::schema()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fmt::Write;
+
+    use axum::routing::MethodFilter;
+
+    use crate::admin::endpoints::ENDPOINTS;
+
+    const RECORDING: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/admin-access.txt");
+
+    #[test]
+    fn committed_endpoint_access_is_current() {
+        let mut text = String::new();
+        for endpoint in ENDPOINTS.iter() {
+            let access = endpoint.description.as_ref().map_or("socket only".into(), |it| {
+                let place = if it.is_panel_only { ", panel only" } else { "" };
+                format!("{:?} {:?}{place}", it.effect, it.role)
+            });
+            let method = if endpoint.method == MethodFilter::GET { "GET" } else { "POST" };
+            writeln!(text, "{method} {}: {access}", endpoint.path).unwrap();
+        }
+        if raftpool_testkit::is_updating() {
+            std::fs::write(RECORDING, &text).unwrap();
+        }
+        assert_eq!(text, std::fs::read_to_string(RECORDING).unwrap());
+    }
 }
