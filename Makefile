@@ -3,12 +3,12 @@
 
 export RAFTPOOL_CACHE ?= $(HOME)/.cache/raftpool
 export CARGO_TARGET_DIR ?= $(RAFTPOOL_CACHE)/target
-export PATH := $(PATH):$(RAFTPOOL_CACHE)/tools/bin
+export PATH := $(RAFTPOOL_CACHE)/monero-current/launchers:$(PATH):$(RAFTPOOL_CACHE)/tools/bin
 
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-crate test-dashboard test-rust test-rust-full browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-crate test-dashboard test-rust test-rust-full test-oldest-monero browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -73,7 +73,7 @@ test: ## run the lints and the main test suite
 	@+ops/bin/run-stages.sh $(stages) test-rust
 
 test-full: ## run the lints and every test, including live upgrades and deployments
-	@+ops/bin/run-stages.sh $(stages) rustdoc earlier-releases test-rust-full
+	@+ops/bin/run-stages.sh $(stages) rustdoc earlier-releases test-rust-full test-oldest-monero
 
 test-crate: check-tools ## test one crate: make test-crate CRATE=cluster/ledger ARGS=scripts::
 	@ops/bin/test-crate.sh "$(CRATE)" $(ARGS)
@@ -89,6 +89,10 @@ test-rust: test-programs
 test-rust-full: test-programs
 	$(cargo) nextest run --locked --workspace
 	$(cargo) test --locked --workspace --doc
+
+test-oldest-monero: test-programs ## test the clients and payouts with the oldest supported Monero release
+	@ops/setup/monero.sh oldest
+	RAFTPOOL_MONERO=oldest $(cargo) nextest run --locked --workspace --profile oldest-monero
 
 browser: build ## test the dashboard in Chromium against three nodes; saves screenshots in dashboard/e2e/shots
 	@ops/setup/dashboard.sh --browser

@@ -2,10 +2,11 @@
 # shellcheck disable=SC2034
 # The environment in which `make` runs cargo; source it from the repository root.
 # RAFTPOOL_ROCKSDB=source selects the static library that is built from source, as releases do.
+# RAFTPOOL_MONERO=oldest selects the oldest supported Monero release, which `monero.sh oldest` provides.
 
 export RAFTPOOL_CACHE="${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}"
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$RAFTPOOL_CACHE/target}"
-export PATH="$PATH:$RAFTPOOL_CACHE/tools/bin"
+export PATH="$RAFTPOOL_CACHE/monero-${RAFTPOOL_MONERO:-current}/launchers:$PATH:$RAFTPOOL_CACHE/tools/bin"
 
 # Such as 0.19.0+11.8.1: the version of the crate, then that of RocksDB.
 rocksdb_version=$(awk '/^name = "librocksdb-sys"$/ { getline; gsub(/version = |"/, ""); print; exit }' Cargo.lock)

@@ -20,8 +20,6 @@ command -v curl >/dev/null || missing+=(curl)
 command -v pebble >/dev/null || missing+=(pebble)
 # An SMTP server that accepts, rejects and drops the pool's email.
 /usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || missing+=(python3-aiosmtpd)
-# The real Monero daemon and wallet, on a private chain.
-command -v monerod >/dev/null && command -v monero-wallet-rpc >/dev/null || missing+=(monero)
 # Creates network namespaces that act as the drill's hosts.
 [ -x /usr/sbin/ip ] || missing+=(iproute2)
 # Run the Compose file and the Kubernetes manifest as processes.
@@ -44,6 +42,9 @@ command -v dpkg-shlibdeps >/dev/null || missing+=(dpkg-dev)
 [ -x /usr/sbin/keepalived ] || missing+=(keepalived)
 PATH=$PATH:/usr/sbin command -v named-checkzone >/dev/null || missing+=(bind9-utils)
 [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
+
+# The real Monero daemon and wallet, on a private chain.
+ops/setup/monero.sh
 
 install_tool actionlint 1.7.12 || skip "the workflows: install actionlint, or micromamba"
 # An S3-compatible server; the rclone of Debian 12 is too old to be one.

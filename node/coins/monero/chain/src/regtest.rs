@@ -1,7 +1,7 @@
 //! A private Monero chain for tests and the demo, running the real `monerod --regtest --offline`
 //! and `monero-wallet-rpc` on loopback.
 //!
-//! The programs must be on the `PATH` (the Debian package is `monero`). They are killed when their
+//! The programs must be on the `PATH`, as after `make test-tools`. They are killed when their
 //! handle is dropped or this process dies. Each requires a login, which is derived from its
 //! directory and provides no security.
 //!
@@ -43,7 +43,7 @@ pub enum RegtestError {
     #[error("cannot run Monero's programs: {0}")]
     Io(#[from] std::io::Error),
     /// A program exited before it responded.
-    #[error("cannot start {program} (is the package monero installed?); its output ends: {output}")]
+    #[error("cannot start {program} (is it on the PATH?); its output ends: {output}")]
     Exited {
         program: &'static str,
         /// The last part of the program's output.
