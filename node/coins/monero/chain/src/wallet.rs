@@ -11,6 +11,7 @@ use serde::{Deserialize, de::DeserializeOwned, de::IgnoredAny};
 use serde_json::{Value, json};
 pub use types::{
     Balance, Destination, Output, Payee, Priority, SignedTransaction, Transfer, TransferKind,
+    Unconfirmed,
 };
 
 use crate::{Address, ChainError, Failure, Hash, KeyImage, Network};
@@ -114,17 +115,51 @@ impl Wallet {
         self.call("get_balance", json!({"account_index": 0})).await
     }
 
-    /// Returns the outputs that the wallet considers unspent, including locked and frozen ones and
-    /// those spent by a mempool transaction.
+    /// Returns the sum of the outputs that are neither frozen nor marked as spent by a block.
+    pub async fn strict_balance_atomic(&self) -> Result<u64, ChainError> {
+        self.field("get_balance", json!({"account_index": 0, "strict": true}), "balance").await
+    }
+
+    /// Returns the outputs that the wallet considers unspent, including locked and frozen ones.
+    ///
+    /// This follows the chain only while there are no [`Self::unconfirmed`] transactions. The wallet
+    /// omits the inputs of a pending one, even after it has left the mempool, and lists those of a
+    /// failed one, even if a block has spent them.
     pub async fn unspent_outputs(&self) -> Result<Vec<Output>, ChainError> {
+        self.outputs("available").await
+    }
+
+    /// Returns every output that the wallet has ever received on its chain.
+    pub async fn all_outputs(&self) -> Result<Vec<Output>, ChainError> {
+        self.outputs("all").await
+    }
+
+    /// Counts the wallet's outgoing transactions that are in no block. Before 0.18.4.4, a wallet
+    /// knows only those that it relayed itself; later ones also find them in the mempool.
+    pub async fn unconfirmed(&self) -> Result<Unconfirmed, ChainError> {
         #[derive(Deserialize)]
         struct Response {
             #[serde(default)]
-            transfers: Vec<Output>,
+            pending: Vec<IgnoredAny>,
+            #[serde(default)]
+            failed: Vec<IgnoredAny>,
         }
-        let params = json!({"account_index": 0, "transfer_type": "available"});
-        let Response { transfers } = self.call("incoming_transfers", params).await?;
-        Ok(transfers)
+        let params = json!({"account_index": 0, "pending": true, "failed": true});
+        let Response { pending, failed } = self.call("get_transfers", params).await?;
+        Ok(Unconfirmed { pending: pending.len(), failed: failed.len() })
+    }
+
+    /// Makes the wallet read its daemon's whole mempool, because a refresh does not notice that a
+    /// transaction has left it. A later refresh marks such a transaction as failed, once 500 seconds
+    /// have passed since the wallet first saw it.
+    pub async fn reload_mempool(&self) -> Result<(), ChainError> {
+        self.command("get_transfers", json!({"account_index": 0, "pool": true})).await
+    }
+
+    /// Marks exactly those outputs as spent that the wallet's daemon reports as spent, in a block or
+    /// in its mempool. Current wallets fail unless that daemon is local or `--trusted-daemon` is set.
+    pub async fn rescan_spent(&self) -> Result<(), ChainError> {
+        self.command("rescan_spent", json!({})).await
     }
 
     /// Excludes an output from transactions. The flag is lost if the wallet crashes before
@@ -194,6 +229,17 @@ impl Wallet {
     /// Saves the wallet's state to its file.
     pub async fn store(&self) -> Result<(), ChainError> {
         self.command("store", json!({})).await
+    }
+
+    async fn outputs(&self, kind: &str) -> Result<Vec<Output>, ChainError> {
+        #[derive(Deserialize)]
+        struct Response {
+            #[serde(default)]
+            transfers: Vec<Output>,
+        }
+        let params = json!({"account_index": 0, "transfer_type": kind});
+        let Response { transfers } = self.call("incoming_transfers", params).await?;
+        Ok(transfers)
     }
 
     pub(crate) async fn address_from(

@@ -34,11 +34,12 @@ struct State {
 }
 
 impl KeyImageCache {
-    /// Returns the status of each key image, in the order of `requested`.
+    /// Returns the status of each key image, in the order of `requested`. A call to a daemon also
+    /// covers the anchors in the ledger of `cluster`.
     pub(crate) async fn statuses(
         &self,
         daemons: &DaemonSet,
-        cluster: &dyn Cluster,
+        cluster: Option<&dyn Cluster>,
         requested: &[KeyImage],
     ) -> Result<Vec<KeyImageStatus>, ChainError> {
         if requested.is_empty() {
@@ -56,7 +57,7 @@ impl State {
     async fn statuses(
         &mut self,
         daemon: &Daemon,
-        cluster: &dyn Cluster,
+        cluster: Option<&dyn Cluster>,
         requested: &[KeyImage],
     ) -> Result<Vec<KeyImageStatus>, ChainError> {
         let name = daemon.name();
@@ -68,7 +69,7 @@ impl State {
                 return Ok(statuses);
             }
         }
-        let mut others = &self.unspent | &anchors(cluster);
+        let mut others = &self.unspent | &cluster.map(anchors).unwrap_or_default();
         for key_image in requested {
             others.remove(key_image);
         }

@@ -8,6 +8,7 @@
 //! | `rules` | The stability depths and the shape of transactions |
 //! | `demand` | Sizes the change to the backlog |
 //! | `local` | Makes this node's wallet spend a payout's inputs |
+//! | `unspent` | Lists that wallet's outputs regardless of the mempool |
 //! | `server` | Lends that wallet to the leader |
 //! | `wallet` | Checks a transaction against its payout |
 //!
@@ -16,6 +17,8 @@
 //! - A block belongs to the pool only if the pool's view key matches its entire reward.
 //! - The node that stores a transaction verifies its payees, amounts, change, inputs and fee from
 //!   its bytes.
+//! - An output counts as the pool's until a block spends it, whatever the wallet has seen in a
+//!   mempool.
 //! - Nothing depends on which outputs an earlier build left frozen.
 //! - A wallet shared with peers returns a signed transaction only for an open payout in its own
 //!   node's ledger, and only to the leader.
@@ -34,6 +37,7 @@ mod local;
 mod pool;
 mod rules;
 mod server;
+mod unspent;
 mod wallet;
 
 #[cfg(test)]
@@ -46,7 +50,6 @@ use raftpool_ledger::Cluster;
 use raftpool_monero_chain::{Address, DaemonSet, Network};
 
 use crate::chain::MoneroChain;
-use crate::key_images::KeyImageCache;
 use crate::link::WalletLink;
 use crate::pool::Pool;
 use crate::wallet::MoneroWallet;
@@ -89,6 +92,7 @@ pub struct MoneroPayouts {
 impl MoneroPayouts {
     /// Builds the [`PayoutCoin`] for the payout service.
     pub fn into_coin(self) -> PayoutCoin {
+        let key_images = self.wallet.as_ref().map(LocalWallet::key_images).unwrap_or_default();
         let pool = Arc::new(Pool {
             daemons: self.daemons,
             has_own_daemon: self.has_own_daemon,
@@ -100,7 +104,7 @@ impl MoneroPayouts {
             peers: self.peers,
             view_key: self.view_key.map_or_else(OnceLock::new, OnceLock::from),
             fee_priority: self.fee_priority,
-            key_images: KeyImageCache::default(),
+            key_images,
         });
         PayoutCoin {
             chain: Arc::new(MoneroChain(pool.clone())),

@@ -48,7 +48,8 @@ pub(crate) enum Call {
     Reconnect,
     /// Returns `u64`.
     Height,
-    /// Returns `Vec<Output>`: the unspent outputs, including locked and frozen ones.
+    /// Returns `Vec<Output>`: the outputs that no block has spent, including locked and frozen ones.
+    /// Up to release 0.5.0, those that the wallet considers unspent.
     Outputs,
     /// Returns `Vec<Transfer>`: the outgoing transfers from this height on.
     Spends(u64),

@@ -3,30 +3,44 @@
 //! Nothing relies on leftover frozen flags: they are reset before each build, and balances include
 //! frozen outputs. A wallet that crashes or hangs during a build therefore needs no cleanup.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use raftpool_coin_traits::payout::WalletError;
+use raftpool_monero_chain::daemon::KeyImageStatus;
 use raftpool_monero_chain::wallet::{Output, Payee, SignedTransaction, TransferKind, code};
-use raftpool_monero_chain::{ChainError, Wallet};
+use raftpool_monero_chain::{ChainError, Daemon, DaemonSet, KeyImage, Wallet};
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
-use crate::errors::wallet_error;
+use crate::errors::{unavailable, wallet_error};
+use crate::key_images::KeyImageCache;
 use crate::link::{BuildOrder, BuiltTransaction, Call};
 use crate::rules::own_transfers_atomic;
+use crate::unspent::UnspentOutputs;
 
-/// A pool wallet used only by this process. Clones share the lock that serializes builds.
-#[derive(Debug, Clone)]
+/// A pool wallet used only by this process. Clones share their state.
+#[derive(Clone)]
 pub struct LocalWallet {
     client: Wallet,
+    daemons: DaemonSet,
+    key_images: Arc<KeyImageCache>,
+    unspent: Arc<Mutex<UnspentOutputs>>,
     build_lock: Arc<Mutex<()>>,
 }
 
 impl LocalWallet {
-    /// Call only once per wallet, so that all users share one lock.
-    pub fn new(client: Wallet) -> Self {
-        let build_lock = Arc::default();
-        Self { client, build_lock }
+    /// Call only once per wallet, so that all users share the lock that serializes builds. The
+    /// caller must keep polling `daemons`.
+    pub fn new(client: Wallet, daemons: DaemonSet) -> Self {
+        let key_images = Arc::<KeyImageCache>::default();
+        let unspent = UnspentOutputs::new(client.clone(), daemons.clone(), key_images.clone());
+        let unspent = Arc::new(Mutex::new(unspent));
+        Self { client, daemons, key_images, unspent, build_lock: Arc::default() }
+    }
+
+    pub(crate) fn key_images(&self) -> Arc<KeyImageCache> {
+        self.key_images.clone()
     }
 
     pub(crate) fn name(&self) -> String {
@@ -44,7 +58,7 @@ impl LocalWallet {
             }
             Call::ViewKey => client.view_key().await.map(|key| json!(key)),
             Call::Height => client.tip_height().await.map(|height| json!(height)),
-            Call::Outputs => client.unspent_outputs().await.map(|all| json!(all)),
+            Call::Outputs => return self.outputs().await.map(|all| json!(all)),
             Call::Refresh => match client.refresh().await {
                 // The codes do not distinguish an unreachable daemon from an incompatible one.
                 Err(error) if error.code().is_some_and(|it| it != code::NOT_OPEN) => {
@@ -67,19 +81,48 @@ impl LocalWallet {
         result.map_err(wallet_error)
     }
 
+    /// Returns those of these outputs, which the daemons report as unspent, that the wallet still
+    /// withholds for a mempool transaction after it was told to check again.
+    pub(crate) async fn release(&self, outputs: &[KeyImage]) -> Result<Vec<KeyImage>, WalletError> {
+        let client = &self.client;
+        let released = async {
+            if unlisted(client, outputs).await?.is_empty() {
+                return Ok(Vec::new());
+            }
+            client.reload_mempool().await?;
+            client.refresh().await?;
+            match client.rescan_spent().await {
+                Err(error) if error.code().is_none() => return Err(error),
+                Err(error) => tracing::debug!(%error, "the wallet releases outputs only later"),
+                Ok(()) => {}
+            }
+            unlisted(client, outputs).await
+        };
+        released.await.map_err(wallet_error)
+    }
+
+    /// Runs in a spawned task, so that the next call profits from a slow listing even if this caller
+    /// is cancelled.
+    async fn outputs(&self) -> Result<Vec<Output>, WalletError> {
+        let mut unspent = self.unspent.clone().lock_owned().await;
+        let result = tokio::spawn(async move { unspent.list().await }).await;
+        result.map_err(|error| WalletError::other(error.to_string()))?
+    }
+
     /// Builds the order, if any, and thaws all outputs, holding the build lock. Runs in a spawned
     /// task so that it completes even if the caller is cancelled.
     async fn build_and_thaw(&self, order: Option<BuildOrder>) -> Result<Value, WalletError> {
         let lock = self.build_lock.clone().lock_owned().await;
-        let client = self.client.clone();
+        let wallet = self.clone();
         let task = tokio::spawn(async move {
             let _lock = lock;
+            let mut frozen = BTreeSet::new();
             let Some(order) = order else {
-                let thawed = thaw(&client).await;
+                let thawed = thaw(&wallet.client, frozen).await;
                 return thawed.map(|()| Value::Null).map_err(wallet_error);
             };
-            let built = build(&client, &order).await;
-            if let Err(error) = thaw(&client).await {
+            let built = wallet.build(&order, &mut frozen).await;
+            if let Err(error) = thaw(&wallet.client, frozen).await {
                 tracing::warn!(%error, "cannot thaw the wallet's outputs; the next payout will");
             }
             built.map(|built| json!(built))
@@ -87,36 +130,94 @@ impl LocalWallet {
         let result = task.await;
         result.map_err(|error| WalletError::other(error.to_string()))?
     }
-}
 
-async fn thaw(client: &Wallet) -> Result<(), ChainError> {
-    for output in client.unspent_outputs().await? {
-        if output.is_frozen {
-            client.thaw(output.key_image).await?;
-        }
+    /// Adds the outputs that it freezes to `frozen`.
+    async fn build(
+        &self,
+        order: &BuildOrder,
+        frozen: &mut BTreeSet<KeyImage>,
+    ) -> Result<BuiltTransaction, WalletError> {
+        let client = &self.client;
+        let payees = order.payees(client.network())?;
+        let outputs = self.outputs().await?;
+        self.release_inputs(order, &outputs).await?;
+        freeze_others(client, order, frozen).await.map_err(wallet_error)?;
+        let transaction = sign(client, order, &payees, &outputs).await.map_err(wallet_error)?;
+        Ok(BuiltTransaction {
+            id: transaction.id,
+            blob: hex::encode(transaction.blob),
+            key: hex::encode(transaction.key),
+            height: client.tip_height().await.map_err(wallet_error)?,
+        })
     }
-    Ok(())
-}
 
-async fn build(client: &Wallet, order: &BuildOrder) -> Result<BuiltTransaction, WalletError> {
-    let payees = order.payees(client.network())?;
-    let outputs = client.unspent_outputs().await.map_err(wallet_error)?;
-    for input in &order.inputs {
-        let is_usable = |output: &Output| output.key_image == *input && output.is_unlocked;
-        if !outputs.iter().any(is_usable) {
+    /// Fails unless the wallet is willing to spend each of the order's inputs.
+    async fn release_inputs(
+        &self,
+        order: &BuildOrder,
+        outputs: &[Output],
+    ) -> Result<(), WalletError> {
+        let is_usable =
+            |input: &KeyImage| outputs.iter().any(|it| it.key_image == *input && it.is_unlocked);
+        if let Some(input) = order.inputs.iter().find(|input| !is_usable(input)) {
             return Err(WalletError::other(format!(
                 "the wallet has no spendable output with the key image {input}"
             )));
         }
+        let mut withheld = unlisted(&self.client, &order.inputs).await.map_err(wallet_error)?;
+        if withheld.is_empty() {
+            return Ok(());
+        }
+        let inputs = withheld.as_slice();
+        let query = |daemon: Daemon| async move { daemon.is_key_image_spent(inputs).await };
+        let statuses = self.daemons.query(query).await.map_err(unavailable)?;
+        if statuses.iter().all(|status| *status == KeyImageStatus::Unspent) {
+            withheld = self.release(&withheld).await?;
+        }
+        withheld.first().map_or(Ok(()), |input| {
+            Err(WalletError::other(format!(
+                "the wallet withholds the output with the key image {input} for a transaction \
+                 that it saw in a mempool: it is released within 10 minutes after that \
+                 transaction has left the wallet's daemon"
+            )))
+        })
     }
-    let signed = sign(client, order, &payees, &outputs).await;
-    let transaction = signed.map_err(wallet_error)?;
-    Ok(BuiltTransaction {
-        id: transaction.id,
-        blob: hex::encode(transaction.blob),
-        key: hex::encode(transaction.key),
-        height: client.tip_height().await.map_err(wallet_error)?,
-    })
+}
+
+/// Returns those of the outputs that the wallet considers spent.
+async fn unlisted(client: &Wallet, outputs: &[KeyImage]) -> Result<Vec<KeyImage>, ChainError> {
+    let listed = client.unspent_outputs().await?;
+    let listed = BTreeSet::from_iter(listed.iter().map(|output| output.key_image));
+    Ok(outputs.iter().copied().filter(|output| !listed.contains(output)).collect())
+}
+
+/// Thaws the wallet's unspent outputs, and those in `frozen`, which it may have stopped listing.
+async fn thaw(client: &Wallet, mut frozen: BTreeSet<KeyImage>) -> Result<(), ChainError> {
+    let listed = client.unspent_outputs().await?;
+    frozen.extend(listed.iter().filter(|output| output.is_frozen).map(|it| it.key_image));
+    for key_image in frozen {
+        client.thaw(key_image).await?;
+    }
+    Ok(())
+}
+
+/// Leaves the wallet only the order's inputs to choose from.
+async fn freeze_others(
+    client: &Wallet,
+    order: &BuildOrder,
+    frozen: &mut BTreeSet<KeyImage>,
+) -> Result<(), ChainError> {
+    for output in client.unspent_outputs().await? {
+        match (order.inputs.contains(&output.key_image), output.is_frozen) {
+            (true, true) => client.thaw(output.key_image).await?,
+            (false, false) => {
+                frozen.insert(output.key_image);
+                client.freeze(output.key_image).await?;
+            }
+            _ => {}
+        }
+    }
+    Ok(())
 }
 
 async fn sign(
@@ -125,13 +226,6 @@ async fn sign(
     payees: &[Payee],
     outputs: &[Output],
 ) -> Result<SignedTransaction, ChainError> {
-    for output in outputs {
-        match (order.inputs.contains(&output.key_image), output.is_frozen) {
-            (true, true) => client.thaw(output.key_image).await?,
-            (false, false) => client.freeze(output.key_image).await?,
-            _ => {}
-        }
-    }
     let own = own_transfers_atomic(order, outputs);
     if own.is_empty() {
         return client.build_transaction(payees, order.priority).await;

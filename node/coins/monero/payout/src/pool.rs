@@ -29,7 +29,7 @@ pub(crate) struct Pool {
     /// Kept in memory only. It is checked against the address, so it may come from any wallet.
     pub(crate) view_key: OnceLock<ViewKey>,
     pub(crate) fee_priority: Priority,
-    pub(crate) key_images: KeyImageCache,
+    pub(crate) key_images: Arc<KeyImageCache>,
 }
 
 impl Pool {
@@ -47,7 +47,27 @@ impl Pool {
         requested: &[KeyImage],
     ) -> Result<Vec<KeyImageStatus>, ChainError> {
         let cache = &self.key_images;
-        cache.statuses(&self.daemons, &*self.cluster, requested).await
+        cache.statuses(&self.daemons, Some(&*self.cluster), requested).await
+    }
+
+    /// Returns whether every node lists the outputs of its wallet regardless of the mempool.
+    pub(crate) fn do_peers_ignore_mempool(&self) -> Result<bool, WalletError> {
+        let finalized = read(&*self.cluster, |state| LedgerView::new(state).finalized_version());
+        Ok(finalized.map_err(unavailable)?.version >= 14)
+    }
+
+    /// Returns the inputs of the signed payouts that are open, or abandoned but able to execute.
+    pub(crate) fn signed_inputs(&self) -> Result<Vec<KeyImage>, WalletError> {
+        let payouts = read(&*self.cluster, |state| {
+            let view = LedgerView::new(state);
+            let mut payouts = view.open_payouts()?;
+            for id in view.executable_abandoned_ids()? {
+                payouts.extend(view.stored_payout(id)?);
+            }
+            Ok(payouts)
+        });
+        let signed = payouts.map_err(unavailable)?.into_iter().filter(|it| !it.variants.is_empty());
+        Ok(signed.flat_map(|payout| payout.inputs).map(KeyImage).collect())
     }
 
     pub(crate) fn demand(&self) -> Result<Demand, WalletError> {

@@ -3,8 +3,10 @@
 mod audit;
 mod daemon_load;
 mod fixture;
+mod leader;
 mod ledger;
 mod lending;
+mod mempool;
 mod real;
 mod restore;
 mod rules;

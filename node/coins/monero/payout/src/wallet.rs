@@ -25,11 +25,33 @@ pub(crate) struct MoneroWallet {
 }
 
 impl MoneroWallet {
-    /// Returns the outputs that the wallet considers unspent, and their key images.
+    /// Returns the outputs that no block has spent, and their key images.
     async fn outputs(&self) -> Result<(Vec<Output>, Vec<KeyImage>), WalletError> {
         let outputs: Vec<Output> = self.link.call(Call::Outputs).await?;
         let key_images = outputs.iter().map(|it| it.key_image).collect();
         Ok((outputs, key_images))
+    }
+
+    /// Like [`Self::outputs`], for conclusions from what is missing.
+    ///
+    /// Until the upgrade is finalized, a peer may pass on its wallet's own list. That list is
+    /// unusable if it lacks an unspent input of a payout that may have been in a mempool.
+    async fn complete_outputs(&self) -> Result<Vec<Output>, WalletError> {
+        let (outputs, key_images) = self.outputs().await?;
+        if matches!(self.link, WalletLink::Local(_)) || self.pool.do_peers_ignore_mempool()? {
+            return Ok(outputs);
+        }
+        let mut missing = self.pool.signed_inputs()?;
+        missing.retain(|input| !key_images.contains(input));
+        let statuses = self.pool.key_image_statuses(&missing).await.map_err(unavailable)?;
+        if statuses.iter().all(|status| *status == KeyImageStatus::SpentInChain) {
+            return Ok(outputs);
+        }
+        Err(unavailable(format!(
+            "{} omits an input of a signed payout: wait until a block spends it, or finalize the \
+             upgrade",
+            self.link.name()
+        )))
     }
 }
 
@@ -66,7 +88,7 @@ impl Wallet for MoneroWallet {
     /// Sums the outputs, because the wallet's own balance omits frozen ones.
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
         Box::pin(async move {
-            let outputs: Vec<Output> = self.link.call(Call::Outputs).await?;
+            let outputs = self.complete_outputs().await?;
             let amounts = outputs.iter().map(|output| output.amount_atomic);
             Ok(amounts.fold(0, u64::saturating_add))
         })
@@ -130,8 +152,7 @@ impl Wallet for MoneroWallet {
 
     fn has_output(&self, output: Input) -> BoxFuture<'_, Result<bool, WalletError>> {
         Box::pin(async move {
-            let (_, key_images) = self.outputs().await?;
-            Ok(key_images.contains(&KeyImage(output)))
+            Ok(self.complete_outputs().await?.iter().any(|it| it.key_image.0 == output))
         })
     }
 
@@ -219,16 +240,23 @@ impl Wallet for MoneroWallet {
         })
     }
 
-    /// Bypasses the cache, because a reconciliation must see the current mempool.
+    /// Bypasses the cache, because a reconciliation must see the current mempool. Only the wallet
+    /// may have seen a transaction, because it can use another daemon.
     fn pending_inputs(&self) -> BoxFuture<'_, Result<Vec<Input>, WalletError>> {
         Box::pin(async move {
             let (_, key_images) = self.outputs().await?;
             let key_images = key_images.as_slice();
             let query = |daemon: Daemon| async move { daemon.is_key_image_spent(key_images).await };
             let statuses = self.pool.daemons.query(query).await.map_err(unavailable)?;
-            let all = key_images.iter().zip(statuses);
-            let spent = all.filter(|(_, status)| *status != KeyImageStatus::Unspent);
-            Ok(spent.map(|(key_image, _)| key_image.0).collect())
+            let (mut free, mut spent) = (Vec::new(), Vec::new());
+            for (key_image, status) in key_images.iter().zip(statuses) {
+                let list = if status == KeyImageStatus::Unspent { &mut free } else { &mut spent };
+                list.push(*key_image);
+            }
+            if let WalletLink::Local(wallet) = &self.link {
+                spent.extend(wallet.release(&free).await?);
+            }
+            Ok(spent.iter().map(|key_image| key_image.0).collect())
         })
     }
 }

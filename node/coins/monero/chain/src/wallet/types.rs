@@ -40,6 +40,15 @@ pub struct Output {
     pub is_frozen: bool,
 }
 
+/// The numbers of a wallet's outgoing transactions that are in no block.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Unconfirmed {
+    /// Those that the wallet expects in a block.
+    pub pending: usize,
+    /// Those that it has given up on. It never forgets them.
+    pub failed: usize,
+}
+
 /// A recipient of a transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Payee {

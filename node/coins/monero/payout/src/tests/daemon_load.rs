@@ -92,7 +92,7 @@ impl Fixture {
     async fn status(&self, number: u8) -> Option<KeyImageStatus> {
         let cluster = self.ledger.cluster();
         let requested = [KeyImage([number; 32])];
-        let statuses = self.cache.statuses(&self.daemons, &*cluster, &requested);
+        let statuses = self.cache.statuses(&self.daemons, Some(&*cluster), &requested);
         statuses.await.ok()?.pop()
     }
 

@@ -128,8 +128,11 @@ impl PayoutFixture {
             crash_points: Arc::default(),
             fee_priority: Priority::Low,
             counter,
+            wallet: LocalWallet::new(
+                Wallet::new(build_gate.clone(), Network::Regtest),
+                daemons.clone(),
+            ),
             daemons,
-            wallet: LocalWallet::new(Wallet::new(build_gate.clone(), Network::Regtest)),
             build_gate,
             started,
             _directory: directory,

@@ -71,7 +71,7 @@ impl Ledger {
             now_ms: self.now_ms().into(),
         };
         restored.commit(Body::RecordRestore(RecordRestore {
-            version: COMMAND_VERSION,
+            version: self.view(|view| view.finalized_version()).version,
             reason: "test".into(),
         }));
         Arc::new(restored)

@@ -49,6 +49,11 @@ impl Transport for DenyingWallet {
     }
 }
 
+fn denying_wallet() -> LocalWallet {
+    let client = Wallet::new(Arc::new(DenyingWallet), Network::Regtest);
+    LocalWallet::new(client, DaemonSet::new(Network::Regtest, Vec::new()))
+}
+
 /// A peer that returns the same response to every request.
 struct FixedResponsePeer(Value);
 
@@ -83,8 +88,7 @@ pub(super) fn reserve(ledger: &Ledger, payee: &Address) {
 async fn only_the_recorded_payout_is_signed_and_only_for_the_leader() {
     let ledger = with_payout(&address(0), &address(1));
     let reaches_wallet = async |from_node: u64, order: &BuildOrder| {
-        let wallet = LocalWallet::new(Wallet::new(Arc::new(DenyingWallet), Network::Regtest));
-        let server = WalletServer::new(wallet, ledger.cluster());
+        let server = WalletServer::new(denying_wallet(), ledger.cluster());
         let link = WalletLink::Peer(2, Arc::new(Lender(from_node, server)));
         let result = link.call::<Value>(Call::Build(order.clone())).await;
         result.unwrap_err().kind == WalletErrorKind::Denied(401)
@@ -111,8 +115,7 @@ async fn only_leader_may_probe_unrecorded_payee() {
     let mut order = BuildOrder::from_payout(&ledger.open_payouts()[0], Priority::Low);
     order.transfers = vec![(address(2).to_string(), 1)];
     for (from_node, reaches_wallet) in [(1, true), (3, false)] {
-        let wallet = LocalWallet::new(Wallet::new(Arc::new(DenyingWallet), Network::Regtest));
-        let server = WalletServer::new(wallet, ledger.cluster());
+        let server = WalletServer::new(denying_wallet(), ledger.cluster());
         let link = WalletLink::Peer(2, Arc::new(Lender(from_node, server)));
         let error = link.call::<()>(Call::Probe(order.clone())).await.unwrap_err();
         assert_eq!(error.kind == WalletErrorKind::Denied(401), reaches_wallet);

@@ -1,5 +1,7 @@
 //! Tests settlement and payouts with the real `monerod` and `monero-wallet-rpc`.
 
+mod mempool;
+
 use anyhow::Result;
 use raftpool_ledger::testing::orphan_block;
 use raftpool_ledger::view::{BlockStatus, PayoutStatus};

@@ -120,7 +120,7 @@ async fn refresh_failure_reports_offline_with_wallet_error() {
     let wallet = FixedTransport(json!({"error": {"code": -1, "message": message}}));
     let wallet = Wallet::new(Arc::new(wallet), Network::Regtest);
     let (_, mut payouts) = payouts(Rule::PeerWallets.version(), Priority::Low).await;
-    payouts.wallet = Some(LocalWallet::new(wallet));
+    payouts.wallet = Some(LocalWallet::new(wallet, payouts.daemons.clone()));
     let wallet = payouts.into_coin().wallet.unwrap();
     assert_eq!(wallet.is_online().await, Ok(false));
     let error = wallet.reconnect().await.unwrap_err();
