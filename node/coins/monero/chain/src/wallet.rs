@@ -41,6 +41,10 @@ pub mod code {
     pub const NOT_ENOUGH_UNLOCKED_MONEY: i64 = -37;
     /// The daemon is unreachable.
     pub const NO_DAEMON_CONNECTION: i64 = -38;
+    /// The open file is a wallet's background cache, which has no spend key.
+    pub const IS_BACKGROUND_WALLET: i64 = -51;
+    /// The wallet has dropped its spend key until `stop_background_sync` is called.
+    pub const IS_BACKGROUND_SYNCING: i64 = -52;
 }
 
 /// A wallet client. Clones share the transport.
@@ -72,6 +76,12 @@ impl Wallet {
         self.network
     }
 
+    /// Returns the version of the RPC interface, such as `1.32`. A wallet does not report its release.
+    pub async fn rpc_version(&self) -> Result<String, ChainError> {
+        let version: u32 = self.field("get_version", json!({}), "version").await?;
+        Ok(format!("{}.{}", version >> 16, version & 0xffff))
+    }
+
     /// Returns the private view key, for [`crate::ViewKey::parse`].
     pub async fn view_key(&self) -> Result<String, ChainError> {
         self.field("query_key", json!({"key_type": "view_key"}), "key").await
@@ -83,17 +93,23 @@ impl Wallet {
         self.address_from("get_address", params).await
     }
 
-    /// Fails with [`code::DENIED`] or [`code::WATCH_ONLY`] if the wallet can never build a
-    /// transaction.
+    /// Fails if the wallet is restricted or has no spend key, so that it cannot build a transaction.
     ///
-    /// Uses `describe_transfer`, which checks both conditions before its parameters and neither
+    /// Uses `describe_transfer`, which checks these conditions before its parameters and neither
     /// signs nor reveals a key.
     pub async fn check_can_sign(&self) -> Result<(), ChainError> {
         let Err(error) = self.command("describe_transfer", json!({})).await else {
             return Ok(());
         };
         match error.code() {
-            None | Some(code::DENIED | code::NOT_OPEN | code::WATCH_ONLY) => Err(error),
+            None
+            | Some(
+                code::DENIED
+                | code::NOT_OPEN
+                | code::WATCH_ONLY
+                | code::IS_BACKGROUND_WALLET
+                | code::IS_BACKGROUND_SYNCING,
+            ) => Err(error),
             Some(_) => Ok(()),
         }
     }

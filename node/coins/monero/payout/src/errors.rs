@@ -33,6 +33,10 @@ pub fn signing_blocker(error: &ChainError) -> Option<(&'static str, &'static str
             "is view-only and cannot sign payouts",
             "restore the pool's wallet from its seed",
         )),
+        code::IS_BACKGROUND_WALLET | code::IS_BACKGROUND_SYNCING => Some((
+            "is in background sync and cannot sign payouts",
+            "restart monero-wallet-rpc with the pool's main wallet file",
+        )),
         _ => None,
     }
 }

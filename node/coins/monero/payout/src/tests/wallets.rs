@@ -126,3 +126,13 @@ async fn refresh_failure_reports_offline_with_wallet_error() {
     let error = wallet.reconnect().await.unwrap_err();
     assert!(error.message.contains(message), "{error}");
 }
+
+#[tokio::test]
+async fn wallet_in_background_sync_is_not_used() {
+    for code in [-51, -52] {
+        let wallet = FixedTransport(json!({"error": {"code": code, "message": ""}}));
+        let wallet = Wallet::new(Arc::new(wallet), Network::Regtest);
+        let error = wallet.check_can_sign().await.unwrap_err();
+        assert!(crate::signing_blocker(&error).is_some(), "{error}");
+    }
+}
