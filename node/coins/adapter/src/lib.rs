@@ -10,6 +10,7 @@
 //! | [`clock`] | The chain as a time source |
 //! | [`finding`] | The result of a `raftpool doctor` check |
 //! | [`forks`] | The warning about a scheduled hard fork |
+//! | [`versions`] | The tested versions of a daemon or wallet |
 //! | `peers` | Requests to the same coin on other nodes |
 
 #![forbid(unsafe_code)]
@@ -20,6 +21,7 @@ pub mod config;
 pub mod finding;
 pub mod forks;
 mod peers;
+pub mod versions;
 
 use std::fmt::Debug;
 use std::sync::Arc;

@@ -2,6 +2,7 @@
 
 use raftpool_adapter::config::ChainConfig;
 use raftpool_adapter::finding::{Finding, error_chain};
+use raftpool_adapter::versions::TestedVersions;
 use raftpool_config::ConfigError;
 use raftpool_ledger::text::{ago, pluralize};
 use raftpool_monero_chain::daemon::Info;
@@ -14,6 +15,9 @@ use super::config;
 
 /// Maximum number of blocks by which the wallet may lag the daemons.
 const BEHIND_MAX: u64 = 10;
+const TESTED_DAEMONS: TestedVersions = TestedVersions { oldest: "0.18.0.0", newest: "0.18.5.3" };
+/// The RPC versions of the wallets of the same releases.
+const TESTED_WALLETS: TestedVersions = TestedVersions { oldest: "1.25", newest: "1.32" };
 
 pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<Finding> {
     let (daemons, address) = match daemons_and_address(config) {
@@ -29,13 +33,22 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
             }
             _ => unhealthy_daemon(config, &member),
         });
+        // A restricted daemon hides its version.
+        if let Some(info) = member.info.filter(|info| !info.version.is_empty()) {
+            findings.extend(TESTED_DAEMONS.check(&format!("{:?}", member.daemon), &info.version));
+        }
     }
     let tip = daemons.healthy().first().map(|(_, info)| info.tip_height);
     let password = config.read_wallet_password();
     match password.and_then(|password| config::wallet(config, password)) {
         Ok(Some(client)) => {
             let checked = check_wallet(&client, &address, tip).await;
+            let has_responded = checked.is_ok();
             findings.push(checked.unwrap_or_else(|error| unusable_wallet(config, &error)));
+            if has_responded && let Ok(version) = client.rpc_version().await {
+                let program = format!("the RPC interface of {client:?}");
+                findings.extend(TESTED_WALLETS.check(&program, &version));
+            }
         }
         Ok(None) => {}
         Err(error) => findings.push(unreadable_config("wallet", error)),

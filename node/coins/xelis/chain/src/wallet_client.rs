@@ -53,6 +53,15 @@ impl WalletClient {
         })
     }
 
+    /// Returns the wallet's release and commit, such as `1.23.0-8a75b219`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the wallet does not respond.
+    pub async fn version(&self) -> Result<String, ChainError> {
+        self.rpc.call("get_version", Value::Null).await
+    }
+
     /// Sets the daemons for reconnecting an offline wallet, which uses the first one that it can
     /// reach.
     #[must_use]

@@ -1,10 +1,13 @@
 //! The `raftpool doctor` checks for XELIS: the daemons and the wallet must respond, be on the right
 //! network and be synced.
 
+mod clock;
+
 use std::time::Duration;
 
 use raftpool_adapter::config::{ChainConfig, WalletSection};
-use raftpool_adapter::finding::{Finding, error_chain};
+use raftpool_adapter::finding::{Finding, Severity, error_chain};
+use raftpool_adapter::versions::TestedVersions;
 use raftpool_ledger::text::{duration, pluralize};
 use raftpool_xelis_chain::{
     Address, ChainError, ChainReader, DaemonClient, MiningDaemon, Network, PeersNeeded,
@@ -16,10 +19,7 @@ use super::{network_of, peers_needed};
 
 /// Maximum number of blocks by which a daemon may lag its peers, or the wallet the daemons.
 const BEHIND_MAX: u64 = 10;
-/// XELIS rejects blocks from the future, and templates are stamped with this host's time.
-const CLOCK_AHEAD_MAX_MS: u64 = 2_000;
-/// Blocks arrive every few seconds, so the newest one approximates the current time.
-const BLOCK_AGE_MAX_MS: u64 = 120_000;
+const TESTED: TestedVersions = TestedVersions { oldest: "1.23.0", newest: "1.23.0" };
 
 pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<Finding> {
     let (network, address) = match pool(config) {
@@ -34,7 +34,7 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
         match check_daemon(config, network, &address, url, now_ms).await {
             Ok((found, tip)) => {
                 findings.extend(found);
-                newest = newest.max(tip);
+                newest = newest.into_iter().chain(tip).max_by_key(|tip| tip.block_ms);
             }
             Err(error) => findings.push(Finding::problem(
                 "daemon",
@@ -43,28 +43,31 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
             )),
         }
     }
-    findings.extend(newest.map(|tip| check_clock(tip.block_ms, now_ms())));
+    if let Some(tip) = &newest {
+        findings.push(check_clock(tip, &address, now_ms).await);
+    }
     if let Some(section) = &config.wallet {
-        findings.push(match config.read_wallet_password() {
+        findings.extend(match config.read_wallet_password() {
             Ok(password) => {
                 let password = password.unwrap_or_default();
-                let checked = check_wallet(config, network, section, &password, newest).await;
+                let topoheight = newest.map(|tip| tip.topoheight);
+                let checked = check_wallet(config, network, section, &password, topoheight).await;
                 checked.unwrap_or_else(|error| {
-                    Finding::problem(
+                    vec![Finding::problem(
                         "wallet",
                         format!("{}: {}", without_credentials(&section.url), error_chain(error)),
                         "start the wallet with its RPC server enabled, or correct [wallet]: the \
                          username and password must match the wallet's --rpc-username and \
                          --rpc-password",
-                    )
+                    )]
                 })
             }
-            Err(error) => Finding::problem(
+            Err(error) => vec![Finding::problem(
                 "wallet",
                 error_chain(error),
                 "write the wallet's RPC password to that file, and run this command as a user who \
                  can read it",
-            ),
+            )],
         });
         if wallet_daemons(config, section).is_empty() {
             findings.push(Finding::warning(
@@ -84,11 +87,13 @@ fn pool(config: &ChainConfig) -> anyhow::Result<(Network, Address)> {
 }
 
 /// The newest block of a daemon.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Tip {
+    daemon: DaemonClient,
     /// The block's own timestamp.
     block_ms: u64,
     topoheight: u64,
+    /// Whether other miners' blocks are expected within seconds, and so are worth waiting for.
+    follows_network: bool,
 }
 
 /// Checks one daemon, and returns the findings with its newest block.
@@ -108,8 +113,8 @@ async fn check_daemon(
     let peers = pluralize(status.peers, "peer");
     let summary = format!("{url}: {version}, topoheight {topoheight}, {peers}");
     let newest = client.block(info.top_block_hash).await?;
-    let tip = newest.map(|block| Tip { block_ms: block.timestamp_ms, topoheight });
-    let age_ms = tip.map_or(0, |tip| now_ms().saturating_sub(tip.block_ms));
+    let block_ms = newest.map(|block| block.timestamp_ms);
+    let age_ms = block_ms.map_or(0, |block_ms| now_ms().saturating_sub(block_ms));
     let behind = status.best_topoheight.map_or(0, |best| best.saturating_sub(topoheight));
     let peers_needed = peers_needed(config, network);
     let mut findings = vec![if behind > BEHIND_MAX {
@@ -142,25 +147,25 @@ async fn check_daemon(
         let advice = "enable the daemon's getwork server, and wait for the daemon to sync";
         findings.push(Finding::problem("daemon", summary, advice));
     }
-    Ok((findings, tip))
+    findings.extend(TESTED.check(&format!("daemon {url}"), version));
+    let follows_network = behind > 0 || (peers_needed != PeersNeeded::Never && status.peers > 0);
+    let tip = |block_ms| Tip { daemon: client, block_ms, topoheight, follows_network };
+    Ok((findings, block_ms.map(tip)))
 }
 
-/// Checks the host's clock against the newest block.
-fn check_clock(block_ms: u64, now_ms: u64) -> Finding {
-    let advice = "synchronize the system clock (systemd-timesyncd or chrony)";
-    let (ahead_ms, age_ms) = (block_ms.saturating_sub(now_ms), now_ms.saturating_sub(block_ms));
-    if ahead_ms > CLOCK_AHEAD_MAX_MS {
-        let ahead = duration(ahead_ms);
-        let summary = format!("the latest block's timestamp is {ahead} ahead of this host's clock");
-        return Finding::problem("clock", summary, advice);
+/// Checks the host's clock against a daemon's blocks.
+async fn check_clock(tip: &Tip, pool: &Address, now_ms: fn() -> u64) -> Finding {
+    let finding = clock::check_newest(tip.block_ms, now_ms());
+    if finding.severity != Severity::Fine || !(tip.follows_network || tip.block_ms > now_ms()) {
+        return finding;
     }
-    let summary = format!("the latest block is {} old", duration(age_ms));
-    if age_ms > BLOCK_AGE_MAX_MS {
-        let advice = "either the system clock is ahead or the chain has stalled; check the clock \
-                      with `date`";
-        return Finding::warning("clock", summary, advice);
-    }
-    Finding::fine("clock", summary)
+    let newest_ms = || async {
+        let hash = tip.daemon.info().await.ok()?.top_block_hash;
+        let block = tip.daemon.block(hash).await.ok()??;
+        // The pool's own blocks may be stamped with this clock.
+        (block.miner != pool.to_string()).then_some(block.timestamp_ms)
+    };
+    clock::watch(tip.block_ms, newest_ms, now_ms).await.unwrap_or(finding)
 }
 
 async fn check_wallet(
@@ -168,12 +173,25 @@ async fn check_wallet(
     network: Network,
     section: &WalletSection,
     password: &str,
-    newest: Option<Tip>,
-) -> Result<Finding, ChainError> {
+    topoheight: Option<u64>,
+) -> Result<Vec<Finding>, ChainError> {
     let timeout = Duration::from_millis(section.timeout_ms);
     let username = section.username.as_deref().unwrap_or_default();
     let client = WalletClient::new(&section.url, username, password, network, timeout)?;
     let url = without_credentials(&section.url);
+    let mut findings = vec![check_wallet_state(config, &client, &url, topoheight).await?];
+    if let Ok(version) = client.version().await {
+        findings.extend(TESTED.check(&format!("wallet {url}"), &version));
+    }
+    Ok(findings)
+}
+
+async fn check_wallet_state(
+    config: &ChainConfig,
+    client: &WalletClient,
+    url: &str,
+    topoheight: Option<u64>,
+) -> Result<Finding, ChainError> {
     let address = client.address().await?;
     if address != config.pool.address {
         let summary =
@@ -193,7 +211,7 @@ async fn check_wallet(
     let balance = currency.amount(client.balance_atomic().await?).fixed();
     let summary = format!("{url}: {balance} {}", currency.symbol());
     let scanned = client.topoheight().await?;
-    let behind = newest.map_or(0, |tip| tip.topoheight.saturating_sub(scanned));
+    let behind = topoheight.map_or(0, |tip| tip.saturating_sub(scanned));
     Ok(if behind > BEHIND_MAX {
         Finding::warning(
             "wallet",
@@ -204,20 +222,4 @@ async fn check_wallet(
     } else {
         Finding::fine("wallet", summary)
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use raftpool_adapter::finding::Severity;
-
-    use super::*;
-
-    #[test]
-    fn clock_is_checked_against_newest_block() {
-        let now = 1_000_000;
-        assert_eq!(check_clock(now - 5_000, now).severity, Severity::Fine);
-        assert_eq!(check_clock(now + 1_000, now).severity, Severity::Fine);
-        assert_eq!(check_clock(now - 200_000, now).severity, Severity::Warning);
-        assert_eq!(check_clock(now + 3_000, now).severity, Severity::Problem);
-    }
 }

@@ -20,6 +20,7 @@ async fn the_real_daemon_and_wallet_mine_sign_pay_and_reorganize() -> Result<()>
         tokio::try_join!(RegtestWallet::start(&path, &chain), chain.generate(1, &other))?;
     chain.generate(BLOCKS_FOR_RINGS, wallet.address()).await?;
 
+    assert!(wallet.client().rpc_version().await?.starts_with("1."));
     check_login(&chain).await?;
     check_signatures(&wallet).await?;
     let payout = async {
