@@ -67,7 +67,7 @@ TEXT
 # Writes a script that runs a program of the tree $1 with that tree's own loader and C library.
 write_launcher() {
   local tree=$1 program=$2 loader triplet
-  loader=$(cd "$tree" && find lib/*-linux-* usr/lib/*-linux-* -maxdepth 1 -name 'ld-linux*.so*' -print -quit 2>/dev/null || true)
+  loader=$(find "$tree" -path '*/lib/*-linux-*/ld-linux*.so*' -printf '%P' -quit)
   [ -n "$loader" ] || fail "cannot find the dynamic loader in $tree"
   triplet=$(basename "$(dirname "$loader")")
   # The process takes its name from this link.
