@@ -86,6 +86,7 @@ pub(crate) fn repair(
     if is_lost(&difference) && payouts::lost::may_have_appeared(draft)? {
         payouts::wallet_history::scan_again(draft)?;
     }
+    payouts::inputs::record_repair(draft)?;
     payouts::recovery::cover(draft, settings, false, reason)?;
     remove(draft, |it| it.kind == difference.kind && [0, difference.number].contains(&it.number))?;
     audit(draft, reason, row::audit::Change::DifferenceRepaired(difference))?;

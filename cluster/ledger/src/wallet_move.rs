@@ -127,6 +127,7 @@ fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), Command
         head.nonce_floor = 0;
         head.unexplained_nonce = 0;
         head.executable_abandoned_ids.clear();
+        head.bound_abandoned_ids.clear();
         draft.put(key::payout_head(), &head);
     }
     // A restore may have lost this same move and the payouts after it. Those must not be treated as
@@ -145,6 +146,11 @@ impl LedgerView<'_> {
     pub fn former_addresses(&self) -> ViewResult<Vec<String>> {
         let former = self.load(key::former_wallets())?;
         Ok(former.unwrap_or_default().addresses)
+    }
+
+    /// Returns the abandoned payouts that no reservation may declare defunct.
+    pub fn bound_abandoned_ids(&self) -> ViewResult<Vec<u64>> {
+        Ok(self.load(key::payout_head())?.unwrap_or_default().bound_abandoned_ids)
     }
 
     /// Returns the abandoned payouts whose nonce or anchor is not known to be spent, oldest first.

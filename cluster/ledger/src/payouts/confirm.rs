@@ -14,7 +14,7 @@ use crate::journal::Subject;
 use crate::notifications::events;
 use crate::payouts::open::{close, find, open_ids, split_fee, sums};
 use crate::payouts::sign::find_variant;
-use crate::payouts::{fee_budget, late, request};
+use crate::payouts::{fee_budget, inputs, late, request};
 use crate::{Outcome, Rejection, Rule, key};
 
 /// Ends a payout with the variant that executed.
@@ -60,6 +60,8 @@ pub(crate) fn confirm(
     } else {
         close(draft, &payout)?
     }
+    // A variant need not spend the other inputs.
+    inputs::record_spent(draft, payout.inputs.get(..1).unwrap_or_default())?;
     request::fulfil(draft, &payout)?;
     events::payout_sent(draft, &payout)?;
     draft.change(key::payout_head(), |head| {

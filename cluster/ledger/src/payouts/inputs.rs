@@ -6,17 +6,21 @@
 //! A forcibly abandoned payout can execute while its anchor is unspent. Until the leader has seen
 //! the anchor spent, its payees and inputs are therefore available only to a payout with the same
 //! anchor, so that at most one of the two executes.
+//!
+//! A wallet can hide an anchor, so the leader's word alone does not end this. The ledger must also have
+//! recorded a transaction that spends the anchor, or an operator's repair since the reservation, because
+//! a reorganization may then have removed the anchor. Until then, the abandoned payout is *bound*.
 
 use std::collections::BTreeSet;
 
 use raftpool_proto::ledger as row;
 
-use crate::Rejection;
 use crate::check::{check_hash, hex, invalid};
 use crate::command::{ExecutedSpend, ReservePayout};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::open::{all_open, find, withdraw};
+use crate::{Rejection, Rule, key};
 
 /// Maximum number of inputs per transaction.
 const INPUTS_MAX: usize = 256;
@@ -47,6 +51,12 @@ pub(super) fn bind(
     head: &mut row::PayoutHead,
     command: &ReservePayout,
 ) -> Result<(), CommandError> {
+    if let Some(id) =
+        head.bound_abandoned_ids.iter().find(|id| command.defunct_payout_ids.contains(id))
+    {
+        let problem = format!("must not include {id}: the ledger records its anchor as unspent");
+        return Err(invalid("defunct_payout_ids", problem).into());
+    }
     let executable = &mut head.executable_abandoned_ids;
     executable.retain(|id| !command.defunct_payout_ids.contains(id));
     if !command.inputs.is_empty() {
@@ -75,6 +85,44 @@ pub(super) fn bind(
             );
             return Err(invalid("payees", problem).into());
         }
+    }
+    Ok(())
+}
+
+/// Starts tracking a payout that was abandoned while its anchor may be unspent.
+pub(super) fn track_abandoned(draft: &mut Draft<'_>, id: u64) -> Result<(), CommandError> {
+    let binds = draft.has_rule(Rule::BoundAnchors)?;
+    draft.change(key::payout_head(), |head| {
+        head.executable_abandoned_ids.push(id);
+        if binds && id > head.repaired_id {
+            head.bound_abandoned_ids.push(id);
+        }
+        Ok(())
+    })
+}
+
+/// Unbinds the abandoned payouts whose anchor is among the inputs of an executed transaction.
+pub(super) fn record_spent(draft: &mut Draft<'_>, inputs: &[Vec<u8>]) -> Result<(), CommandError> {
+    for id in draft.view().bound_abandoned_ids()? {
+        if find(draft, id)?.inputs.first().is_some_and(|anchor| inputs.contains(anchor)) {
+            draft.change(key::payout_head(), |head| {
+                head.bound_abandoned_ids.retain(|other| *other != id);
+                Ok(())
+            })?;
+        }
+    }
+    Ok(())
+}
+
+/// Unbinds every payout that exists, also for a later abandonment.
+pub(crate) fn record_repair(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    if !draft.coin.is_implicit()
+        && draft.has_rule(Rule::BoundAnchors)?
+        && let Some(mut head) = draft.get(&key::payout_head())?
+    {
+        head.repaired_id = head.last_id;
+        head.bound_abandoned_ids.clear();
+        draft.put(key::payout_head(), &head);
     }
     Ok(())
 }
@@ -135,10 +183,11 @@ pub(super) fn end_conflicting_payout(
         let reason = format!("transaction {} has spent its anchor", hex(&spend.tx_hash));
         withdraw(draft, payout, &reason)?;
     }
+    record_spent(draft, &spend.inputs)?;
     // An unsigned payout may have been cancelled in the lost history, and its amounts paid by this
     // transaction.
     for paid in &spend.payees {
-        let miner = draft.get_or_default(&crate::key::miner(&paid.address))?;
+        let miner = draft.get_or_default(&key::miner(&paid.address))?;
         let holds_amount = |payout: &&row::Payout| {
             payout.variants == 0 && payout.payees.iter().any(|it| it.address == paid.address)
         };

@@ -8,7 +8,7 @@ use crate::command::Account;
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
-use crate::payouts::{daily_limit, fee_budget, recovery};
+use crate::payouts::{daily_limit, fee_budget, inputs, recovery};
 use crate::{Rejection, key};
 
 /// Ends a payout and refunds the payees' balances and the pool's fee budget.
@@ -34,10 +34,7 @@ pub(super) fn refund_payout(
     }
     fee_budget::close(draft, &payout, 0)?;
     if !payout.inputs.is_empty() && matches!(&end, End::Abandoned(end) if end.keeps_nonce) {
-        draft.change(key::payout_head(), |head| {
-            head.executable_abandoned_ids.push(payout.id);
-            Ok(())
-        })?;
+        inputs::track_abandoned(draft, payout.id)?;
     }
     payout.end = Some(end);
     close(draft, &payout)?;

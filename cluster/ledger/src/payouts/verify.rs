@@ -139,7 +139,7 @@ fn check_inputs(
             scan.report("L6", format!("open payout {} shares an input", payout.id));
         }
     }
-    for id in &head.executable_abandoned_ids {
+    for id in head.executable_abandoned_ids.iter().chain(&head.bound_abandoned_ids) {
         if !abandoned_ids.contains(id) {
             scan.report("L10", format!("payout {id} is listed as abandoned, but is not"));
         }

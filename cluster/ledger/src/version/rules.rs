@@ -149,6 +149,8 @@ rules! {
     }
     14 in "0.6.0" {
         SocketOnlyWaiver "The ledger accepts the [waiver of a gateway's reconciliation](../features/gateway-operations.md) only from the command line";
+        BoundAnchors "The payees of an abandoned Monero payout are paid only with its first output, until the ledger records that output as spent or a repair is applied";
+        PeerOutputs "A borrowed Monero wallet lists its outputs regardless of the mempool";
     }
 }
 

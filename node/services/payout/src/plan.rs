@@ -109,9 +109,15 @@ impl Planner<'_> {
     ) -> Result<PayoutPlan, WaitReason> {
         let mut planned = Err(WaitReason::NothingPayable);
         for claims in attempts {
-            planned = self.plan_within(limits, wallet, claims).await;
-            if !matches!(planned, Err(WaitReason::FundsLocked | WaitReason::NothingPayable)) {
-                break;
+            match self.plan_within(limits, wallet, claims).await {
+                Err(WaitReason::NothingPayable) => {}
+                Err(reason @ (WaitReason::FundsLocked | WaitReason::AnchorUnavailable)) => {
+                    planned = Err(reason);
+                }
+                outcome => {
+                    planned = outcome;
+                    break;
+                }
             }
         }
         match &planned {
@@ -172,6 +178,9 @@ impl Planner<'_> {
                 Selection::Inputs(more) if more.len() > inputs.len() => inputs = more,
                 Selection::Inputs(inputs) => {
                     return Ok(PayoutPlan { inputs, continues_round: choice.has_more, ..planned });
+                }
+                Selection::Short { spendable_atomic: 0 } if claims.anchor.is_some() => {
+                    return Err(WaitReason::AnchorUnavailable);
                 }
                 Selection::Short { spendable_atomic } if spendable_atomic < amount_atomic => {
                     constraints.shortage = Some(Shortage { spendable_atomic, budget_atomic });

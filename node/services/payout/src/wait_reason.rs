@@ -45,6 +45,11 @@ pub(crate) enum WaitReason {
     #[error("the wallet's funds are locked or reserved for open payouts")]
     FundsLocked,
     #[error(
+        "the payees of an abandoned payout can be paid only with its first input, which is spent or \
+         missing from the wallet: wait until its spend is stable, or run `raftpool payout reconcile`"
+    )]
+    AnchorUnavailable,
+    #[error(
         "the wallet cannot spend its newest funds until topoheight {topoheight} is stable; the \
          stable topoheight is {stable}"
     )]

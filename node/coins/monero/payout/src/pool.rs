@@ -52,8 +52,9 @@ impl Pool {
 
     /// Returns whether every node lists the outputs of its wallet regardless of the mempool.
     pub(crate) fn do_peers_ignore_mempool(&self) -> Result<bool, WalletError> {
-        let finalized = read(&*self.cluster, |state| LedgerView::new(state).finalized_version());
-        Ok(finalized.map_err(unavailable)?.version >= 14)
+        let has_rule =
+            read(&*self.cluster, |state| LedgerView::new(state).has_rule(Rule::PeerOutputs));
+        has_rule.map_err(unavailable)
     }
 
     /// Returns the inputs of the signed payouts that are open, or abandoned but able to execute.

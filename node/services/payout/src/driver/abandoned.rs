@@ -48,7 +48,7 @@ impl PayoutDriver {
                 let confirmed = self.confirm_late(snapshot, &payout, variant, execution, stable);
                 return confirmed.await.map(Some);
             }
-            if is_defunct(&self.ctx, &payout, slot, &tip).await? {
+            if !is_bound(&self.ctx, &payout)? && is_defunct(&self.ctx, &payout, slot, &tip).await? {
                 self.state.defunct.insert(*id);
             }
         }
@@ -99,11 +99,19 @@ pub(crate) async fn is_defunct(
     Ok(is_defunct)
 }
 
+/// Returns whether the ledger knows of nothing that could have spent or removed the anchor.
+fn is_bound(ctx: &Context, payout: &Payout) -> Result<bool, WaitReason> {
+    Ok(ctx.read(|view| view.bound_abandoned_ids())?.contains(&payout.id))
+}
+
 /// Returns whether an unspent anchor existed only on a branch that the chain has dropped.
 async fn has_lost_anchor(ctx: &Context, payout: &Payout, tip: &Tip) -> Result<bool, WaitReason> {
     let PayoutSlot::Anchor(anchor) = PayoutSlot::of(payout) else {
         return Ok(false);
     };
+    if is_bound(ctx, payout)? {
+        return Ok(false);
+    }
     // The anchor may be the change of an earlier payout that can still execute.
     if ctx.read(|view| view.open_payouts())?.iter().any(|open| open.id < payout.id) {
         return Ok(false);

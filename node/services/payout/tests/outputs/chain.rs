@@ -56,6 +56,8 @@ pub(super) struct FakeChainState {
     /// Blocks leave out the transactions that pay this address.
     pub(super) censored: Option<String>,
     pub(super) ignores_binding: bool,
+    /// The wallet denies that it has this output, and never selects it.
+    pub(super) withheld: Option<Input>,
     /// Payees that cause wallet failures.
     pub(super) faults: BTreeMap<String, Fault>,
     /// Number of queries for whether an output is spent.
@@ -391,7 +393,10 @@ impl Wallet for FakeChain {
     }
 
     fn has_output(&self, output: Input) -> BoxFuture<'_, Result<bool, WalletError>> {
-        self.with(|state| state.outputs_since(self.1).iter().any(|it| it.0 == output))
+        self.with(|state| {
+            state.withheld != Some(output)
+                && state.outputs_since(self.1).iter().any(|it| it.0 == output)
+        })
     }
 
     fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>> {
@@ -458,7 +463,11 @@ impl Wallet for FakeChain {
         &'a self,
         request: InputRequest<'a>,
     ) -> BoxFuture<'a, Result<Selection, WalletError>> {
-        self.with(|state| request.largest_first(state.outputs(STABILITY), 8))
+        self.with(|state| {
+            let mut outputs = state.outputs(STABILITY);
+            outputs.retain(|it| state.withheld != Some(it.0));
+            request.largest_first(outputs, 8)
+        })
     }
 
     fn pending_inputs(&self) -> BoxFuture<'_, Result<Vec<Input>, WalletError>> {

@@ -5,8 +5,11 @@ use std::sync::Arc;
 
 use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{ExecutedSpend, PaidTo, ReconcilePayouts};
-use raftpool_ledger::testing::{MemoryCluster, abandon_payout, reserve_inputs};
+use raftpool_ledger::command::{
+    Difference, DifferenceKind, ExecutedSpend, PaidTo, ReconcilePayouts, RepairDifference,
+    ReservePayout, Settings,
+};
+use raftpool_ledger::testing::{MemoryCluster, abandon_payout, change_settings, reserve_inputs};
 use raftpool_ledger::view::Payout;
 use raftpool_payout::testing::{ControlLoop, PENDING_BLOCKS_MAX, queries};
 use raftpool_payout::{AlarmKind, PayoutConfig};
@@ -53,6 +56,73 @@ async fn abandoned_payout_and_successor_are_mutually_exclusive() {
         fixture.run(&mut leader, 5 * STABILITY).await;
         fixture.assert_paid_once();
         assert_eq!(leader.alarms(), []);
+    }
+}
+
+#[tokio::test]
+async fn payees_of_abandoned_payout_wait_while_the_wallet_denies_its_anchor() {
+    for executes_late in [false, true] {
+        let fixture = PayoutFixture::with_miners(1);
+        fixture.chain().receive(2 * REWARD);
+        let abandoned = abandon_first(&fixture).await;
+        fixture.chain().withheld = Some(abandoned.inputs[0]);
+        fixture.apply(change_settings(Settings {
+            payout_interval_ms: 0,
+            ..fixture.view(|view| view.settings()).unwrap()
+        }));
+        let mut leader = fixture.leader(None);
+        fixture.run(&mut leader, 2 * STABILITY).await;
+        let step = leader.driver.step().await.to_string();
+        assert!(step.contains("can be paid only with its first input"), "{step}");
+        if executes_late {
+            fixture.chain().submit(abandoned.variants[0].tx_hash);
+            fixture.chain().mine(1);
+        }
+        fixture.chain().withheld = None;
+        fixture.run(&mut leader, 2 * STABILITY).await;
+        fixture.assert_paid_once();
+    }
+}
+
+#[tokio::test]
+async fn ledger_believes_that_an_anchor_is_gone_only_after_a_spend_or_a_repair() {
+    let spend = |input: &[u8]| {
+        reconcile(ExecutedSpend {
+            tx_hash: id(900).to_vec(),
+            block_hash: id(901).to_vec(),
+            inputs: vec![input.to_vec()],
+            amount_atomic: 1,
+            is_written_off: true,
+            ..ExecutedSpend::default()
+        })
+    };
+    let repair = Body::RepairDifference(RepairDifference {
+        difference: Some(Difference {
+            kind: DifferenceKind::Shortfall.into(),
+            amount_atomic: 1,
+            ..Difference::default()
+        }),
+        reason: "test".into(),
+    });
+    for (evidence, is_believed) in [(spend(&id(2)), false), (spend(&id(1)), true), (repair, true)] {
+        let fixture = PayoutFixture::with_miners(1);
+        let abandoned = abandon_first(&fixture).await;
+        assert_eq!(abandoned.inputs, [id(1)]);
+        fixture.pause(true);
+        fixture.apply(evidence);
+        fixture.pause(false);
+        let id_after = fixture.view(|view| view.next_payout_id());
+        let outcome = fixture.propose(Body::ReservePayout(ReservePayout {
+            payout_id: id_after,
+            nonce: id_after,
+            payees: abandoned.payees,
+            inputs: vec![id(999).to_vec()],
+            term: 1,
+            defunct_payout_ids: vec![abandoned.id],
+            ..ReservePayout::default()
+        }));
+        assert_eq!(outcome == Outcome::Done, is_believed, "{outcome:?}");
+        assert!(fixture.view(|view| view.verify()).is_empty());
     }
 }
 

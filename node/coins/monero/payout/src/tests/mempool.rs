@@ -29,7 +29,7 @@ use crate::{LocalWallet, WalletPeers, WalletServer};
 use fake::{FakeMonero, Transaction};
 
 /// The command version of release 0.5.0.
-const RELEASED_VERSION: u32 = Rule::Repairs.version();
+const RELEASED_VERSION: u32 = Rule::PeerOutputs.version() - 1;
 /// The number of the first payout's transaction.
 const SENT: u8 = 100;
 
