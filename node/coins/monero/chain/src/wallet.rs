@@ -11,6 +11,7 @@ use serde::{Deserialize, de::DeserializeOwned, de::IgnoredAny};
 use serde_json::{Value, json};
 pub use types::{
     Balance, Destination, Output, Payee, Priority, SignedTransaction, Transfer, TransferKind,
+    Unconfirmed,
 };
 
 use crate::{Address, ChainError, Failure, Hash, KeyImage, Network};
@@ -40,6 +41,10 @@ pub mod code {
     pub const NOT_ENOUGH_UNLOCKED_MONEY: i64 = -37;
     /// The daemon is unreachable.
     pub const NO_DAEMON_CONNECTION: i64 = -38;
+    /// The open file is a wallet's background cache, which has no spend key.
+    pub const IS_BACKGROUND_WALLET: i64 = -51;
+    /// The wallet has dropped its spend key until `stop_background_sync` is called.
+    pub const IS_BACKGROUND_SYNCING: i64 = -52;
 }
 
 /// A wallet client. Clones share the transport.
@@ -71,6 +76,12 @@ impl Wallet {
         self.network
     }
 
+    /// Returns the version of the RPC interface, such as `1.32`. A wallet does not report its release.
+    pub async fn rpc_version(&self) -> Result<String, ChainError> {
+        let version: u32 = self.field("get_version", json!({}), "version").await?;
+        Ok(format!("{}.{}", version >> 16, version & 0xffff))
+    }
+
     /// Returns the private view key, for [`crate::ViewKey::parse`].
     pub async fn view_key(&self) -> Result<String, ChainError> {
         self.field("query_key", json!({"key_type": "view_key"}), "key").await
@@ -82,17 +93,23 @@ impl Wallet {
         self.address_from("get_address", params).await
     }
 
-    /// Fails with [`code::DENIED`] or [`code::WATCH_ONLY`] if the wallet can never build a
-    /// transaction.
+    /// Fails if the wallet is restricted or has no spend key, so that it cannot build a transaction.
     ///
-    /// Uses `describe_transfer`, which checks both conditions before its parameters and neither
+    /// Uses `describe_transfer`, which checks these conditions before its parameters and neither
     /// signs nor reveals a key.
     pub async fn check_can_sign(&self) -> Result<(), ChainError> {
         let Err(error) = self.command("describe_transfer", json!({})).await else {
             return Ok(());
         };
         match error.code() {
-            None | Some(code::DENIED | code::NOT_OPEN | code::WATCH_ONLY) => Err(error),
+            None
+            | Some(
+                code::DENIED
+                | code::NOT_OPEN
+                | code::WATCH_ONLY
+                | code::IS_BACKGROUND_WALLET
+                | code::IS_BACKGROUND_SYNCING,
+            ) => Err(error),
             Some(_) => Ok(()),
         }
     }
@@ -114,17 +131,51 @@ impl Wallet {
         self.call("get_balance", json!({"account_index": 0})).await
     }
 
-    /// Returns the outputs that the wallet considers unspent, including locked and frozen ones and
-    /// those spent by a mempool transaction.
+    /// Returns the sum of the outputs that are neither frozen nor marked as spent by a block.
+    pub async fn strict_balance_atomic(&self) -> Result<u64, ChainError> {
+        self.field("get_balance", json!({"account_index": 0, "strict": true}), "balance").await
+    }
+
+    /// Returns the outputs that the wallet considers unspent, including locked and frozen ones.
+    ///
+    /// This follows the chain only while there are no [`Self::unconfirmed`] transactions. The wallet
+    /// omits the inputs of a pending one, even after it has left the mempool, and lists those of a
+    /// failed one, even if a block has spent them.
     pub async fn unspent_outputs(&self) -> Result<Vec<Output>, ChainError> {
+        self.outputs("available").await
+    }
+
+    /// Returns every output that the wallet has ever received on its chain.
+    pub async fn all_outputs(&self) -> Result<Vec<Output>, ChainError> {
+        self.outputs("all").await
+    }
+
+    /// Counts the wallet's outgoing transactions that are in no block. Before 0.18.4.4, a wallet
+    /// knows only those that it relayed itself; later ones also find them in the mempool.
+    pub async fn unconfirmed(&self) -> Result<Unconfirmed, ChainError> {
         #[derive(Deserialize)]
         struct Response {
             #[serde(default)]
-            transfers: Vec<Output>,
+            pending: Vec<IgnoredAny>,
+            #[serde(default)]
+            failed: Vec<IgnoredAny>,
         }
-        let params = json!({"account_index": 0, "transfer_type": "available"});
-        let Response { transfers } = self.call("incoming_transfers", params).await?;
-        Ok(transfers)
+        let params = json!({"account_index": 0, "pending": true, "failed": true});
+        let Response { pending, failed } = self.call("get_transfers", params).await?;
+        Ok(Unconfirmed { pending: pending.len(), failed: failed.len() })
+    }
+
+    /// Makes the wallet read its daemon's whole mempool, because a refresh does not notice that a
+    /// transaction has left it. A later refresh marks such a transaction as failed, once 500 seconds
+    /// have passed since the wallet first saw it.
+    pub async fn reload_mempool(&self) -> Result<(), ChainError> {
+        self.command("get_transfers", json!({"account_index": 0, "pool": true})).await
+    }
+
+    /// Marks exactly those outputs as spent that the wallet's daemon reports as spent, in a block or
+    /// in its mempool. Current wallets fail unless that daemon is local or `--trusted-daemon` is set.
+    pub async fn rescan_spent(&self) -> Result<(), ChainError> {
+        self.command("rescan_spent", json!({})).await
     }
 
     /// Excludes an output from transactions. The flag is lost if the wallet crashes before
@@ -194,6 +245,17 @@ impl Wallet {
     /// Saves the wallet's state to its file.
     pub async fn store(&self) -> Result<(), ChainError> {
         self.command("store", json!({})).await
+    }
+
+    async fn outputs(&self, kind: &str) -> Result<Vec<Output>, ChainError> {
+        #[derive(Deserialize)]
+        struct Response {
+            #[serde(default)]
+            transfers: Vec<Output>,
+        }
+        let params = json!({"account_index": 0, "transfer_type": kind});
+        let Response { transfers } = self.call("incoming_transfers", params).await?;
+        Ok(transfers)
     }
 
     pub(crate) async fn address_from(
