@@ -273,3 +273,18 @@ async fn nonce_of_an_abandoned_payout_is_reused_if_the_chain_frees_it() {
     fixture.finish(&mut driver).await;
     assert_eq!(fixture.confirmed()[0].nonce, 0);
 }
+
+#[tokio::test]
+async fn abandoned_payout_that_has_executed_is_no_shortfall() {
+    let fixture = PayoutFixture::new();
+    fixture.credit(&miner(1), AMOUNT);
+    let mut driver = fixture.driver();
+    driver.run_steps(3).await;
+    fixture.pause(true);
+    assert_eq!(fixture.propose(abandon_payout(1, "test", true)), Outcome::Done);
+    fixture.mine(1);
+    assert!(fixture.executed_to(&miner(1)) > 0);
+    driver.run_steps(5).await;
+    assert_eq!((driver.alarms(), listed(&fixture)), (vec![], vec![]));
+    assert_eq!(queries(&driver.control_loop).wallet_surplus_atomic().await, Ok(0));
+}
