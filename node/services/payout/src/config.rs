@@ -95,6 +95,9 @@ pub struct PayoutConfig {
     /// Timeout for wallet queries that do not build a transaction.
     #[serde(skip)]
     pub wallet_timeout: Duration,
+    /// How long a reconciliation waits for stable blocks to be settled.
+    #[serde(skip)]
+    pub settlement_timeout: Duration,
     /// Minimum time for which a payee that causes wallet failures is excluded.
     #[serde(skip)]
     pub payee_quarantine: Duration,
@@ -129,6 +132,7 @@ impl Default for PayoutConfig {
             retry_interval: Duration::from_secs(30),
             stall_timeout: Duration::from_secs(40),
             wallet_timeout: Duration::from_secs(10),
+            settlement_timeout: Duration::from_secs(30),
             payee_quarantine: Duration::from_secs(3600),
             disabled_gateways: Vec::new(),
         }

@@ -14,7 +14,7 @@ mod repair;
 use std::collections::BTreeMap;
 
 use raftpool_coin_traits::payout::{Slots, Tip, Wallet, WalletSpend};
-use raftpool_ledger::command::{Difference, ExecutedSpend};
+use raftpool_ledger::command::{Difference, DifferenceKind, ExecutedSpend};
 
 use crate::audit::finality::Finality;
 use crate::audit::funds::Funds;
@@ -23,7 +23,7 @@ use crate::chain::PoolWallet;
 use crate::chain::slots::Nonces;
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::scanner::orphans::returned_orphans;
+use crate::settler::await_settlement;
 use crate::wait_reason::WaitReason;
 
 pub use payees::{Statements, UncertainTransfer};
@@ -107,19 +107,21 @@ pub(crate) async fn reconcile(
     if statements.surplus_atomic > 0 {
         // A stale balance must not be recorded as a deposit.
         chain.rescans.hurry(ctx.config.wallet_timeout);
-        if ctx.read(|view| view.wallet_history())?.rescan.is_some() {
-            let problem = "the chain is being scanned again: wait, because the surplus may be \
-                           the reward of stray blocks";
-            report.problems.push(problem.to_owned());
-        }
     }
     report.problems.extend(wallet_problems(ctx, wallet.as_ref(), &tip).await?);
     report.report_pending_state(ctx, &tip).await?;
     report.match_history(ctx, &snapshot, wallet.as_ref(), statements).await?;
     if report.problems.is_empty() {
         let funds = Funds::read(ctx, &snapshot, &PoolWallet::new(chain.clone(), wallet)).await?;
-        let funds = funds.with_new_blocks(ctx, &snapshot).await?;
-        report.differences.extend(funds.differences(&report.differences));
+        let mut found = funds.differences(&report.differences);
+        match funds.with_new_blocks(ctx, &snapshot).await {
+            Ok(funds) => found = funds.differences(&report.differences),
+            Err(reason) => {
+                found.retain(|it| it.kind() != DifferenceKind::Surplus);
+                report.problems.extend((statements.surplus_atomic > 0).then(|| reason.to_string()));
+            }
+        }
+        report.differences.extend(found);
         report.plan_balance(chain.currency, statements);
     }
     Ok(report)
@@ -185,12 +187,7 @@ impl Reconciliation {
     }
 
     async fn report_pending_state(&mut self, ctx: &Context, tip: &Tip) -> Result<(), WaitReason> {
-        // Read first, because the scanner turns them into maturing blocks.
-        let returned = returned_orphans(ctx, tip).await?.len();
-        let blocks =
-            ctx.read(|view| Ok([view.blocks_maturing()?, view.blocks_undistributed()?].concat()))?;
-        let waiting =
-            returned + blocks.iter().filter(|block| block.height <= self.stable_height).count();
+        let waiting = await_settlement(ctx, tip, self.is_paused).await?;
         if waiting > 0 {
             self.problems.push(format!(
                 "{waiting} stable blocks are not settled yet: wait until they are settled, because \

@@ -10,8 +10,9 @@
 pub(crate) mod orphans;
 mod reading;
 mod rescan;
-pub(crate) mod strays;
+mod strays;
 mod sums;
+pub(crate) mod unscanned;
 
 use std::sync::Arc;
 

@@ -5,6 +5,7 @@
 //! missing, well past stability, on all configured daemons, which must be up to date and cannot
 //! have pruned it.
 
+mod backlog;
 mod distribution;
 mod findings;
 mod payment;
@@ -28,6 +29,7 @@ use crate::settler::findings::Findings;
 use crate::status::BlockStep;
 use crate::wait_reason::WaitReason;
 
+pub(crate) use backlog::await_settlement;
 pub use payment::Payment;
 pub(crate) use payment::payment;
 

@@ -100,6 +100,11 @@ pub(crate) enum WaitReason {
     WalletHistory(String),
     #[error("the wallet is rescanning after a reorganization: wait a few seconds")]
     WalletRescanning,
+    #[error(
+        "the chain is still being scanned: wait, because the surplus may be the reward of stray \
+         blocks"
+    )]
+    NotScanned,
     #[error("the wallet's state changed while it was being queried")]
     WalletMoved,
     #[error(

@@ -16,6 +16,7 @@ mod payees;
 mod preconditions;
 mod queue;
 mod recovery;
+mod repair;
 mod restore;
 mod rules;
 mod scanner;

@@ -442,6 +442,7 @@ impl<N: Network> Pool<N> {
                 audit_delay: Duration::ZERO,
                 resend_interval: Duration::ZERO,
                 retry_interval: Duration::ZERO,
+                settlement_timeout: Duration::ZERO,
                 ..PayoutConfig::default()
             };
             let parts = PayoutDeps {

@@ -6,7 +6,7 @@ use super::difference;
 use crate::chain::{PoolWallet, WalletBalance};
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
-use crate::scanner::strays::unrecorded_rewards_atomic;
+use crate::scanner::unscanned::unrecorded_rewards_atomic;
 use crate::wait_reason::WaitReason;
 use crate::wallet_start;
 
@@ -67,7 +67,7 @@ impl Funds {
             holdings,
             owed_atomic,
             excess_atomic,
-            strays_atomic: snapshot.strays_atomic,
+            strays_atomic: snapshot.strays.iter().map(|it| i128::from(it.amount_atomic)).sum(),
             uncovered_atomic: accounts.reconciled_atomic.cast_signed(),
         })
     }
@@ -80,8 +80,7 @@ impl Funds {
         snapshot: &LedgerSnapshot,
     ) -> Result<Self, WaitReason> {
         if self.excess_atomic > self.strays_atomic {
-            self.strays_atomic +=
-                unrecorded_rewards_atomic(ctx, &snapshot.maturing, &self.holdings).await?;
+            self.strays_atomic += unrecorded_rewards_atomic(ctx, snapshot, &self.holdings).await?;
         }
         Ok(self)
     }

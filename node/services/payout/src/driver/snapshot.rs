@@ -1,7 +1,7 @@
 //! A consistent snapshot of the ledger state needed for the next payout step.
 
 use raftpool_ledger::command::{Difference, Settings};
-use raftpool_ledger::view::{Accounts, LedgerView, Payout, PayoutStatus};
+use raftpool_ledger::view::{Accounts, LedgerView, Payout, PayoutStatus, StrayBlock};
 use raftpool_ledger::{Rule, StateError};
 
 use crate::chain::slots::PayoutSlot;
@@ -31,8 +31,11 @@ pub(crate) struct LedgerSnapshot {
     pub(crate) accepted_marker: u64,
     /// The differences that the audit has reported.
     pub(crate) differences: Vec<Difference>,
-    /// The rewards of unacknowledged stray blocks.
-    pub(crate) strays_atomic: i128,
+    /// The unacknowledged stray blocks.
+    pub(crate) strays: Vec<StrayBlock>,
+    /// The topoheight after the scanner's newest sample, or `None` while it scans earlier blocks
+    /// again.
+    pub(crate) first_unscanned: Option<u64>,
     /// The amount debited from balances by today's payouts.
     pub(crate) taken_today_atomic: u64,
     /// Found blocks that are not settled. The wallet may already hold their rewards.
@@ -53,7 +56,9 @@ impl LedgerSnapshot {
     }
 
     pub(crate) fn read(view: &LedgerView<'_>, now_ms: u64) -> Result<Self, StateError> {
-        let first_id = view.wallet_history()?.first_payout_id;
+        let wallet = view.wallet_history()?;
+        let first_id = wallet.first_payout_id;
+        let after_sample = view.network_fees()?.map_or(0, |fees| fees.last_topoheight + 1);
         let newest = view.stored_payouts(None, 1)?.pop().filter(|payout| payout.id >= first_id);
         let mut executable_abandoned = Vec::new();
         for id in view.executable_abandoned_ids()? {
@@ -80,7 +85,8 @@ impl LedgerSnapshot {
             nonce_floor: view.payout_nonce_floor()?,
             accepted_marker: view.payout_unexplained_nonce()?,
             differences: view.differences()?,
-            strays_atomic: strays.iter().map(|stray| i128::from(stray.amount_atomic)).sum(),
+            strays,
+            first_unscanned: wallet.rescan.is_none().then_some(after_sample),
             // A command is stamped with the later of the two times.
             taken_today_atomic: view.payout_debits_on_day(now_ms.max(view.time_ms()?))?,
             maturing: view.blocks_maturing()?.iter().map(|block| block.hash).collect(),

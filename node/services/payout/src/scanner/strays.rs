@@ -9,18 +9,18 @@ use raftpool_ledger::{Rejection, StateError};
 use super::Scanner;
 use crate::CrashPoint;
 use crate::alarm::AlarmKind;
-use crate::chain::{Tip, WalletBalance};
+use crate::chain::Tip;
 use crate::context::{Context, Proposal};
 use crate::status::ScanStep;
 use crate::wait_reason::WaitReason;
 
 /// A block that pays the pool.
 pub(crate) struct PoolBlock {
-    hash: [u8; 32],
+    pub(super) hash: [u8; 32],
     height: u64,
-    topoheight: u64,
-    amount_atomic: u64,
-    mined_at_ms: u64,
+    pub(super) topoheight: u64,
+    pub(super) amount_atomic: u64,
+    pub(super) mined_at_ms: u64,
 }
 
 impl Scanner {
@@ -38,7 +38,7 @@ impl Scanner {
         let status = self.ctx.read(|view| ledger_status(view, paid.hash))?;
         match status {
             LedgerStatus::Recorded | LedgerStatus::Reported => Ok(None),
-            LedgerStatus::Unknown if paid.predates_pool(&self.ctx)? => Ok(None),
+            LedgerStatus::Unknown if predates_pool(&self.ctx, paid.mined_at_ms)? => Ok(None),
             LedgerStatus::Unknown => self.report(paid).await,
             LedgerStatus::Orphaned => match self.reopen(paid).await {
                 Err(WaitReason::Rejected { rejection: Rejection::BlockWeightsGone(_), .. }) => {
@@ -117,39 +117,16 @@ impl Scanner {
     }
 }
 
-/// Returns the rewards in `holdings` from unstable blocks that are not among the `maturing` ones.
-/// A block reaches the wallet before the ledger, and the scanner only reports stable ones.
-pub(crate) async fn unrecorded_rewards_atomic(
-    ctx: &Context,
-    maturing: &[[u8; 32]],
-    holdings: &WalletBalance,
-) -> Result<i128, WaitReason> {
-    let tip = ctx.chain.daemons.info().await.map_err(WaitReason::daemon("info"))?.tip;
-    let blocks = ctx.chain.daemons.ordered_blocks(tip.stable_topoheight + 1, tip.topoheight).await;
-    let blocks = blocks.map_err(WaitReason::daemon("ordered blocks"))?;
-    let ours = blocks.iter().filter(|block| block.miner == ctx.chain.pool());
-    let mut rewards_atomic = 0;
-    for paid in ours.filter_map(PoolBlock::from_block) {
-        if !maturing.contains(&paid.hash)
-            && !paid.predates_pool(ctx)?
-            && holdings.includes(paid.topoheight)?
-        {
-            rewards_atomic += i128::from(paid.amount_atomic);
-        }
-    }
-    Ok(rewards_atomic)
+/// Returns whether a block was mined before the pool was created, and so belongs to the wallet's
+/// previous user, typically another pool. A creation time in the future comes from a wrong clock
+/// and is ignored, so that it cannot hide blocks.
+pub(super) fn predates_pool(ctx: &Context, mined_at_ms: u64) -> Result<bool, WaitReason> {
+    let created_at_ms = ctx.read(|view| view.created_at_ms())?;
+    let created_at_ms = created_at_ms.filter(|at_ms| *at_ms <= ctx.now_ms());
+    Ok(created_at_ms.is_some_and(|at_ms| mined_at_ms < at_ms))
 }
 
 impl PoolBlock {
-    /// Returns whether a block was mined before the pool was created, and so belongs to the
-    /// wallet's previous user, typically another pool. A creation time in the future comes from a
-    /// wrong clock and is ignored, so that it cannot hide blocks.
-    fn predates_pool(&self, ctx: &Context) -> Result<bool, WaitReason> {
-        let created_at_ms = ctx.read(|view| view.created_at_ms())?;
-        let created_at_ms = created_at_ms.filter(|at_ms| *at_ms <= ctx.now_ms());
-        Ok(created_at_ms.is_some_and(|at_ms| self.mined_at_ms < at_ms))
-    }
-
     pub(super) fn is_stable(&self, tip: &Tip) -> bool {
         self.height <= tip.stable_height && self.topoheight <= tip.stable_topoheight
     }

@@ -17,7 +17,7 @@ use super::harness::{Node, PayoutFixture};
 
 const AMOUNT: u64 = 500_000;
 
-fn listed(fixture: &PayoutFixture) -> Vec<(DifferenceKind, u64)> {
+pub(super) fn listed(fixture: &PayoutFixture) -> Vec<(DifferenceKind, u64)> {
     let differences = fixture.view(|view| view.differences());
     differences.iter().map(|it| (it.kind(), it.amount_atomic)).collect()
 }
@@ -26,11 +26,11 @@ fn is_paused(fixture: &PayoutFixture) -> bool {
     fixture.view(|view| view.payouts_paused()).is_some()
 }
 
-fn trusting() -> Statements {
+pub(super) fn trusting() -> Statements {
     Statements { trusts_daemon: true, ..Statements::default() }
 }
 
-async fn repair(fixture: &PayoutFixture, statements: Statements) -> Result<(), String> {
+pub(super) async fn repair(fixture: &PayoutFixture, statements: Statements) -> Result<(), String> {
     let found = queries(&fixture.driver().control_loop).reconciliation_with(&statements).await?;
     for command in found.commands("test")? {
         assert_eq!(fixture.propose(command), Outcome::Done);
@@ -185,7 +185,7 @@ async fn theft_from_an_idle_pool_is_reported_in_five_minutes_and_written_off() {
     let mut fixture = PayoutFixture::new();
     fixture.config = PayoutConfig::default();
     fixture.scanner().step().await;
-    fixture.chain.lock().mine_for_pool(95_000);
+    fixture.chain.lock().deposit(95_000);
     fixture.propose(move_funds(Account::Deposits, Account::Reserve, 95_000));
     let mut driver = fixture.driver();
     driver.step().await;
@@ -219,7 +219,7 @@ async fn theft_from_an_idle_pool_is_reported_in_five_minutes_and_written_off() {
 async fn old_surplus_raises_no_alarm_before_or_after_the_upgrade() {
     let fixture = PayoutFixture::not_finalized(settings());
     fixture.propose(finalize_at(Rule::WalletHistory.version(), 1));
-    fixture.chain.lock().mine_for_pool(777);
+    fixture.chain.lock().deposit(777);
     let mut driver = fixture.driver();
     pay_two_blocks(&fixture, &mut driver).await;
     assert_eq!((driver.alarms(), listed(&fixture)), (vec![], vec![]));

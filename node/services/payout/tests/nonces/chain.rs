@@ -67,6 +67,8 @@ pub(crate) struct FakeBlock {
     pub(crate) reward: u64,
     pub(crate) fees: u64,
     pub(crate) executed: Vec<Tx>,
+    /// What its other transactions send to the pool's wallet.
+    pub(crate) deposit: u64,
     /// The height, if it differs from the position because the block has a sibling.
     pub(crate) height: Option<u64>,
     /// Whether it was mined before the pool was created.
@@ -149,6 +151,12 @@ impl FakeChain {
         (hash, self.blocks.len() as u64 - 1)
     }
 
+    /// Mines a block in which somebody sends coins to the pool's wallet.
+    pub(crate) fn deposit(&mut self, amount: u64) {
+        self.mine(1);
+        self.blocks.last_mut().unwrap().deposit = amount;
+    }
+
     /// Appends a block that executes all eligible mempool transactions.
     fn push(&mut self, miner: String, reward: u64) -> Hash {
         let mut executed: Vec<Tx> = Vec::new();
@@ -176,6 +184,7 @@ impl FakeChain {
             reward,
             fees,
             executed,
+            deposit: 0,
             height: None,
         });
         hash
@@ -277,6 +286,7 @@ impl FakeChain {
         let mine = self.blocks.iter().filter(|block| block.miner == pool.as_str());
         let income: u64 = mine.map(|block| block.reward + block.fees).sum();
         let own = self.blocks.iter().filter(|block| block.sender == self.wallet);
+        let income = income + own.clone().map(|block| block.deposit).sum::<u64>();
         income.saturating_sub(own.flat_map(|block| &block.executed).map(Tx::outgoing).sum())
     }
 

@@ -284,7 +284,7 @@ fn spent_to((address, amount_atomic): &(String, u64)) -> SpentTransfer {
     }
 }
 
-pub(crate) fn fee(transfers: usize) -> u64 {
+pub(crate) const fn fee(transfers: usize) -> u64 {
     100 + 10 * transfers as u64
 }
 

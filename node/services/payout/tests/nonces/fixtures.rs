@@ -63,6 +63,7 @@ pub(crate) fn fast_config() -> PayoutConfig {
         audit_delay: Duration::ZERO,
         resend_interval: Duration::ZERO,
         retry_interval: Duration::ZERO,
+        settlement_timeout: Duration::ZERO,
         sample_blocks: 10,
         ..PayoutConfig::default()
     }

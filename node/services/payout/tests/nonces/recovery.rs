@@ -245,7 +245,7 @@ async fn integrated_addresses_are_split_across_payouts_by_data_size() {
 async fn surplus_is_constant_throughout_payout() {
     let fixture = PayoutFixture::new();
     fixture.credit(&miner(1), 1_000_000);
-    fixture.chain.lock().mine_for_pool(777);
+    fixture.chain.lock().deposit(777);
     fixture.mine_to_stability();
     let (hash, height) = fixture.chain.lock().mine_for_pool(50_000);
     fixture.record(hash, height, &miner(2));

@@ -80,6 +80,7 @@ async fn new_pool_starts_scanning_one_day_back() {
     {
         let mut chain = fixture.chain.lock();
         let block = |number: u64| FakeBlock {
+            deposit: 0,
             sender: 0,
             is_old: false,
             hash: Hash::of(&number.to_le_bytes()),

@@ -145,6 +145,7 @@ impl PayoutFixture {
             audit_delay: Duration::ZERO,
             resend_interval: Duration::ZERO,
             retry_interval: Duration::ZERO,
+            settlement_timeout: Duration::ZERO,
             disabled_gateways: self.disabled_gateways.clone(),
             ..PayoutConfig::default()
         };

@@ -31,7 +31,7 @@ async fn restore_finds_lost_payout_and_skips_incomplete_wallet() -> Result<()> {
     let at_creation = ledger.restored();
     let mut leader = Leader::new(&chain, &ledger, &complete, None).await?;
     let surplus = queries(&leader.driver).wallet_surplus_atomic().await;
-    assert!(surplus.unwrap() > XMR.into());
+    assert_eq!(surplus, Ok(0), "the funding is a stray block that is not scanned yet");
     import(&ledger, &regtest::address(1));
     let after_import = ledger.restored();
     let payout = leader.pay(&chain).await?;

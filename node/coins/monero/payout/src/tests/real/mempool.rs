@@ -11,7 +11,6 @@ use raftpool_monero_chain::Hash;
 use raftpool_monero_chain::daemon::SendOutcome;
 use raftpool_monero_chain::regtest::{self, BLOCKS_FOR_RINGS, RegtestDaemon, RegtestWallet};
 use raftpool_monero_chain::wallet::TransferKind;
-use raftpool_payout::testing::queries;
 
 use crate::PAYOUT_STABILITY_BLOCKS;
 use crate::tests::XMR;
@@ -28,12 +27,9 @@ async fn pending_payout_is_no_loss_blocks_reconciliation_and_keeps_its_anchor() 
     chain.generate(BLOCKS_FOR_RINGS, &regtest::address(0)).await?;
     let ledger = Ledger::new(wallet.address());
     let mut leader = Leader::new(&chain, &ledger, &wallet, None).await?;
-    let funds_atomic = queries(&leader.driver).wallet_surplus_atomic().await.unwrap();
-    ledger.commit(move_funds(
-        Account::Deposits,
-        Account::Reserve,
-        u64::try_from(funds_atomic)? - XMR,
-    ));
+    let outputs = wallet.client().unspent_outputs().await?;
+    let funds_atomic: u64 = outputs.iter().map(|output| output.amount_atomic).sum();
+    ledger.commit(move_funds(Account::Deposits, Account::Reserve, funds_atomic - XMR));
     ledger.credit(&regtest::address(1), XMR);
     let backup = ledger.restored();
 
