@@ -110,6 +110,7 @@ const RARE_COMMANDS: &[&str] = &[
     // These need a chain; `node/services/payout/tests/restore/disasters.rs` draws them at random.
     "report_differences",
     "repair_difference",
+    "replan_payout",
     // These have their own model in `properties/sales.rs`.
     "reserve_sale",
     "approve_sale",

@@ -18,9 +18,9 @@ use raftpool_ledger::command::{
     Account, AcknowledgeBlock, AdoptBlock, BatchId, ChangeByOwner, ChangeSettings,
     CloseOwnerSession, ConfirmPayout, CreateToken, CreditShares, FinalizeVersion, LiftBan,
     MoveFunds, OpenOwnerSession, OrphanBlock, PausePayouts, Payee, PublishNetworkSample,
-    RecordBlock, RecordRestore, RejectCount, RejectReason, ReleasePayout, ReopenBlock, ReportBlock,
-    RequireToken, ReservePayout, ReverseMove, RevokeToken, Scheme, SettleBlock, Share, SignPayout,
-    WorkerReport,
+    RecordBlock, RecordRestore, RejectCount, RejectReason, ReleasePayout, ReopenBlock,
+    ReplanPayout, ReportBlock, RequireToken, ReservePayout, ReverseMove, RevokeToken, Scheme,
+    SettleBlock, Share, SignPayout, WorkerReport,
 };
 use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{MemoryState, Overlay};
@@ -271,6 +271,7 @@ impl Interpreter {
                 reason: args.text("reason", "cannot-be-built").into(),
                 term,
             }),
+            "replan" => Body::ReplanPayout(ReplanPayout { payout_id, term }),
             "pause" => Body::PausePayouts(PausePayouts {
                 paused: true,
                 reason: args.name(0)?.into(),

@@ -136,6 +136,8 @@ commands! { (draft, settings, it)
         rule: Initial, CompleteAuditLog if it.is_manual; scope: Coin;
         access: Operator(Cashier), Transfer;
         approvals: Cancellation; credits: [];
+    ReplanPayout "replan_payout" => payouts::replan(draft, it);
+        rule: ReplannedPayouts; scope: Coin; access: Node, Transfer; approvals: Usual; credits: [];
     AbandonPayout(reason) "abandon_payout" => payouts::abandon(draft, it);
         rule: Initial; scope: Coin; access: Node, Transfer; approvals: Usual; credits: [];
     // An older release would let payouts resume without a reconciliation.

@@ -31,8 +31,7 @@ pub(super) fn consume(
     debits: u64,
     currency: Currency,
 ) -> Result<(), CommandError> {
-    let day = day_of(time_ms);
-    let used_atomic = used_on(head, day);
+    let used_atomic = used_on(head, day_of(time_ms));
     let limit_atomic = settings.payout_daily_limit_atomic;
     if limit_atomic > 0 && debits > limit_atomic.saturating_sub(used_atomic) {
         return Err(Rejection::DailyLimit {
@@ -43,8 +42,18 @@ pub(super) fn consume(
         }
         .into());
     }
+    count(head, time_ms, debits)
+}
+
+/// Adds debits to the day's total, even beyond the limit.
+pub(super) fn count(
+    head: &mut row::PayoutHead,
+    time_ms: u64,
+    debits: u64,
+) -> Result<(), CommandError> {
+    let day = day_of(time_ms);
+    head.day_debit_atomic = add(used_on(head, day), debits, "daily debits")?;
     head.day = day;
-    head.day_debit_atomic = add(used_atomic, debits, "daily debits")?;
     Ok(())
 }
 

@@ -47,9 +47,10 @@ pub(super) fn charge(
 
 /// Ends the open payout, which may hold the same balances, unless it can still execute.
 fn withdraw_successor(draft: &mut Draft<'_>, executed: &row::Payout) -> Result<(), CommandError> {
-    // With inputs, only a payout with the same anchor can hold the same balances.
+    // A payout with inputs, or a replacement, holds the same balances only in the same slot.
     let is_successor = |open: &row::Payout| {
-        share_slot(open, executed) || (open.variants == 0 && open.inputs.is_empty())
+        share_slot(open, executed)
+            || (open.variants == 0 && open.inputs.is_empty() && !open.is_reopened)
     };
     let Some(successor) = all_open(draft)?.into_iter().find(is_successor) else {
         return Ok(());

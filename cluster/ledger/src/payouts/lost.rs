@@ -60,8 +60,8 @@ pub(super) fn check_reopened(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result
             && let Some(payout) = open.iter().find(holds_amount)
         {
             let id = payout.id;
-            let problem =
-                format!("{address} is also in reopened payout {id}: abandon it by force first");
+            let advice = if payout.variants == 0 { "cancel it" } else { "abandon it by force" };
+            let problem = format!("{address} is also in reopened payout {id}: {advice} first");
             return Err(invalid("payees", problem).into());
         }
     }

@@ -30,7 +30,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::payouts::confirm::confirm;
-use crate::payouts::open::{all_open, open, withdraw};
+use crate::payouts::open::{all_open, withdraw};
 use crate::payouts::sign::find_variant;
 use crate::payouts::{daily_limit, fee_budget, inputs, lost, recovery, wallet_history};
 use crate::record::each;
@@ -179,17 +179,21 @@ fn matching_payout(
             None => inputs::end_conflicting_payout(draft, spend).map(|()| None),
         };
     }
-    let head = draft.get_or_default(&key::payout_head())?;
+    let mut open = all_open(draft)?;
+    if draft.has_rule(Rule::ReplannedPayouts)? {
+        // A replacement has a later ID than the payouts that follow it on the chain.
+        open.sort_by_key(|payout| payout.nonce);
+    }
+    let next = open.into_iter().next();
     if let Some(owner) = draft.get(&key::variant_owner(&spend.tx_hash))?
-        && owner.number != head.open_id
+        && next.as_ref().is_none_or(|next| next.id != owner.number)
         && draft.has_rule(Rule::LatePayouts)?
     {
         return Ok(Some(confirmation(owner.number)));
     }
-    if head.open_id == 0 {
+    let Some(payout) = next else {
         return Ok(None);
-    }
-    let payout = open(draft, head.open_id)?;
+    };
     // A reorganization can free a nonce below that of a reopened payout.
     if spend.nonce < payout.nonce && draft.has_rule(Rule::Repairs)? {
         return Ok(None);
@@ -264,10 +268,7 @@ fn record_spend(
         confirmed_at_ms: draft.time_ms,
     }));
     store(draft, &payout, spend)?;
-    let today = daily_limit::day_of(draft.time_ms);
-    let taken = daily_limit::used_on(&head, today);
-    head.day_debit_atomic = add(taken, debits, "daily debits")?;
-    head.day = today;
+    daily_limit::count(&mut head, draft.time_ms, debits)?;
     head.last_id = id;
     head.nonce_floor =
         add(spend.nonce, 1, "nonce")?.max(if has_repairs { head.nonce_floor } else { 0 });

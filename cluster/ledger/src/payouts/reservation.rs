@@ -80,7 +80,7 @@ pub(crate) fn reserve_payout(
     Ok(Outcome::Done)
 }
 
-fn add_open(
+pub(super) fn add_open(
     head: &mut row::PayoutHead,
     payout: &row::Payout,
     debits: u64,

@@ -2,7 +2,8 @@
 //!
 //! The payout is reopened with the same payees, amounts, slot and variants. Returning its amounts to
 //! the balances would let a payout in another slot pay them while the old transaction can still
-//! execute. Several payouts with nonces may therefore be open, and complete in order.
+//! execute. Several payouts with nonces may therefore be open, and complete in order. One that
+//! must be signed again is first reduced by the rewards that were reversed (`replan.rs`).
 //!
 //! A transaction that the pool only recorded, such as a theft, must not be sent again. Its record is
 //! cancelled, so it is an unknown transaction if it returns.
@@ -15,7 +16,10 @@ use row::payout::End;
 
 use super::confirm::payee_fees;
 use super::fee_budget;
-use super::open::{all_open, find, open_ids, refund_payout, set_open_ids, split_fee, sums};
+use super::inputs::share_slot;
+use super::open::{
+    all_open, find, open_ids, refund_payout, set_open_ids, split_fee, sums, withdraw,
+};
 use super::sign::find_variant;
 use crate::accounts::funds::debit;
 use crate::arithmetic::{add, subtract};
@@ -26,9 +30,9 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
 use crate::journal::net::{NetChange, entries_in, gain};
-use crate::key;
 use crate::record::{damaged, each};
 use crate::state::Direction;
+use crate::{Rule, key};
 
 pub(crate) fn reverse(
     draft: &mut Draft<'_>,
@@ -81,11 +85,28 @@ fn reverse_confirmation(
     if payout.payees.is_empty() || !was_owed {
         return cancel(draft, payout, tx_hash, &recorded, reason);
     }
+    payout.is_reopened = true;
+    if draft.has_rule(Rule::ReplannedPayouts)? && is_superseded(draft, &payout)? {
+        return withdraw(draft, payout, "another payout was executed in its slot");
+    }
     give_up_shared_inputs(draft, &mut payout)?;
     payout.end = None;
-    payout.is_reopened = true;
     draft.put(key::payout(payout.id), &payout);
     Ok(())
+}
+
+/// When a branch returns, the leader may confirm a payout that was replaced before an operator has
+/// reversed its replacement.
+fn is_superseded(draft: &Draft<'_>, payout: &row::Payout) -> Result<bool, CommandError> {
+    let range = key::payouts_between(draft.view().first_reversible_payout()?, u64::MAX);
+    let mut is_found = false;
+    each(draft.state(), range, Direction::Descending, |_, other| {
+        is_found = other.id != payout.id
+            && matches!(other.end, Some(End::Confirmed(_)))
+            && share_slot(&other, payout);
+        Ok(if is_found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+    })?;
+    Ok(is_found)
 }
 
 /// Restores the accounts and totals of the reservation.

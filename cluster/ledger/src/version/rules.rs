@@ -151,6 +151,7 @@ rules! {
         SocketOnlyWaiver "The ledger accepts the [waiver of a gateway's reconciliation](../features/gateway-operations.md) only from the command line";
         BoundAnchors "The payees of an abandoned Monero payout are paid only with its first output, until the ledger records that output as spent or a repair is applied";
         PeerOutputs "A borrowed Monero wallet lists its outputs regardless of the mempool";
+        ReplannedPayouts "A reopened payout that must be signed again is [reduced by the rewards that were reversed](payouts.md#reopened-payouts)";
     }
 }
 

@@ -265,3 +265,48 @@ pub fn node_invitations() -> Vec<Body> {
         }),
     ]
 }
+
+/// A payout that the chain drops, and whose payee has not earned all of it.
+pub fn replanned_payout() -> Vec<Body> {
+    const ID: u64 = 8;
+    let (miner, tx_hash) = ("replanned", vec![150; 32]);
+    let spend = ExecutedSpend {
+        nonce: 1_000,
+        tx_hash: tx_hash.clone(),
+        fee_atomic: 10,
+        block_hash: vec![151; 32],
+        payees: vec![PaidTo { address: miner.into(), amount_atomic: 990 }],
+        ..ExecutedSpend::default()
+    };
+    let lost = Difference {
+        kind: DifferenceKind::LostPayout.into(),
+        hash: tx_hash,
+        number: ID,
+        ..Difference::default()
+    };
+    let debit = MoveFunds {
+        from: Account::Mature.into(),
+        to: Account::Deposits.into(),
+        miner: miner.into(),
+        amount_atomic: 400,
+        reason: "golden".into(),
+        allows_debt: true,
+    };
+    vec![
+        finalize_at(14, 1),
+        move_miner_funds(Account::Deposits, Account::Mature, miner, 1_000),
+        set_paused(true, "golden"),
+        Body::ReconcilePayouts(ReconcilePayouts {
+            spend: Some(spend),
+            reason: "golden".into(),
+            ..ReconcilePayouts::default()
+        }),
+        Body::RepairDifference(RepairDifference {
+            difference: Some(lost),
+            reason: "golden".into(),
+        }),
+        Body::MoveFunds(debit),
+        set_paused(false, "golden"),
+        Body::ReplanPayout(ReplanPayout { payout_id: ID, term: 1 }),
+    ]
+}

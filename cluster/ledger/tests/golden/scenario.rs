@@ -69,6 +69,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(features::payout_request());
     scenario.push(features::cancelled_node_invitation());
     scenario.extend(later_block());
+    scenario.extend(features::replanned_payout());
     scenario
 }
 

@@ -95,6 +95,8 @@ pub enum PayoutStep {
     },
     /// An unsigned payout was cancelled and will be planned again.
     Released { payout_id: u64, reason: String },
+    /// A reopened payout was reduced by the rewards that were reversed.
+    Replanned { payout_id: u64 },
     /// All payouts were paused and need an operator's attention.
     Stopped { reason: String },
 }
@@ -124,6 +126,7 @@ impl fmt::Display for PayoutStep {
             Self::Released { payout_id, reason } => {
                 write!(f, "cancelled payout {payout_id}: {reason}")
             }
+            Self::Replanned { payout_id } => write!(f, "planned payout {payout_id} again"),
             Self::Stopped { reason } => write!(f, "stopped payouts: {reason}"),
         }
     }

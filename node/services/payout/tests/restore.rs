@@ -25,7 +25,7 @@ use raftpool_ledger::command::*;
 use raftpool_ledger::sales::{PROVIDERS, Sale};
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::*;
-use raftpool_ledger::view::{BlockStatus, LedgerView};
+use raftpool_ledger::view::{BlockStatus, LedgerView, Payout};
 use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, Rule, StateError, compose};
 use raftpool_payout::testing::{
     Alarms, Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries, surplus_atomic,

@@ -1,7 +1,7 @@
 //! Builds a payout's transaction with the wallet and stores the signed bytes. Nothing is sent here.
 
 use raftpool_coin_traits::payout::{WalletError, WalletErrorKind};
-use raftpool_ledger::command::{SignPayout, command::Body};
+use raftpool_ledger::command::{ReplanPayout, SignPayout, command::Body};
 use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;
@@ -99,6 +99,9 @@ impl PayoutDriver {
         topoheight: u64,
         term: u64,
     ) -> Result<PayoutStep, WaitReason> {
+        if let Some(payout_id) = self.ctx.read(|view| view.payout_to_replan(payout.id))? {
+            return self.replan(payout_id, term).await;
+        }
         let built = match self.build(payout, topoheight).await {
             Ok(built) => built,
             Err(BuildError::Unreachable(reason)) => return Err(reason),
@@ -145,6 +148,15 @@ impl PayoutDriver {
             "payout step"
         );
         Ok(PayoutStep::Signed { payout_id: payout.id, tx_hash })
+    }
+
+    /// Has the ledger reduce a reopened payout by the rewards that were reversed.
+    async fn replan(&self, payout_id: u64, term: u64) -> Result<PayoutStep, WaitReason> {
+        let body = Body::ReplanPayout(ReplanPayout { payout_id, term });
+        let (before, after) = (CrashPoint::BeforeRelease, CrashPoint::AfterRelease);
+        self.propose(Proposal { step: "replan_payout", before, after, body }).await?;
+        tracing::warn!(step = "replan", payout_id, "payout step");
+        Ok(PayoutStep::Replanned { payout_id })
     }
 
     pub(super) async fn build(

@@ -12,7 +12,7 @@ pub(crate) struct LedgerSnapshot {
     pub(crate) settings: Option<Settings>,
     pub(crate) paused: Option<String>,
     pub(crate) accounts: Accounts,
-    /// Oldest first.
+    /// In the order of their nonces, or else oldest first.
     pub(crate) open: Vec<Payout>,
     pub(crate) open_max: usize,
     /// Abandoned payouts whose slot may be free.
@@ -64,6 +64,8 @@ impl LedgerSnapshot {
         for id in view.executable_abandoned_ids()? {
             executable_abandoned.extend(view.stored_payout(id)?);
         }
+        let mut open = view.open_payouts()?;
+        open.sort_by_key(|payout| payout.nonce);
         let mut strays = Vec::new();
         if view.stray_counts()?.unacknowledged > 0 {
             strays = view.stray_blocks()?;
@@ -73,7 +75,7 @@ impl LedgerSnapshot {
             settings: view.settings()?,
             paused: view.payouts_paused()?,
             accounts: view.accounts()?,
-            open: view.open_payouts()?,
+            open,
             open_max: view.open_payouts_max()?,
             executable_abandoned,
             is_round_unfinished: view.is_payout_round_unfinished()?,

@@ -2,17 +2,124 @@
 
 use std::time::Duration;
 
-use raftpool_ledger::Outcome;
-use raftpool_ledger::command::{DifferenceKind, Settings};
-use raftpool_payout::testing::queries;
-use raftpool_payout::{PayoutConfig, PayoutService, Statements};
+use raftpool_ledger::command::{Account, DifferenceKind, Settings};
+use raftpool_ledger::testing::{finalize_at, move_funds};
+use raftpool_ledger::{Outcome, Rule};
+use raftpool_payout::testing::{PayoutDriver, queries};
+use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService, Statements};
 use tokio::time::sleep;
 
-use super::audit::repair;
+use super::audit::{listed, repair, trusting};
+use super::endpoints::fee;
 use super::fixtures::{miner, settings};
-use super::harness::PayoutFixture;
+use super::harness::{Node, PayoutFixture};
+use super::rules::hold;
 
 const AMOUNT: u64 = 500_000;
+/// The payees of a payout set this much aside for its network fee, at most.
+const FEE_BUDGET: u64 = 2 * fee(2);
+
+/// Pays a block of the first miner `payouts` times.
+async fn pay_blocks(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>, payouts: usize) {
+    for _ in 0..payouts {
+        fixture.credit(&miner(1), AMOUNT);
+        fixture.finish(driver).await;
+    }
+}
+
+/// Drops the blocks above `height` and invalidates their transactions, then repairs the ledger.
+async fn miss_fork(fixture: &PayoutFixture, height: u64) {
+    fixture.mine_to_stability();
+    let salts = Vec::from_iter(fixture.chain.lock().executed().map(|tx| tx.salt));
+    fixture.chain.lock().rejected_salts.extend(salts);
+    fixture.chain.lock().checks_funds = true;
+    fixture.chain.lock().fork(height);
+    fixture.pause(true);
+    repair(fixture, trusting()).await.unwrap();
+    fixture.pause(false);
+}
+
+async fn run_blocks(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>, blocks: u64) {
+    for _ in 0..blocks / 5 {
+        driver.run_steps(4).await;
+        fixture.mine(5);
+        fixture.clock.advance(1_000);
+    }
+}
+
+#[track_caller]
+fn assert_received(fixture: &PayoutFixture, number: u64, earned: u64) {
+    let received = fixture.executed_to(&miner(number));
+    assert!((earned - FEE_BUDGET..=earned).contains(&received), "{received} of {earned}");
+}
+
+#[tokio::test]
+async fn rejected_reopened_payouts_are_planned_again_net_of_the_dropped_rewards() {
+    let fixture = PayoutFixture::new();
+    let mut driver = fixture.driver();
+    fixture.credit(&miner(1), AMOUNT);
+    let height = fixture.chain.lock().top();
+    pay_blocks(&fixture, &mut driver, 3).await;
+    let old = fixture.chain.lock().blocks.clone();
+    miss_fork(&fixture, height).await;
+    fixture.credit(&miner(2), 10 * AMOUNT);
+    run_blocks(&fixture, &mut driver, 150).await;
+    assert_received(&fixture, 1, AMOUNT);
+    assert_received(&fixture, 2, 10 * AMOUNT);
+    assert_eq!(driver.alarms(), []);
+    fixture.check_ledger();
+
+    // The old transactions execute after all, and the leader sees that before the operator does.
+    fixture.chain.lock().switch_to(old);
+    let mut driver = fixture.driver();
+    driver.run_steps(10).await;
+    repair(&fixture, trusting()).await.unwrap();
+    fixture.pause(false);
+    fixture.scanner().run_steps(60).await;
+    fixture.settler().run_steps(10).await;
+    fixture.finish(&mut driver).await;
+    driver.run_steps(3).await;
+    assert_eq!(fixture.chain.lock().nonce(), 3);
+    assert_eq!(fixture.miner(&miner(1)).earned_atomic, 4 * AMOUNT);
+    assert_eq!((driver.alarms(), listed(&fixture)), (vec![], vec![]));
+}
+
+#[tokio::test]
+async fn payout_of_dropped_rewards_alone_leaves_no_gap_below_the_next_nonce() {
+    let fixture = PayoutFixture::new();
+    let mut driver = fixture.driver();
+    fixture.chain.lock().deposit(FEE_BUDGET);
+    fixture.propose(move_funds(Account::Deposits, Account::Reserve, FEE_BUDGET));
+    fixture.credit(&miner(2), AMOUNT);
+    hold(&fixture, 2, true);
+    let height = fixture.chain.lock().top();
+    pay_blocks(&fixture, &mut driver, 1).await;
+    hold(&fixture, 2, false);
+    fixture.finish(&mut driver).await;
+    miss_fork(&fixture, height).await;
+    fixture.credit(&miner(3), AMOUNT);
+    run_blocks(&fixture, &mut driver, 150).await;
+    assert_eq!(fixture.executed_to(&miner(1)), 1);
+    assert_received(&fixture, 2, AMOUNT);
+    assert_received(&fixture, 3, AMOUNT);
+    assert_eq!(driver.alarms(), []);
+    fixture.check_ledger_with_debts(|address| u64::from(address == miner(1)) * FEE_BUDGET);
+}
+
+#[tokio::test]
+async fn reopened_payout_is_signed_in_full_until_the_upgrade_is_finalized() {
+    let fixture = PayoutFixture::not_finalized(settings());
+    fixture.propose(finalize_at(Rule::Repairs.version(), 1));
+    let mut driver = fixture.driver();
+    let height = fixture.chain.lock().top();
+    pay_blocks(&fixture, &mut driver, 1).await;
+    miss_fork(&fixture, height).await;
+    fixture.chain.lock().deposit(AMOUNT);
+    run_blocks(&fixture, &mut driver, 50).await;
+    assert_received(&fixture, 1, AMOUNT);
+    assert_eq!(fixture.payouts().len(), 1);
+    assert!(!driver.alarms().contains(&AlarmKind::CommandRejected));
+}
 
 #[tokio::test(start_paused = true)]
 async fn reconciliation_works_at_the_first_attempt_while_stable_blocks_keep_waiting() {

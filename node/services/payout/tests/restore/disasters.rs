@@ -266,11 +266,7 @@ impl<N: Network> Pool<N> {
     fn close_open_payouts(&self, count: usize) {
         self.pause(true, false);
         for payout in self.view(|view| view.open_payouts()).iter().take(count) {
-            if payout.variants.is_empty() {
-                self.cancel(payout.id);
-            } else {
-                self.done(abandon_payout(payout.id, "test", true));
-            }
+            self.close_by_force(payout);
         }
     }
 

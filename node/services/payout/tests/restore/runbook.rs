@@ -134,7 +134,7 @@ impl<N: Network> Pool<N> {
             if outcome != Outcome::Done {
                 println!("{outcome:?}");
                 match self.reopened_payout_named_in(&outcome) {
-                    Some(id) => self.done(abandon_payout(id, "test", true)),
+                    Some(payout) => self.close_by_force(&payout),
                     None => self.close_payout(),
                 }
                 return false;
@@ -143,10 +143,18 @@ impl<N: Network> Pool<N> {
         !found.is_reversal()
     }
 
-    fn reopened_payout_named_in(&self, rejection: &Outcome) -> Option<u64> {
+    fn reopened_payout_named_in(&self, rejection: &Outcome) -> Option<Payout> {
         let output = format!("{rejection:?}");
-        let mut open = self.view(|view| view.open_payouts()).into_iter().map(|payout| payout.id);
-        open.find(|id| output.contains(&format!("reopened payout {id}:")))
+        let mut open = self.view(|view| view.open_payouts()).into_iter();
+        open.find(|payout| output.contains(&format!("reopened payout {}:", payout.id)))
+    }
+
+    pub(super) fn close_by_force(&self, payout: &Payout) {
+        if payout.variants.is_empty() {
+            self.cancel(payout.id);
+        } else {
+            self.done(abandon_payout(payout.id, "test", true));
+        }
     }
 
     /// Cancels an unsigned payout, or abandons one whose slot the leader has seen used.
@@ -161,7 +169,7 @@ impl<N: Network> Pool<N> {
         }
     }
 
-    pub(super) fn cancel(&self, payout_id: u64) {
+    fn cancel(&self, payout_id: u64) {
         self.done(Body::ReleasePayout(ReleasePayout {
             payout_id,
             reason: "test".into(),
