@@ -4,6 +4,7 @@ pub(crate) mod funds;
 pub(crate) mod opening;
 pub(crate) mod pool_fees;
 pub(crate) mod reversal;
+mod spendable;
 
 use raftpool_proto::ledger as row;
 

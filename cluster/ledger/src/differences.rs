@@ -1,7 +1,7 @@
 //! Differences between the ledger and the chain or the wallet, and their repair (guarantee P4).
 //!
-//! The leader reports the list, so that every node can show it and PPS does not spend funds that
-//! are missing. The ledger cannot see the chain, so it trusts the operator's node with a repair.
+//! The leader reports the list, so that every node can show it and the pool does not spend funds
+//! that are missing. The ledger cannot see the chain, so it trusts the operator's node with a repair.
 //! Whatever a repair cannot charge to a miner is drawn from `reconciled`, which the pool's own
 //! accounts then cover.
 

@@ -183,10 +183,14 @@ impl Draft<'_> {
 
     /// Returns the absolute balance of an account.
     pub(crate) fn account(&mut self, account: Account) -> Result<u64, CommandError> {
-        self.load_accounts()?;
-        let accounts = self.journal.accounts.get_or_insert_default();
-        let amount = accounts.amounts.get(&account.into());
+        let amount = self.accounts()?.amounts.get(&account.into());
         Ok(amount.map_or(0, |amount| amount.unsigned_abs()))
+    }
+
+    /// Returns the balances of all accounts, including this command's transfers so far.
+    pub(crate) fn accounts(&mut self) -> Result<&row::Accounts, CommandError> {
+        self.load_accounts()?;
+        Ok(self.journal.accounts.get_or_insert_default())
     }
 
     fn load_accounts(&mut self) -> Result<(), CommandError> {

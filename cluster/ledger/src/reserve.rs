@@ -77,7 +77,8 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
     let held_atomic = held.map_or(0, |held| held.unsigned_abs());
     let reserve_state = load(state, &key::reserve())?.unwrap_or_default();
     let incomes = load(state, &key::reserve_incomes())?.unwrap_or_default();
-    let spendable = spendable_atomic(state, settings, held_atomic)?;
+    let spendable =
+        above_floor_atomic(settings, LedgerView::new(state).spendable_atomic(Account::Reserve)?);
     let swing = weighted_income(&incomes.amounts_atomic, reserve_state.expected_income_atomic);
     let margin = margin_per_million(&incomes, lowest_fee_bps(settings));
     let required = required_atomic(swing, margin, settings.reserve_ruin_per_million);
@@ -109,15 +110,9 @@ pub(crate) fn can_resume(reserve: &row::Reserve, spendable_atomic: u64) -> bool 
     spendable_atomic >= reserve.expected_income_atomic.saturating_mul(RESUME_BLOCKS)
 }
 
-/// Returns the part of the reserve that may pay for work: what is above the floor and is not
-/// missing from the wallet (guarantee P4).
-pub(crate) fn spendable_atomic(
-    state: &dyn StateRead,
-    settings: &Settings,
-    held_atomic: u64,
-) -> Result<u64, StateError> {
-    let missing_atomic = crate::differences::missing_atomic(&LedgerView::new(state).differences()?);
-    Ok(held_atomic.saturating_sub(settings.reserve_floor_atomic).saturating_sub(missing_atomic))
+/// Returns the part of the reserve's spendable funds that may pay for work.
+pub(crate) fn above_floor_atomic(settings: &Settings, spendable_atomic: u64) -> u64 {
+    spendable_atomic.saturating_sub(settings.reserve_floor_atomic)
 }
 
 /// Corrects the recorded income of a reversed block to that of an orphaned one.

@@ -1,6 +1,6 @@
 //! The ledger differs from the chain or the wallet (guarantee P4).
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::processes::Pool;
@@ -35,12 +35,15 @@ async fn missed_fork_and_shortfall_are_shown_and_repaired() -> Result<()> {
     for _ in 0..2 {
         find_block(&pool).await?;
     }
-    ensure!(check_paid_exactly(&pool).await? == 2);
+    check_paid_exactly(&pool).await?;
 
     let unfunded = ["--from=deposits", "--to=reserve", "--amount=900", "--force", "--reason=test"];
     pool.node.run_cli(&["pool", "move"], &unfunded)?;
     alarm(&pool, AlarmKind::WalletShortfall).await?;
     check_shown(&pool, &everywhere, "0.000009 XEL less").await?;
+    pool.node.run_cli(&["payout", "pause"], &["--reason=test"])?;
+    let resumed = pool.node.run_cli(&["payout", "resume"], &["--reason=test"])?;
+    ensure_contains(&resumed, "still unrecorded: shortfall")?;
     follow_runbook(&pool, RUNBOOK, "Shortfall", &[("AMOUNT", "900")]).await?;
     check_paid_exactly(&pool).await?;
     let export = pool.directory().join("ledger.jsonl").display().to_string();

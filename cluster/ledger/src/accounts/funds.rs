@@ -4,6 +4,7 @@
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
+use super::spendable::is_own;
 use super::{account_name, is_external};
 use crate::arithmetic::subtract;
 use crate::audits::audit;
@@ -38,7 +39,10 @@ pub(crate) fn move_funds(
         incentives::bonus::check_uncommitted(draft, settings)?;
     }
     if to != Account::Reconciled && spends_bought(draft, from)? {
-        check_not_retained(draft, command.amount_atomic)?;
+        check_reconciled(draft)?;
+        check_spendable(draft, from, command.amount_atomic)?;
+    } else if to == Account::Mature && is_own(from) && draft.has_rule(Rule::MissingFunds)? {
+        check_spendable(draft, from, command.amount_atomic)?;
     }
     if command.amount_atomic == 0 {
         return Err(invalid("amount_atomic", "must be above 0").into());
@@ -61,22 +65,27 @@ fn spends_bought(ledger: &Draft<'_>, from: Account) -> Result<bool, CommandError
     Ok(from == Account::Bought && ledger.has_rule(Rule::BoughtCoinsCover)?)
 }
 
-/// Bought coins that match an uncovered `reconciled` balance may already have left the wallet
-/// (guarantee P4).
-fn check_not_retained(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), CommandError> {
+/// A restored ledger may lack a withdrawal of its bought coins (guarantee P4).
+fn check_reconciled(ledger: &Draft<'_>) -> Result<(), CommandError> {
     if ledger.view().must_reconcile_payouts()? {
         let problem = "cannot be taken from bought coins until the restored ledger is reconciled";
         return Err(invalid("amount_atomic", problem).into());
     }
-    let held_atomic = ledger.account(Account::Bought)?;
-    let retained_atomic = held_atomic.min(ledger.account(Account::Reconciled)?);
-    let available_atomic = held_atomic - retained_atomic;
-    if retained_atomic > 0 && amount_atomic > available_atomic {
-        let currency = ledger.coin.currency;
+    Ok(())
+}
+
+/// Rejects an amount that the account holds, but that may have left the wallet (guarantee P4).
+fn check_spendable(
+    ledger: &mut Draft<'_>,
+    from: Account,
+    amount_atomic: u64,
+) -> Result<(), CommandError> {
+    let spendable_atomic = ledger.spendable_atomic(from)?;
+    if spendable_atomic < amount_atomic.min(ledger.account(from)?) {
         let problem = format!(
-            "must be at most {}: {} of the bought coins is retained until `reconciled` is covered",
-            currency.amount(available_atomic),
-            currency.amount(retained_atomic)
+            "must be at most {}: the rest is retained until `reconciled` is covered and missing \
+             funds are recorded",
+            ledger.coin.currency.amount(spendable_atomic)
         );
         return Err(invalid("amount_atomic", problem).into());
     }

@@ -29,7 +29,7 @@ const RETAINED_PAYOUTS: usize = 24;
 pub struct PoolFees {
     /// Amount that can be paid to the fee recipients or withdrawn now.
     pub available_atomic: u64,
-    /// The remainder, retained for network fees and for payments that a restore lost.
+    /// The remainder, retained for network fees and for funds that the wallet lacks.
     pub retained_atomic: u64,
     /// The number that the next withdrawal must carry.
     pub next_withdrawal: u64,
@@ -165,13 +165,12 @@ impl LedgerView<'_> {
     pub fn pool_fees(&self) -> ViewResult<PoolFees> {
         let accounts = self.accounts()?;
         let held_atomic = u64::try_from(accounts.pool_fees_atomic()).unwrap_or(u64::MAX);
-        let uncovered_atomic = u64::try_from(accounts.reconciled_atomic).unwrap_or(u64::MAX);
-        let needed_atomic = uncovered_atomic.saturating_add(self.network_fee_float_atomic()?);
-        let retained_atomic = held_atomic.min(needed_atomic);
+        let spendable_atomic = self.spendable_atomic(Account::FeesPplns)?;
+        let available_atomic = spendable_atomic.saturating_sub(self.network_fee_float_atomic()?);
         let payments = self.load(key::fee_payments())?.unwrap_or_default();
         Ok(PoolFees {
-            available_atomic: held_atomic - retained_atomic,
-            retained_atomic,
+            available_atomic,
+            retained_atomic: held_atomic - available_atomic,
             next_withdrawal: payments.withdrawals.saturating_add(1),
         })
     }

@@ -113,7 +113,7 @@ pub(super) fn pay_some(
     let mut bonus = run.bonus.take().ok_or_else(|| damaged("bonus of a daily incentive run"))?;
     let day = bonus.last_day;
     if run.last_miner == 0 {
-        bonus.pot_atomic = draft.account(Account::Bonus)?;
+        bonus.pot_atomic = draft.spendable_atomic(Account::Bonus)?;
         if draft.has_rule(Rule::RestoreOffsets)? {
             bonus.pot_index = draft.entry.index;
         }

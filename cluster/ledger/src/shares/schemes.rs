@@ -17,7 +17,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::rules::set_aside_bps;
 use crate::names::scheme_name;
-use crate::reserve::can_resume;
+use crate::reserve::{above_floor_atomic, can_resume};
 use crate::settings::is_offered;
 use crate::shares::score::{BLOCK_SCORE, Work};
 use crate::shares::terms::{SchemeChoice, current_rates};
@@ -230,8 +230,7 @@ impl ReserveBudget {
     fn open(draft: &mut Draft<'_>, settings: &Settings) -> Result<Self, CommandError> {
         let before = draft.get_or_default(&key::reserve())?;
         let mut row = before;
-        let held_atomic = draft.account(Account::Reserve)?;
-        let spendable = crate::reserve::spendable_atomic(draft.state(), settings, held_atomic)?;
+        let spendable = above_floor_atomic(settings, draft.spendable_atomic(Account::Reserve)?);
         if row.is_exhausted && can_resume(&row, spendable) {
             row.is_exhausted = false;
             row.changed_at_ms = draft.time_ms;

@@ -152,6 +152,7 @@ rules! {
         BoundAnchors "The payees of an abandoned Monero payout are paid only with its first output, until the ledger records that output as spent or a repair is applied";
         PeerOutputs "A borrowed Monero wallet lists its outputs regardless of the mempool";
         ReplannedPayouts "A reopened payout that must be signed again is [reduced by the rewards that were reversed](payouts.md#reopened-payouts)";
+        MissingFunds "Withdrawals, fee payments and bonuses leave the [funds that are missing](payouts.md#missing-funds)";
     }
 }
 

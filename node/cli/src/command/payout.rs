@@ -46,6 +46,8 @@ pub(crate) enum PayoutCommand {
     ///
     /// If the pool paused payouts automatically, `raftpool payout status` shows why. Account for
     /// the funds before you resume. If the cause persists, the pool pauses payouts again.
+    /// The command lists the differences between the ledger and the wallet that are still
+    /// unrecorded.
     Resume(ChangeArgs),
     /// Cancel an open payout and return its amounts to the payees' balances
     ///

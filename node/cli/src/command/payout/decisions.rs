@@ -3,12 +3,14 @@
 use anyhow::{Context, bail};
 use clap::Args;
 use raftpool_api::dto::admin::{PauseRequest, ReleaseRequest, Status};
+use raftpool_api::dto::ledger_accounts::AccountsAndReserve;
 use raftpool_api::dto::payout::PayoutSummary;
 use raftpool_api::dto::payout_rules::{AbandonRequest, DecisionRequest};
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
-use raftpool_server::formatting::pluralize;
+use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::{pluralize, sanitize};
 use raftpool_server::system::user_name;
 
 use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason};
@@ -51,7 +53,21 @@ pub(super) async fn resume(args: &ChangeArgs, option: &CoinOption) -> anyhow::Re
     let client = args.node.coin_client(option, Access::Financial).await?;
     let resumed = client.post(paths::RESUME, &request(args, "payouts resumed")).await?;
     println!("payouts resumed at log index {}", resumed.index);
+    // The change is applied, so a failure here must not change the exit code.
+    match client.get(paths::ACCOUNTS).await {
+        Ok(accounts) => print_unrecorded(&accounts.value, client.coin()),
+        Err(error) => eprintln!("cannot check for unrecorded differences: {error:#}"),
+    }
     Ok(())
+}
+
+fn print_unrecorded(accounts: &AccountsAndReserve, coin: &PoolCoin) {
+    for difference in &accounts.differences {
+        println!("still unrecorded: {}", sanitize(&difference.detail));
+    }
+    if !accounts.differences.is_empty() {
+        println!("run {} to record each difference", coin.command("payout reconcile"));
+    }
 }
 
 fn request(args: &ChangeArgs, action: &str) -> PauseRequest {

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use raftpool_ledger::command::{Account, DifferenceKind, Settings};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Account, DifferenceKind, Settings, WithdrawFees};
 use raftpool_ledger::testing::{finalize_at, move_funds};
 use raftpool_ledger::{Outcome, Rule};
 use raftpool_payout::testing::{PayoutDriver, queries};
@@ -119,6 +120,28 @@ async fn reopened_payout_is_signed_in_full_until_the_upgrade_is_finalized() {
     assert_received(&fixture, 1, AMOUNT);
     assert_eq!(fixture.payouts().len(), 1);
     assert!(!driver.alarms().contains(&AlarmKind::CommandRejected));
+}
+
+#[tokio::test]
+async fn withdrawal_after_an_unrecorded_transaction_leaves_enough_for_the_miners() {
+    let fixture = PayoutFixture::with(Settings { solo_fee_bps: 1_000, ..settings() });
+    let mut driver = fixture.driver();
+    pay_blocks(&fixture, &mut driver, 6).await;
+    fixture.chain.lock().send("by hand", 150_000);
+    fixture.mine_to_stability();
+    driver.run_steps(3).await;
+    fixture.pause(false);
+
+    let fees = fixture.view(|view| view.pool_fees());
+    let withdrawal = Body::WithdrawFees(WithdrawFees {
+        miner: miner(9),
+        amount_atomic: fees.available_atomic,
+        number: fees.next_withdrawal,
+        reason: "test".into(),
+    });
+    assert_eq!(fixture.propose(withdrawal), Outcome::Done);
+    pay_blocks(&fixture, &mut driver, 1).await;
+    assert_received(&fixture, 9, 6 * AMOUNT / 10 - 150_001);
 }
 
 #[tokio::test(start_paused = true)]
