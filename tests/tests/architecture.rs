@@ -160,6 +160,7 @@ const MAY_USE_ALL: &[&str] = &[
     "raftpool-demo",
     "raftpool-cli",
     "raftpool-testkit",
+    "raftpool-payout-testkit",
     "raftpool-xelis-testkit",
     "raftpool-tests",
     "raftpool-sim",
@@ -310,7 +311,10 @@ fn source_files_follow_conventions() {
     for file in source_files() {
         let text = std::fs::read_to_string(&file).expect("read a source file");
         let name = file.strip_prefix(repository()).expect("inside the root").display().to_string();
-        let is_test = name.contains("/tests") || name.contains("/testkit/") || is_tool(&name);
+        let is_test = name.contains("/tests")
+            || name.contains("/testkit/")
+            || name.starts_with("tests/payouts/")
+            || is_tool(&name);
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         let lines = code.lines().count();
         if !is_test && lines > 500 {

@@ -1,9 +1,7 @@
 //! Tests on a chain whose slots are nonces: a fake XELIS daemon and wallet behind the real adapter.
 
-mod chain;
-mod endpoints;
-mod fixtures;
-mod harness;
+use raftpool_payout_testkit::nonces::{chain, endpoints, faults, fixtures, harness};
+
 mod node_cluster;
 
 mod audit;

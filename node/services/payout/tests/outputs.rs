@@ -1,9 +1,9 @@
 //! Tests on a fake chain whose slots are wallet outputs, like Monero.
 
+use raftpool_payout_testkit::outputs::{chain, faults, fixture};
+
 mod anchors;
-mod chain;
 mod concurrent;
-mod fixture;
 mod gateways;
 mod isolation;
 mod recovery;

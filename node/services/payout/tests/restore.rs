@@ -12,26 +12,23 @@ mod outcome;
 mod runbook;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
 use std::sync::Arc;
-use std::time::Duration;
 
 use raftpool_base::time::HOUR_MS;
-use raftpool_coin_traits::payout::PayoutCoin;
-use raftpool_ledger::cluster::read;
-use raftpool_ledger::coin::{Coin, CoinCluster, CoinParams};
+use raftpool_ledger::coin::{Coin, CoinParams};
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::*;
 use raftpool_ledger::sales::{PROVIDERS, Sale};
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::*;
-use raftpool_ledger::view::{BlockStatus, LedgerView, Payout};
-use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, Rule, StateError, compose};
-use raftpool_payout::testing::{
-    Alarms, Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries, surplus_atomic,
-};
-use raftpool_payout::{BackedUp, PayoutConfig, PayoutDeps, Reconciliation, Statements};
-use raftpool_testkit::{Random, TestClock};
+use raftpool_ledger::view::{BlockStatus, Payout};
+use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule};
+use raftpool_payout::testing::{PayoutDriver, Scanner};
+use raftpool_payout::{BackedUp, Reconciliation, Statements};
+use raftpool_payout_testkit::{Endpoints, Node, TestPool};
+use raftpool_testkit::Random;
 use tokio::sync::watch;
 
 const SEEDS: u64 = 100;
@@ -41,7 +38,7 @@ const STABLE_BLOCKS: u64 = 25;
 pub(super) const STRANGER: &str = "stranger";
 
 /// A chain with the pool's wallet.
-pub(super) trait Network {
+pub(super) trait Network: Endpoints {
     /// Creation time of the pool. Must be over a minute after the wallet's prior history.
     const CREATED_AT_MS: u64;
     /// A chain that was replaced.
@@ -49,8 +46,7 @@ pub(super) trait Network {
 
     /// Creates a chain. With `has_past`, the wallet paid one of the miners before the pool
     /// existed.
-    fn new(has_past: bool) -> Self;
-    fn coin(&self) -> PayoutCoin;
+    fn create(has_past: bool) -> Self;
     /// Returns the operator's address, followed by the miners' addresses.
     fn addresses() -> Vec<String>;
     fn mine(&self, blocks: u64);
@@ -68,8 +64,8 @@ pub(super) trait Network {
     fn send_away(&self, percent: u64) -> u64;
     /// Selects the pool's first wallet (0) or its second (1).
     fn use_wallet(&self, number: u64);
-    /// Makes the wallet returned by the next [`Self::coin`] lack all history below `height`.
-    fn restore_wallet(&self, height: u64);
+    /// Makes the next leader's wallet lack all history below `height`.
+    fn restore_wallet(&mut self, height: u64);
     /// Returns the wallet's executed transactions, oldest first.
     fn transactions(&self) -> Vec<Transaction>;
     /// Returns the on-chain balance of the wallet's address.
@@ -136,20 +132,18 @@ struct Records {
 }
 
 struct Leader {
-    driver: PayoutDriver,
-    scanner: Scanner,
-    alarms: Arc<Alarms>,
+    driver: Node<PayoutDriver>,
+    scanner: Node<Scanner>,
 }
 
+/// A pool, to which it dereferences, with its history.
 struct Pool<N> {
-    network: N,
+    pool: TestPool<N>,
     params: CoinParams,
     addresses: Vec<String>,
-    ledger: Arc<MemoryCluster>,
     backup: MemoryState,
     /// Set if each payout is backed up before it is sent. No log survives a loss then.
     backed_up: Option<watch::Sender<BackedUp>>,
-    time: Arc<TestClock>,
     leader: Option<Leader>,
     random: Random,
     records: Records,
@@ -158,36 +152,23 @@ struct Pool<N> {
     situations: BTreeSet<&'static str>,
 }
 
+impl<N> Deref for Pool<N> {
+    type Target = TestPool<N>;
+
+    fn deref(&self) -> &TestPool<N> {
+        &self.pool
+    }
+}
+
 /// History generation.
 impl<N: Network> Pool<N> {
     fn new(seed: u64) -> Self {
-        let network = N::new(seed.is_multiple_of(3));
-        let mut pool = Self {
-            params: network.coin().chain.params(),
-            addresses: N::addresses(),
-            ledger: Arc::default(),
-            backup: MemoryState::default(),
-            backed_up: None,
-            time: TestClock::at(N::CREATED_AT_MS),
-            leader: None,
-            random: Random::new(seed),
-            records: Records::default(),
-            past_transactions: network.transactions().len(),
-            past_balance_atomic: network.balance_atomic(),
-            situations: BTreeSet::new(),
-            network,
-        };
-        let mut version = COMMAND_VERSION;
-        if pool.below(5) == 0 {
-            pool.situations.insert("a backup of the previous version");
-            version = Rule::Sales.version();
-        }
-        pool.create(version);
-        pool
-    }
-
-    fn create(&self, version: u32) {
-        let chain = self.network.coin().chain;
+        let mut random = Random::new(seed);
+        let is_previous = random.below(5) == 0;
+        let version = if is_previous { Rule::Sales.version() } else { COMMAND_VERSION };
+        let pool = TestPool::empty(N::create(seed.is_multiple_of(3)), N::CREATED_AT_MS);
+        let chain = pool.network.connect(&pool.ledger).chain;
+        let params = chain.params();
         let gateway = GatewaySettings {
             max_minor: sample_gateway().approval_above_minor,
             ..sample_gateway()
@@ -196,20 +177,28 @@ impl<N: Network> Pool<N> {
             network: chain.network(),
             pool_address: chain.pool_address().into(),
             solo_fee_bps: 1_000,
-            payout_threshold_atomic: self.coins(1) / 100,
+            payout_threshold_atomic: params.currency.one_atomic() / 100,
             payout_interval_ms: 1_000,
-            payout_payees_max: self.params.payees_max,
+            payout_payees_max: params.payees_max,
             gateway: Some(gateway.into()),
             ..sample_settings()
         };
-        self.done(finalize_at(version, 1));
-        if self.params.id.is_default() {
-            return self.done(change_settings(settings));
+        let coin = Coin { name: "other".into(), display_name: "Other".into(), params };
+        Self {
+            params,
+            addresses: N::addresses(),
+            backup: MemoryState::default(),
+            backed_up: None,
+            leader: None,
+            random,
+            records: Records::default(),
+            past_transactions: pool.network.transactions().len(),
+            past_balance_atomic: pool.network.balance_atomic(),
+            situations: BTreeSet::from_iter(
+                is_previous.then_some("a backup of the previous version"),
+            ),
+            pool: pool.with_coin(version, &coin, settings),
         }
-        let default = compose("test", self.now_ms(), change_settings(sample_settings()));
-        self.ledger.propose_now(default).unwrap();
-        let coin = Coin { name: "other".into(), display_name: "Other".into(), params: self.params };
-        self.done(add_coin(coin.to_definition(), settings));
     }
 
     async fn run(&mut self) {
@@ -234,7 +223,7 @@ impl<N: Network> Pool<N> {
         }
         self.leader = None;
         self.wait_after_loss();
-        self.ledger = Arc::new(MemoryCluster::with_state(self.backup.clone()));
+        self.pool.ledger = Arc::new(MemoryCluster::with_state(self.backup.clone()));
         self.follow_runbook().await;
         for _ in 0..self.below(15) {
             self.event(false).await;
@@ -256,7 +245,7 @@ impl<N: Network> Pool<N> {
             }
             6 => {
                 let amount_atomic = self.deposit(amount_atomic).await;
-                self.done(move_funds(Account::Deposits, Account::Reserve, amount_atomic));
+                self.apply(move_funds(Account::Deposits, Account::Reserve, amount_atomic));
                 self.records.reserve_atomic += amount_atomic;
             }
             7..=8 => self.withdraw(),
@@ -271,17 +260,12 @@ impl<N: Network> Pool<N> {
                 self.work(steps).await;
             }
         }
-        self.time.advance(1_000);
+        self.clock.advance(1_000);
     }
 
     fn find_block(&mut self, miner: String, amount_atomic: u64) {
         let income = self.network.receive(amount_atomic);
-        let share = Share {
-            scheme: Scheme::Solo.into(),
-            height: income.height,
-            ..sample_share(&miner, 1_000, 10)
-        };
-        self.done(record_block(income.hash, income.height, share));
+        self.record_solo(income.hash, income.height, &miner);
         self.records.blocks.push((income, miner, self.now_ms()));
     }
 
@@ -295,16 +279,16 @@ impl<N: Network> Pool<N> {
             let is_on_chain = self.network.has_block(income.hash);
             let settle = settle_block(income.hash, income.amount_atomic, income.height);
             match self.view(|view| view.block(&income.hash)).map(|block| block.status) {
-                Some(BlockStatus::Maturing) if is_on_chain => self.done(settle),
-                Some(BlockStatus::Maturing) => self.done(Body::OrphanBlock(OrphanBlock {
+                Some(BlockStatus::Maturing) if is_on_chain => self.apply(settle),
+                Some(BlockStatus::Maturing) => self.apply(Body::OrphanBlock(OrphanBlock {
                     hash,
                     reason,
                     keeps_weights: true,
                     is_manual: false,
                 })),
                 Some(BlockStatus::Orphaned { .. }) if is_on_chain => {
-                    self.done(Body::ReopenBlock(ReopenBlock { hash, reason }));
-                    self.done(settle);
+                    self.apply(Body::ReopenBlock(ReopenBlock { hash, reason }));
+                    self.apply(settle);
                 }
                 _ => {}
             }
@@ -314,13 +298,12 @@ impl<N: Network> Pool<N> {
     /// The admin API compares a deposit with the wallet before it proposes it.
     async fn deposit(&mut self, amount_atomic: u64) -> u64 {
         let income = self.network.receive(amount_atomic);
-        let context = self.leader().driver.context();
-        surplus_atomic(&context).await.ok();
+        self.leader().driver.queries().wallet_surplus_atomic().await.ok();
         income.amount_atomic
     }
 
     fn import(&self, miner: &str, amount_atomic: u64) {
-        self.done(import_balance(miner, amount_atomic));
+        self.apply(import_balance(miner, amount_atomic));
     }
 
     /// The operator withdraws all fees and bought coins that the ledger shows. The ledger may
@@ -357,26 +340,26 @@ impl<N: Network> Pool<N> {
             self.choose_fiat(&seller);
         }
         let now_ms = self.now_ms();
-        self.done(sample_price("USD", 10_000_000_000, now_ms));
+        self.apply(sample_price("USD", 10_000_000_000, now_ms));
         if self.view(|view| view.sale_quote(&seller, now_ms)).is_ok() {
             let id = self.view(|view| view.next_sale_id());
-            self.done(reserve_sale(id, &seller));
-            self.done(attempt_sale(id, 1));
-            self.done(record_sale_result(id, SaleResult::Paid));
+            self.apply(reserve_sale(id, &seller));
+            self.apply(attempt_sale(id, 1));
+            self.apply(record_sale_result(id, SaleResult::Paid));
             self.records.sales.extend(self.view(|view| view.sale(id)));
         }
     }
 
     fn choose_fiat(&self, miner: &str) {
-        self.done(register_user(1, "farm", "session"));
-        self.done(open_owner_session(miner, &[1; 32], self.now_ms() + 60_000));
+        self.apply(register_user(1, "farm", "session"));
+        self.apply(open_owner_session(miner, &[1; 32], self.now_ms() + 60_000));
         let proof = AddressProof { miner: miner.into(), owner_session_hash: vec![1; 32] };
-        self.done(as_user("session", Change::OwnAddress(proof)));
-        self.done(sample_destination("session", miner, Provider::Paypal, 1));
+        self.apply(as_user("session", Change::OwnAddress(proof)));
+        self.apply(sample_destination("session", miner, Provider::Paypal, 1));
         if self.view(|view| view.finalized_version()).version > Rule::Sales.version() {
-            self.done(sign_destination(miner, 1));
+            self.apply(sign_destination(miner, 1));
         }
-        self.done(confirm_destination(miner, 1));
+        self.apply(confirm_destination(miner, 1));
     }
 
     fn wait_after_loss(&mut self) {
@@ -386,7 +369,7 @@ impl<N: Network> Pool<N> {
         let blocks = [0, 0, 1, 10, STABLE_BLOCKS, 200][self.below(6) as usize];
         self.network.mine(blocks);
         let hours = self.below(72);
-        self.time.advance(1_000 + hours * HOUR_MS);
+        self.clock.advance(1_000 + hours * HOUR_MS);
     }
 }
 
@@ -399,34 +382,8 @@ impl<N: Network> Pool<N> {
         count * self.params.currency.one_atomic()
     }
 
-    fn now_ms(&self) -> u64 {
-        self.time.now_ms()
-    }
-
-    fn cluster(&self) -> Arc<dyn Cluster> {
-        CoinCluster::wrap(self.ledger.clone(), self.params.id)
-    }
-
-    fn view<T: Send>(
-        &self,
-        query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
-    ) -> T {
-        read(&*self.cluster(), |state| query(&LedgerView::new(state))).unwrap()
-    }
-
-    fn propose(&self, body: Body) -> Outcome {
-        let command =
-            Command { coin: self.params.id.field(), ..compose("test", self.now_ms(), body) };
-        self.ledger.propose_now(command).unwrap().outcome
-    }
-
-    #[track_caller]
-    fn done(&self, body: Body) {
-        assert_eq!(self.propose(body), Outcome::Done);
-    }
-
     fn pause(&self, paused: bool, until_reconciled: bool) {
-        self.done(Body::PausePayouts(PausePayouts {
+        self.apply(Body::PausePayouts(PausePayouts {
             paused,
             until_reconciled,
             reason: "test".into(),
@@ -435,32 +392,10 @@ impl<N: Network> Pool<N> {
     }
 
     fn leader(&mut self) -> &mut Leader {
-        let cluster = self.cluster();
         self.leader.get_or_insert_with(|| {
-            let config = PayoutConfig {
-                observation_gap: Duration::ZERO,
-                audit_delay: Duration::ZERO,
-                resend_interval: Duration::ZERO,
-                retry_interval: Duration::ZERO,
-                settlement_timeout: Duration::ZERO,
-                ..PayoutConfig::default()
-            };
-            let parts = PayoutDeps {
-                cluster,
-                clock: self.time.clone(),
-                coin: self.network.coin(),
-                registry: prometheus::Registry::new(),
-                backups: self.backed_up.as_ref().map(watch::Sender::subscribe),
-                step_hook: None,
-            };
-            let context = Arc::new(Context::new(config, parts).unwrap());
-            let alarms = |name| Arc::new(new_alarms(name, &context));
-            let payouts = alarms("payouts");
-            Leader {
-                alarms: payouts.clone(),
-                driver: PayoutDriver::new(context.clone(), payouts),
-                scanner: Scanner::new(context.clone(), alarms("scans")),
-            }
+            self.pool.backups = self.backed_up.as_ref().map(watch::Sender::subscribe);
+            let driver = self.pool.driver();
+            Leader { scanner: driver.scanner(), driver }
         })
     }
 
@@ -476,7 +411,7 @@ impl<N: Network> Pool<N> {
         let Some(backed_up) = &self.backed_up else {
             return;
         };
-        let open = self.view(|view| view.open_payouts());
+        let open = self.open_payouts();
         let variants = open.iter().flat_map(|payout| &payout.variants);
         let transactions = BTreeSet::from_iter(variants.map(|variant| variant.tx_hash));
         if !transactions.is_subset(&backed_up.borrow().transactions) {

@@ -8,12 +8,13 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, DifferenceKind, RecordRestore};
 use raftpool_ledger::testing::{abandon_payout, finalize_at, move_funds, set_paused};
 use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule};
-use raftpool_payout::testing::{PayoutDriver, queries};
+use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig, Statements};
+use raftpool_payout_testkit::Node;
 
 use super::endpoints::CallOutcome;
 use super::fixtures::{miner, settings};
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 
 const AMOUNT: u64 = 500_000;
 
@@ -31,12 +32,7 @@ pub(super) fn trusting() -> Statements {
 }
 
 pub(super) async fn repair(fixture: &PayoutFixture, statements: Statements) -> Result<(), String> {
-    let found = queries(&fixture.driver().control_loop).reconciliation_with(&statements).await?;
-    for command in found.commands("test")? {
-        assert_eq!(fixture.propose(command), Outcome::Done);
-    }
-    assert_eq!(fixture.view(|view| view.verify()), []);
-    Ok(())
+    fixture.repair(&fixture.driver().queries(), &statements).await.map(drop)
 }
 
 /// Settles and pays one block for each of two miners, and returns the height before the first.
@@ -166,7 +162,7 @@ async fn one_faulty_daemon_never_causes_a_reversal() {
         driver.run_steps(5).await;
         assert_eq!((listed(&fixture), is_paused(&fixture)), (vec![], false), "{fault}");
         assert_eq!(driver.alarms().contains(&AlarmKind::DaemonsDisagree), fault == "forked");
-        let found = queries(&driver.control_loop).reconciliation_with(&trusting()).await;
+        let found = driver.queries().reconciliation_with(&trusting()).await;
         assert!(!found.unwrap().is_reversal(), "{fault}");
     }
     fixture.second = None;
@@ -286,5 +282,5 @@ async fn abandoned_payout_that_has_executed_is_no_shortfall() {
     assert!(fixture.executed_to(&miner(1)) > 0);
     driver.run_steps(5).await;
     assert_eq!((driver.alarms(), listed(&fixture)), (vec![], vec![]));
-    assert_eq!(queries(&driver.control_loop).wallet_surplus_atomic().await, Ok(0));
+    assert_eq!(driver.queries().wallet_surplus_atomic().await, Ok(0));
 }

@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, BackedUp};
+use raftpool_payout_testkit::Node;
 use tokio::sync::watch;
 use tokio::time::advance;
 
 use super::fixtures::miner;
-use super::harness::{Node, PayoutFixture, assert_waiting};
+use super::harness::{PayoutFixture, assert_waiting};
 
 /// Signs a payout, and checks that it waits until just before the timeout.
 async fn wait_for_backup(backups: &watch::Sender<BackedUp>) -> (PayoutFixture, Node<PayoutDriver>) {

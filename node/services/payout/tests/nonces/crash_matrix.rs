@@ -14,13 +14,14 @@ use futures_util::FutureExt;
 use parking_lot::Mutex;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
+use raftpool_payout_testkit::{Node, catch_kill, kill};
 use raftpool_testkit::ClusterHooks;
 use raftpool_xelis_chain::{Hash, SubmitTransactionResponse};
 
 use super::chain::FakeChain;
 use super::endpoints::CallOutcome;
 use super::fixtures::miner;
-use super::harness::{Node, PayoutFixture, catch_kill, kill};
+use super::harness::PayoutFixture;
 use super::node_cluster::NodeCluster;
 use raftpool_payout::testing::BlockSettler;
 use raftpool_payout::testing::ControlLoop;

@@ -10,35 +10,18 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveFunds, Payee, ReservePayout, Settings};
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig};
+use raftpool_payout_testkit::Node;
 use raftpool_testkit::Random;
-use raftpool_xelis_chain::{Address, ChainError, Network, Transfer};
-use tokio::time::{advance, sleep};
+use raftpool_xelis_chain::{Address, Network};
+use tokio::time::advance;
 
 use super::endpoints::WalletState;
+use super::faults::{Fault, Method};
 use super::fixtures::{THRESHOLD, address, miner, pool, settings};
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 use super::rules::{hold, set_threshold};
 
 const AMOUNT: u64 = 500_000;
-const TIMEOUT: Duration = Duration::from_secs(60);
-
-/// A wallet failure triggered by a payee.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fault {
-    /// The wallet returns an error of this kind.
-    Rejects(&'static str),
-    DropsConnection,
-    Hangs,
-    /// The wallet drops the connection and is unusable until restarted.
-    Crashes,
-}
-
-/// The wallet method that a fault affects.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Method {
-    Estimate,
-    Build,
-}
 
 const FAULTS: [Fault; 5] = [
     Fault::Rejects("SENDER_IS_RECEIVER"),
@@ -48,45 +31,6 @@ const FAULTS: [Fault; 5] = [
     Fault::Crashes,
 ];
 const METHODS: [Method; 2] = [Method::Estimate, Method::Build];
-
-/// Fails with the fault of the first faulty payee in `transfers`, if any.
-pub(super) async fn inject_fault(
-    state: &Mutex<WalletState>,
-    called: Method,
-    transfers: &[Transfer],
-) -> Result<(), ChainError> {
-    let endpoint = "fake".to_owned();
-    let method = "a method";
-    let fault = {
-        let state = state.lock();
-        let payees = transfers.iter().map(|it| it.destination.as_str());
-        let mut faults = payees.filter_map(|payee| state.faults.get(payee));
-        let fault = faults.find(|it| it.0 == called).map(|it| it.1);
-        let is_too_large =
-            state.transfers_max.is_some_and(|(slow, max)| slow == called && transfers.len() > max);
-        fault
-            .or(is_too_large.then_some(Fault::Hangs))
-            .or(state.is_offline.then_some(Fault::DropsConnection))
-    };
-    Err(match fault {
-        None => return Ok(()),
-        Some(Fault::Rejects(kind)) => ChainError::Rpc {
-            endpoint,
-            method,
-            code: -32004,
-            kind: kind.into(),
-            message: "no".into(),
-        },
-        Some(Fault::Hangs) => {
-            sleep(TIMEOUT).await;
-            ChainError::TimedOut { endpoint, method, timeout_ms: 60_000 }
-        }
-        Some(fault @ (Fault::DropsConnection | Fault::Crashes)) => {
-            state.lock().is_offline |= fault == Fault::Crashes;
-            ChainError::ConnectionLost { endpoint, method, source: "reset".into() }
-        }
-    })
-}
 
 /// Creates a pool with default timing that owes these miners, in descending amounts.
 fn fixture_with_balances(miners: &[String], payout_payees_max: u32) -> PayoutFixture {

@@ -2,9 +2,10 @@
 
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{CrashPoint, StepHook};
+use raftpool_payout_testkit::{Node, catch_kill};
 
 use super::fixtures::miner;
-use super::harness::{Node, PayoutFixture, catch_kill};
+use super::harness::PayoutFixture;
 
 /// The crash points that a successful payout passes.
 const HAPPY_PATH_POINTS: [CrashPoint; 10] = [
@@ -117,7 +118,7 @@ async fn block_is_settled_or_orphaned_once_despite_kill() {
         fixture.mine(60);
         let hook: StepHook = std::sync::Arc::new(move |reached| {
             if reached == point {
-                super::harness::kill();
+                raftpool_payout_testkit::kill();
             }
         });
         let mut settler = fixture.settler_on(fixture.ledger.clone(), Some(hook));

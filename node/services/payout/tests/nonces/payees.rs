@@ -5,7 +5,6 @@ use std::sync::Arc;
 use raftpool_coin_traits::payout::{Attribution, SpentTo};
 use raftpool_ledger::command::PaidTo;
 use raftpool_ledger::testing::MemoryCluster;
-use raftpool_payout::testing::queries;
 use raftpool_payout::{Reconciliation, Statements};
 use raftpool_xelis_chain::{Address, Network};
 
@@ -55,7 +54,7 @@ async fn reconcile(fixture: &PayoutFixture, claims: &[(&str, &str)]) -> Reconcil
     };
     let statements =
         Statements { paid: claims.iter().map(statement).collect(), ..Statements::default() };
-    let queries = queries(&fixture.driver().control_loop);
+    let queries = fixture.driver().queries();
     queries.reconciliation_with(&statements).await.unwrap()
 }
 
@@ -125,7 +124,7 @@ async fn guess_is_replaced_only_by_address_matching_transfer() {
     }
     let mistyped =
         Statements { paid: vec![("ab".repeat(32), PaidTo::default())], ..Statements::default() };
-    let queries = queries(&fixture.driver().control_loop);
+    let queries = fixture.driver().queries();
     let found = queries.reconciliation_with(&mistyped).await.unwrap();
     assert_eq!(found.payee_problems.len(), 1);
 }

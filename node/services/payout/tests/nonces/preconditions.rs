@@ -1,7 +1,6 @@
 //! Preconditions for reserving and signing a payout, and payee selection.
 
 use raftpool_ledger::view::PayoutStatus;
-use raftpool_payout::testing::ControlLoop;
 use raftpool_payout::{AlarmKind, PayoutStep};
 use raftpool_xelis_chain::{BuiltTransaction, Hash, PeersNeeded};
 
@@ -474,17 +473,9 @@ async fn unexplained_nonce_stops_payouts_until_resumed() {
 
 #[tokio::test]
 async fn node_without_wallet_reports_wait_reason() {
-    let fixture = fixture_with_balance();
-    let coin = raftpool_xelis_payout::XelisPayouts { wallet: None, ..fixture.coin() };
-    let parts = raftpool_payout::PayoutDeps {
-        coin: coin.into_coin(),
-        ..fixture.deps(fixture.ledger.clone(), None)
-    };
-    let ctx = std::sync::Arc::new(
-        raftpool_payout::testing::Context::new(fixture.config.clone(), parts).unwrap(),
-    );
-    let alarms = raftpool_payout::testing::new_alarms("payouts", &ctx);
-    let mut driver = raftpool_payout::testing::PayoutDriver::new(ctx, std::sync::Arc::new(alarms));
+    let mut fixture = fixture_with_balance();
+    fixture.has_wallet = false;
+    let mut driver = fixture.driver();
     let step = driver.step().await;
     assert!(
         matches!(&step, PayoutStep::Waiting(reason) if reason.contains("no wallet")),

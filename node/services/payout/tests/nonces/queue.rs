@@ -7,9 +7,10 @@ use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::sample_price;
 use raftpool_payout::AlarmKind;
 use raftpool_payout::testing::PayoutDriver;
+use raftpool_payout_testkit::Node;
 
 use super::fixtures::{THRESHOLD, miner, pool, settings};
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 use super::rules::{AMOUNT, hold, set_threshold};
 use super::sellers::with_seller;
 

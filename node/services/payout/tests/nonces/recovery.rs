@@ -10,12 +10,13 @@ use raftpool_ledger::testing::abandon_payout;
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::testing::{PayoutDriver, surplus_atomic};
 use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService};
+use raftpool_payout_testkit::Node;
 use raftpool_xelis_chain::{Address, EXTRA_DATA_BYTES_MAX, Network};
 use tokio::time::{Instant, advance};
 
 use super::endpoints::{CallOutcome, WalletState, fee};
 use super::fixtures::{address, miner, settings};
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 
 /// Steps the driver until a transaction is in the mempool.
 async fn send(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>) {
@@ -291,7 +292,7 @@ async fn lost_first_payout_is_found_after_scanner_passed_it() {
     }));
     let mut scanner = restored.scanner();
     scanner.run_steps(50).await;
-    let queries = raftpool_payout::testing::queries(&restored.driver().control_loop);
+    let queries = restored.driver().queries();
     let found = queries.reconciliation().await.unwrap();
     let [spend] = &found.spends[..] else {
         panic!("{found:?}");

@@ -6,14 +6,15 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, DifferenceKind, Settings, WithdrawFees};
 use raftpool_ledger::testing::{finalize_at, move_funds};
 use raftpool_ledger::{Outcome, Rule};
-use raftpool_payout::testing::{PayoutDriver, queries};
+use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService, Statements};
+use raftpool_payout_testkit::Node;
 use tokio::time::sleep;
 
 use super::audit::{listed, repair, trusting};
 use super::endpoints::fee;
 use super::fixtures::{miner, settings};
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 use super::rules::hold;
 
 const AMOUNT: u64 = 500_000;
@@ -190,7 +191,7 @@ async fn stray_block_is_no_surplus_however_far_behind_the_scanner_is() {
     scanner.run_steps(3).await;
     fixture.chain.lock().deposit(777);
     fixture.chain.lock().mine_for_pool(AMOUNT);
-    let queries = queries(&fixture.driver().control_loop);
+    let queries = fixture.driver().queries();
     let stated = |surplus_atomic| Statements { surplus_atomic, ..Statements::default() };
     for (blocks, scans, surplus_atomic) in
         [(0, 0, Some(777)), (30, 0, Some(777)), (400, 0, None), (0, 60, Some(777))]

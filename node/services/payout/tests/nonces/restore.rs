@@ -1,20 +1,18 @@
 //! Runs the shared restore property test with nonces and integrated addresses.
 
-use raftpool_coin_traits::payout::PayoutCoin;
-
 use super::chain::{FOREIGN_SALT, FakeBlock, Tx};
 use super::fixtures::miner;
-use super::harness::PayoutFixture;
+use super::harness::Nonces;
 use super::payees::integrated;
 use crate::restore::{Income, Network, STRANGER, Transaction, check, disasters};
 
-impl Network for PayoutFixture {
+impl Network for Nonces {
     const CREATED_AT_MS: u64 = 1_700_000_060_000;
     type Branch = Vec<FakeBlock>;
 
-    fn new(has_history: bool) -> Self {
-        let fixture = Self::new();
-        let mut chain = fixture.chain.lock();
+    fn create(has_history: bool) -> Self {
+        let network = Self::new();
+        let mut chain = network.chain.lock();
         chain.checks_funds = true;
         if has_history {
             chain.mine_for_pool(900_000_000);
@@ -32,11 +30,7 @@ impl Network for PayoutFixture {
             block.is_old = true;
         }
         drop(chain);
-        fixture
-    }
-
-    fn coin(&self) -> PayoutCoin {
-        self.coin().into_coin()
+        network
     }
 
     fn addresses() -> Vec<String> {
@@ -52,7 +46,7 @@ impl Network for PayoutFixture {
     }
 
     fn mine(&self, blocks: u64) {
-        self.mine(blocks);
+        self.chain.lock().mine(blocks);
     }
 
     fn height(&self) -> u64 {
@@ -112,7 +106,7 @@ impl Network for PayoutFixture {
         self.chain.lock().mempool.clear();
     }
 
-    fn restore_wallet(&self, height: u64) {
+    fn restore_wallet(&mut self, height: u64) {
         self.wallet.lock().history_from = height;
     }
 
@@ -138,10 +132,10 @@ async fn restore_never_pays_twice_or_charges_wrong_payee() {
         "an ambiguous payee",
         "an execution after the reconciliation",
     ];
-    check::<PayoutFixture>(&situations).await;
+    check::<Nonces>(&situations).await;
 }
 
 #[tokio::test]
 async fn ledger_equals_wallet_after_disasters_in_any_order() {
-    disasters::check::<PayoutFixture>(&["a free nonce below a payout"]).await;
+    disasters::check::<Nonces>(&["a free nonce below a payout"]).await;
 }

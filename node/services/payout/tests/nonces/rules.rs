@@ -9,13 +9,14 @@ use raftpool_ledger::command::{
 use raftpool_ledger::testing::{abandon_payout, request_payout};
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_ledger::{Outcome, Rejection};
-use raftpool_payout::testing::{PayoutDriver, queries};
+use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutStep};
+use raftpool_payout_testkit::Node;
 use raftpool_xelis_chain::SubmitTransactionResponse as Response;
 
 use super::chain::Tx;
 use super::fixtures::{miner, settings};
-use super::harness::{Node, PayoutFixture, assert_waiting};
+use super::harness::{PayoutFixture, assert_waiting};
 
 pub(super) const AMOUNT: u64 = 500_000;
 
@@ -293,7 +294,7 @@ async fn payout_with_stolen_nonce() -> (PayoutFixture, Node<PayoutDriver>) {
     driver.step().await;
     driver.step().await;
     fixture.chain.lock().foreign_spend();
-    let nonce = |driver: &Node<PayoutDriver>| queries(&driver.control_loop).nonce();
+    let nonce = |driver: &Node<PayoutDriver>| driver.queries().nonce();
     driver.step().await;
     assert!(!nonce(&driver).unwrap().is_used_by_another);
     fixture.mine_to_stability();
@@ -317,7 +318,7 @@ async fn abandoned_payout_with_used_nonce_is_repaid_with_next_nonce() {
     assert_eq!(driver.alarms(), []);
     assert_eq!(fixture.confirmed()[0].nonce, 1);
     driver.step().await;
-    assert!(queries(&driver.control_loop).nonce().is_none());
+    assert!(driver.queries().nonce().is_none());
     let abandoned = &fixture.payouts()[1];
     assert!(matches!(abandoned.status, PayoutStatus::Abandoned { .. }));
 }

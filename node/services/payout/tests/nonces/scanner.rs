@@ -10,12 +10,13 @@ use raftpool_ledger::view::{NetworkFees, NetworkSample};
 use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::testing::Scanner;
 use raftpool_payout::{AlarmKind, CrashPoint, ScanStep, StepHook};
+use raftpool_payout_testkit::{Node, catch_kill, kill};
 use raftpool_xelis_chain::Hash;
 
 use super::chain::{FakeBlock, STABILITY};
 use super::endpoints::CallOutcome;
 use super::fixtures::{miner, settings};
-use super::harness::{Node, PayoutFixture, catch_kill, kill};
+use super::harness::PayoutFixture;
 
 const NETWORK_BLOCKS_KEPT: u64 = raftpool_ledger::coin::CoinParams::DEFAULT.network_blocks_kept;
 

@@ -17,12 +17,13 @@ use raftpool_ledger::view::BlockStatus;
 use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::testing::{BlockSettler, PayoutDriver};
 use raftpool_payout::{PayoutStep, StepHook};
+use raftpool_payout_testkit::{Node, catch_kill, kill};
 use raftpool_testkit::{ClusterHooks, Random};
 use raftpool_xelis_chain::Hash;
 
 use super::endpoints::CallOutcome;
 use super::fixtures::miner;
-use super::harness::{Node, PayoutFixture, catch_kill, kill};
+use super::harness::PayoutFixture;
 use super::node_cluster::NodeCluster;
 
 const SEEDS: u64 = 600;

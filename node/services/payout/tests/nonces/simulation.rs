@@ -3,9 +3,10 @@
 use raftpool_ledger::command::Settings;
 use raftpool_payout::testing::{PayoutDriver, simulate};
 use raftpool_payout::{LeftOutReason, Simulation};
+use raftpool_payout_testkit::Node;
 
 use super::fixtures::{THRESHOLD, miner, pool, settings};
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 use super::rules::{AMOUNT, hold, reason, set_threshold};
 
 pub(super) async fn run_simulation(driver: &Node<PayoutDriver>) -> Simulation {

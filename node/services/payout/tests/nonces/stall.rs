@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig};
+use raftpool_payout_testkit::Node;
 use raftpool_xelis_chain::SubmitTransactionResponse as Response;
 use tokio::time::{Instant, advance};
 
 use super::endpoints::CallOutcome;
 use super::fixtures::miner;
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 
 const AMOUNT: u64 = 500_000;
 const MINUTE: Duration = Duration::from_secs(60);

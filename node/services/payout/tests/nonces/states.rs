@@ -5,11 +5,12 @@ use raftpool_ledger::Outcome;
 use raftpool_ledger::testing::discard_block;
 use raftpool_payout::AlarmKind;
 use raftpool_payout::testing::BlockSettler;
+use raftpool_payout_testkit::Node;
 use raftpool_xelis_chain::Hash;
 
 use super::chain::{FakeChain, STABILITY};
 use super::fixtures::miner;
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 
 const REWARD: u64 = 4_000_000;
 

@@ -6,11 +6,12 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, RecordBlock, Scheme, Share};
 use raftpool_ledger::view::{EntryKind, JournalQuery, StrayCounts};
 use raftpool_payout::{AlarmKind, CrashPoint, ScanStep};
+use raftpool_payout_testkit::catch_kill;
 use raftpool_xelis_chain::Hash;
 
 use super::chain::STABILITY;
 use super::fixtures::{miner, pool};
-use super::harness::{PayoutFixture, catch_kill};
+use super::harness::PayoutFixture;
 use super::scanner::killed_at;
 
 /// Mines a pool block and enough further blocks to make it stable. Returns its hash and height.

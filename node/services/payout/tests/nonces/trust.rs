@@ -9,7 +9,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, import_balance};
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
-use raftpool_payout::testing::{queries, surplus_atomic};
+use raftpool_payout::testing::surplus_atomic;
 use raftpool_payout::{AlarmKind, PayoutService, Reconciliation};
 
 use super::endpoints::CallOutcome;
@@ -51,7 +51,7 @@ async fn lose_first_payout(fixture: &mut PayoutFixture, backup: MemoryState) {
 async fn reconciliation(fixture: &PayoutFixture) -> Result<Reconciliation, String> {
     let mut scanner = fixture.scanner();
     scanner.run_steps(50).await;
-    queries(&fixture.driver().control_loop).reconciliation().await
+    fixture.driver().queries().reconciliation().await
 }
 
 fn start_nonce(fixture: &PayoutFixture) -> Option<u64> {
@@ -163,7 +163,7 @@ async fn reward_that_reaches_the_wallet_before_the_ledger_is_not_surplus() {
     let context = driver.control_loop.context();
     let (hash, height) = fixture.chain.lock().mine_for_pool(AMOUNT);
     assert_eq!(surplus_atomic(&context).await, Ok(0));
-    let found = queries(&driver.control_loop).reconciliation().await.unwrap();
+    let found = driver.queries().reconciliation().await.unwrap();
     assert_eq!((found.problems, found.differences), (vec![], vec![]));
     fixture.record(hash, height, &miner(1));
     assert_eq!(surplus_atomic(&context).await, Ok(0));

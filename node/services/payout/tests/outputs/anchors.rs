@@ -2,7 +2,6 @@
 
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::change_settings;
-use raftpool_payout::testing::queries;
 
 use super::chain::STABILITY;
 use super::fixture::PayoutFixture;
@@ -10,7 +9,7 @@ use super::fixture::PayoutFixture;
 #[tokio::test]
 async fn anchor_is_not_queried_while_variant_is_pending_or_executed() {
     let fixture = PayoutFixture::with_miners(6);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     assert_eq!(fixture.chain().mempool.len(), 2);
     let before = fixture.chain().anchor_queries;
@@ -23,7 +22,7 @@ async fn anchor_is_not_queried_while_variant_is_pending_or_executed() {
 #[tokio::test]
 async fn stuck_mempool_variant_does_not_hide_foreign_spend() {
     let fixture = PayoutFixture::with_miners(1);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     // Nothing is evicted during a pause.
     fixture.pause(true);
@@ -36,7 +35,7 @@ async fn stuck_mempool_variant_does_not_hide_foreign_spend() {
     }
     fixture.run(&mut leader, 3 * STABILITY).await;
     assert_eq!(fixture.chain().mempool.len(), 1);
-    let slot = queries(&leader.driver).nonce_of(payout.id).unwrap();
+    let slot = leader.queries().nonce_of(payout.id).unwrap();
     assert!(slot.is_used_by_another);
 }
 
@@ -47,7 +46,7 @@ async fn standalone_payee_does_not_end_batch() {
     for miner in ["a1", "alone1", "alone2", "b1", "b2"] {
         fixture.credit(miner);
     }
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     let mut sizes = Vec::from_iter(fixture.open_payouts().iter().map(|payout| payout.payees.len()));
     sizes.sort_unstable();
@@ -69,7 +68,7 @@ async fn unaffordable_standalone_payee_does_not_delay_smaller_balances() {
         fixture.credit_amount(miner, 1_400);
     }
     fixture.chain().mine(100);
-    fixture.leader(None).run_until_idle().await;
+    fixture.driver().run_until_idle().await;
     let payees = fixture.open_payouts().into_iter().flat_map(|payout| payout.payees);
     let mut paid = Vec::from_iter(payees.map(|payee| payee.address));
     paid.sort_unstable();

@@ -1,14 +1,10 @@
 //! Concurrent payouts each execute exactly once, despite failures of the leader, the chain or other
 //! payouts.
 
-use std::panic::{AssertUnwindSafe, resume_unwind};
-use std::sync::Arc;
-
-use futures_util::FutureExt;
 use raftpool_ledger::testing::{reserve_inputs, sample_payee};
 use raftpool_ledger::{Outcome, Rejection, version_needed};
-use raftpool_payout::testing::{ControlLoop, queries};
-use raftpool_payout::{AlarmKind, CrashPoint, StepHook};
+use raftpool_payout::{AlarmKind, CrashPoint};
+use raftpool_payout_testkit::catch_kill;
 
 use super::chain::{STABILITY, id};
 use super::fixture::{PayoutFixture, REWARD};
@@ -17,14 +13,14 @@ use super::fixture::{PayoutFixture, REWARD};
 async fn round_fills_all_lanes_and_continues_without_interval() {
     let fixture = PayoutFixture::with_miners(16);
     fixture.credit("alone");
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     assert_eq!(fixture.open_payouts().len(), 4);
     assert_eq!(fixture.open_payouts()[0].variants[0].coin_data, b"key");
     for _ in 0..3 * STABILITY {
         fixture.run(&mut leader, 1).await;
         assert_eq!(leader.alarms(), []);
-        assert_eq!(queries(&leader.driver).wallet_surplus_atomic().await, Ok(0));
+        assert_eq!(leader.queries().wallet_surplus_atomic().await, Ok(0));
     }
     fixture.assert_paid_once();
     let payouts = fixture.view(|view| view.miner_payouts("alone", None, 9));
@@ -39,17 +35,12 @@ async fn leader_crash_at_any_point_never_pays_twice() {
     let points = CrashPoint::ALL.iter().copied();
     for point in points.filter(|point| *point <= CrashPoint::AfterConfirm) {
         let fixture = PayoutFixture::with_miners(7);
-        let hook: StepHook = Arc::new(move |reached| {
-            if reached == point {
-                resume_unwind(Box::new(()));
-            }
-        });
         for _ in 0..2 {
-            let mut leader = fixture.leader(Some(hook.clone()));
-            let run = AssertUnwindSafe(fixture.run(&mut leader, 2 * STABILITY));
-            assert!(run.catch_unwind().await.is_err(), "{point}");
+            let mut leader = fixture.driver_killed_at(point);
+            let run = catch_kill(fixture.run(&mut leader, 2 * STABILITY));
+            assert_eq!(run.await, None, "{point}");
         }
-        fixture.run(&mut fixture.leader(None), 2 * STABILITY).await;
+        fixture.run(&mut fixture.driver(), 2 * STABILITY).await;
         fixture.assert_paid_once();
     }
 }
@@ -57,7 +48,7 @@ async fn leader_crash_at_any_point_never_pays_twice() {
 #[tokio::test]
 async fn stuck_payout_does_not_block_others() {
     let fixture = PayoutFixture::with_miners(15);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     let stuck = fixture.open_payouts().remove(0);
     fixture.chain().censored = Some(stuck.payees[0].address.clone());
@@ -72,7 +63,7 @@ async fn stuck_payout_does_not_block_others() {
 #[tokio::test]
 async fn invalidating_reorg_creates_variants_with_same_anchor() {
     let fixture = PayoutFixture::with_miners(6);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     fixture.run(&mut leader, STABILITY - 2).await;
     let undone = std::mem::take(&mut fixture.chain().executed);
     fixture.chain().rejected.extend(undone.iter().map(|(tx, _)| tx.hash));
@@ -94,7 +85,7 @@ async fn transaction_with_wrong_inputs_is_never_stored() {
     fixture.chain().receive(REWARD);
     fixture.chain().receive(REWARD);
     fixture.chain().ignores_binding = true;
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     fixture.run(&mut leader, 3).await;
     assert_eq!(fixture.open_payouts()[0].variants, []);
     assert_eq!(leader.alarms(), [AlarmKind::BuildFailing]);
@@ -108,10 +99,10 @@ async fn transaction_with_wrong_inputs_is_never_stored() {
 async fn build_alarm_outlives_cancelled_payout() {
     let fixture = PayoutFixture::with_miners(1);
     fixture.chain().surcharge = REWARD;
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     // The payout is reserved, cancelled and reserved again.
     for _ in 0..3 {
-        leader.driver.step().await;
+        leader.step().await;
     }
     assert_eq!(fixture.open_payouts()[0].id, 2);
     assert_eq!(leader.alarms(), [AlarmKind::BuildFailing]);
@@ -129,7 +120,7 @@ async fn locked_change_delays_payouts_without_an_alarm() {
     let merged = fixture.chain().build(outputs, Vec::new()).unwrap();
     fixture.chain().submit(merged.hash);
     fixture.chain().mine(2 * STABILITY);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     for _ in 0..3 * STABILITY {
         fixture.run(&mut leader, 1).await;
         assert!(fixture.open_payouts().len() <= 1);
@@ -145,7 +136,7 @@ async fn funds_that_stay_locked_without_an_open_payout_raise_an_alarm() {
     let merged = fixture.chain().build(outputs, Vec::new()).unwrap();
     fixture.chain().submit(merged.hash);
     fixture.chain().mine(1);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     assert_eq!(leader.alarms(), []);
     tokio::time::advance(raftpool_payout::PayoutConfig::default().stall_timeout).await;

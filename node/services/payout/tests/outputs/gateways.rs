@@ -41,8 +41,8 @@ async fn only_miners_of_disabled_gateway_are_paid_on_chain() {
         fixture.apply(register_user(1, "farm", "session"));
         set_destination(&fixture, "miner1", Provider::Paypal, 1);
         set_destination(&fixture, "miner2", Provider::Stripe, 2);
-        fixture.disabled_gateways = disabled;
-        let mut leader = fixture.leader(None);
+        fixture.config.disabled_gateways = disabled;
+        let mut leader = fixture.driver();
         fixture.run(&mut leader, 5 * STABILITY).await;
 
         let is_paid = |miner: &str| fixture.view(|view| view.miner(miner)).unwrap().paid_atomic > 0;

@@ -3,39 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use raftpool_coin_traits::payout::{WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::WalletErrorKind;
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_payout::AlarmKind;
-use tokio::time::sleep;
 
-use super::chain::{FakeChain, STABILITY};
+use super::chain::STABILITY;
+use super::faults::Fault;
 use super::fixture::{PayoutFixture, REWARD};
-
-/// A wallet failure caused by a payee.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Fault {
-    fails_estimate: bool,
-    kind: WalletErrorKind,
-    delay: Duration,
-    /// Fails only in a transaction that has other payees.
-    only_in_batch: bool,
-}
-
-/// Simulates the wallet failure of the first of these payees that has a fault.
-pub(super) async fn inject_fault(
-    fake: &FakeChain,
-    is_estimate: bool,
-    payees: Vec<String>,
-) -> Result<(), WalletError> {
-    let applies =
-        |it: &Fault| it.fails_estimate == is_estimate && (!it.only_in_batch || payees.len() > 1);
-    let fault_of = |payee: &String| fake.0.lock().faults.get(payee).copied().filter(applies);
-    let Some(fault) = payees.iter().find_map(fault_of) else {
-        return Ok(());
-    };
-    sleep(fault.delay).await;
-    Err(WalletError { kind: fault.kind, message: "no".into() })
-}
 
 /// Returns a number below `bound` from a linear congruential generator.
 fn draw(state: &mut u64, bound: u64) -> u64 {
@@ -75,7 +49,7 @@ async fn healthy_payees_are_paid_once_despite_faulty_ones() {
         }
         let fixture = PayoutFixture::with_miners(count);
         fixture.chain().faults = faults.clone();
-        let mut leader = fixture.leader(None);
+        let mut leader = fixture.driver();
         fixture.run(&mut leader, 15 * STABILITY).await;
 
         let case = format!("seed {seed}: {faults:?}, {:?}", leader.alarm_details());
@@ -113,7 +87,7 @@ async fn broken_wallet_keeps_payouts_open_and_quarantines_no_payee() {
     };
     let faults = (1..=5).map(|number| (format!("miner{number}"), fault));
     fixture.chain().faults = faults.collect();
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     fixture.run(&mut leader, STABILITY).await;
     assert_eq!(leader.alarms(), [AlarmKind::BuildFailing]);
     let payouts = fixture.view(|view| view.payouts(None, usize::MAX));

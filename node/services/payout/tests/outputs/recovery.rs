@@ -11,7 +11,7 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::testing::{MemoryCluster, abandon_payout, change_settings, reserve_inputs};
 use raftpool_ledger::view::Payout;
-use raftpool_payout::testing::{ControlLoop, PENDING_BLOCKS_MAX, queries};
+use raftpool_payout::testing::PENDING_BLOCKS_MAX;
 use raftpool_payout::{AlarmKind, PayoutConfig};
 
 use super::chain::{STABILITY, id};
@@ -27,7 +27,7 @@ fn reconcile(spend: ExecutedSpend) -> Body {
 
 /// Signs one payout, drops it from the mempool and forcibly abandons it.
 async fn abandon_first(fixture: &PayoutFixture) -> Payout {
-    fixture.leader(None).run_until_idle().await;
+    fixture.driver().run_until_idle().await;
     let payout = fixture.open_payouts().remove(0);
     let hash = payout.variants[0].tx_hash;
     fixture.chain().mempool.retain(|tx| tx.hash != hash);
@@ -44,7 +44,7 @@ async fn abandoned_payout_and_successor_are_mutually_exclusive() {
         let abandoned = abandon_first(&fixture).await;
         let elsewhere = reserve_inputs(5, abandoned.payees.clone(), vec![id(999).to_vec()]);
         assert!(matches!(fixture.propose(elsewhere), Outcome::Rejected(_)));
-        let mut leader = fixture.leader(None);
+        let mut leader = fixture.driver();
         leader.run_until_idle().await;
         let successor = fixture.open_payouts().pop().unwrap();
         assert_eq!(successor.inputs[0], abandoned.inputs[0]);
@@ -70,9 +70,9 @@ async fn payees_of_abandoned_payout_wait_while_the_wallet_denies_its_anchor() {
             payout_interval_ms: 0,
             ..fixture.view(|view| view.settings()).unwrap()
         }));
-        let mut leader = fixture.leader(None);
+        let mut leader = fixture.driver();
         fixture.run(&mut leader, 2 * STABILITY).await;
-        let step = leader.driver.step().await.to_string();
+        let step = leader.step().await.to_string();
         assert!(step.contains("can be paid only with its first input"), "{step}");
         if executes_late {
             fixture.chain().submit(abandoned.variants[0].tx_hash);
@@ -129,7 +129,7 @@ async fn ledger_believes_that_an_anchor_is_gone_only_after_a_spend_or_a_repair()
 #[tokio::test]
 async fn payout_can_be_abandoned_after_later_one_is_confirmed() {
     let fixture = PayoutFixture::with_miners(6);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     let stuck = fixture.open_payouts().remove(0);
     fixture.chain().censored = Some(stuck.payees[0].address.clone());
@@ -143,7 +143,7 @@ async fn payout_can_be_abandoned_after_later_one_is_confirmed() {
 #[tokio::test]
 async fn foreign_spend_pauses_payouts_until_written_off() {
     let fixture = PayoutFixture::with_miners(6);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     let robbed = fixture.open_payouts().remove(0);
     fixture.chain().mempool.retain(|tx| tx.inputs[0] != robbed.inputs[0]);
@@ -152,7 +152,7 @@ async fn foreign_spend_pauses_payouts_until_written_off() {
     fixture.run(&mut leader, 2 * STABILITY).await;
     assert!(fixture.view(|view| view.payouts_paused()).is_some());
     assert!(leader.alarms().contains(&AlarmKind::ForeignSpend));
-    let queries = queries(&leader.driver);
+    let queries = leader.queries();
     assert!(queries.nonce_of(robbed.id).unwrap().is_used_by_another);
     let spend = queries.reconciliation().await.unwrap().spends.remove(0);
     assert_eq!((spend.amount_atomic, spend.payees.len()), (7, 0));
@@ -167,15 +167,15 @@ async fn foreign_spend_pauses_payouts_until_written_off() {
 #[tokio::test]
 async fn restored_ledger_needs_stated_payees_for_unmatched_spends() {
     let mut fixture = PayoutFixture::with_miners(6);
-    let mut leader = fixture.leader(None);
-    leader.driver.step().await;
+    let mut leader = fixture.driver();
+    leader.step().await;
     let backup = fixture.ledger.state();
     leader.run_until_idle().await;
     let lost = fixture.open_payouts().remove(1);
     fixture.ledger = Arc::new(MemoryCluster::with_state(backup));
     fixture.pause(true);
-    let mut leader = fixture.leader(None);
-    let queries = queries(&leader.driver);
+    let mut leader = fixture.driver();
+    let queries = leader.queries();
     for blocks in [1, STABILITY] {
         let found = queries.reconciliation().await.unwrap();
         assert!(!found.problems.is_empty(), "pending, then unstable");
@@ -202,7 +202,7 @@ async fn restored_ledger_needs_stated_payees_for_unmatched_spends() {
 async fn unknown_transaction_blocks_next_reservation() {
     let fixture = PayoutFixture::with_miners(15);
     let spare = fixture.chain().receive(REWARD / 2);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     let unknown = fixture.chain().build(vec![spare], vec![("someone".into(), 7)]).unwrap();
     fixture.chain().submit(unknown.hash);
@@ -217,7 +217,7 @@ async fn unknown_transaction_blocks_next_reservation() {
 #[tokio::test]
 async fn foreign_spend_messages_omit_nonce_and_topoheight() {
     let fixture = PayoutFixture::with_miners(6);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     let anchor = fixture.open_payouts()[0].inputs[0];
     fixture.chain().mempool.retain(|tx| tx.inputs[0] != anchor);
@@ -226,7 +226,7 @@ async fn foreign_spend_messages_omit_nonce_and_topoheight() {
     let mut text = String::new();
     for _ in 0..2 * STABILITY {
         for _ in 0..5 {
-            text += &leader.driver.step().await.to_string();
+            text += &leader.step().await.to_string();
             text += &leader.alarm_details().concat();
         }
         fixture.chain().mine(1);
@@ -245,7 +245,7 @@ async fn foreign_spend_messages_omit_nonce_and_topoheight() {
 /// it to the mempool.
 async fn reorganized() -> (PayoutFixture, Leader) {
     let fixture = PayoutFixture::with_miners(1);
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     fixture.run(&mut leader, STABILITY - 2).await;
     let (tx, _) = fixture.chain().executed.remove(0);
     fixture.chain().rejected.insert(tx.hash);
@@ -262,7 +262,7 @@ async fn invalid_pending_transaction_is_evicted_and_replaced() {
     for is_new_leader in [false, true] {
         let (fixture, mut leader) = reorganized().await;
         if is_new_leader {
-            leader = fixture.leader(None);
+            leader = fixture.driver();
             fixture.run(&mut leader, PENDING_BLOCKS_MAX).await;
             assert_eq!(variants(&fixture), 1);
         }

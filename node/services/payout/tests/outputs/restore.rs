@@ -1,45 +1,26 @@
 //! Runs the shared restore property test on an output-based chain like Monero.
 
-use std::cell::Cell;
-use std::sync::Arc;
-
-use raftpool_coin_traits::payout::PayoutCoin;
-
-use super::chain::{FakeChain, FakeChainState, STABILITY, Tx};
+use super::chain::{FakeChainState, STABILITY, Tx};
+use super::fixture::Outputs;
 use crate::restore::{Income, Network, STRANGER, Transaction, check, disasters};
-
-#[derive(Default)]
-struct Outputs {
-    chain: FakeChain,
-    restore_height: Cell<u64>,
-}
 
 impl Network for Outputs {
     const CREATED_AT_MS: u64 = 1_700_000_000_000;
     type Branch = FakeChainState;
 
-    fn new(has_past: bool) -> Self {
-        let network = Self::default();
+    fn create(has_past: bool) -> Self {
+        let network = Self::new();
         if has_past {
             let income = network.receive(9_000_000_000_000);
-            let mut state = network.chain.0.lock();
+            let mut state = network.chain();
             let transfers = vec![("miner2".into(), 1_000_000_000_000)];
             let past = state.build(vec![income.hash], transfers).unwrap();
             state.submit(past.hash);
         }
         network.mine(2 * STABILITY);
         let height = network.height();
-        network.chain.0.lock().created_height = height;
+        network.chain().created_height = height;
         network
-    }
-
-    fn coin(&self) -> PayoutCoin {
-        let wallet = FakeChain(self.chain.0.clone(), self.restore_height.get());
-        PayoutCoin {
-            chain: Arc::new(self.chain.clone()),
-            wallet: Some(Arc::new(wallet)),
-            peer_wallets: Arc::new(Vec::new),
-        }
     }
 
     fn addresses() -> Vec<String> {
@@ -50,26 +31,26 @@ impl Network for Outputs {
 
     fn mine(&self, blocks: u64) {
         if blocks > 0 {
-            self.chain.0.lock().mine(blocks);
+            self.chain().mine(blocks);
         }
     }
 
     fn height(&self) -> u64 {
-        self.chain.0.lock().height
+        self.chain().height
     }
 
     fn receive(&self, amount_atomic: u64) -> Income {
         self.mine(1);
-        let mut state = self.chain.0.lock();
+        let mut state = self.chain();
         Income { hash: state.receive(amount_atomic), height: state.height, amount_atomic }
     }
 
     fn has_block(&self, hash: [u8; 32]) -> bool {
-        self.chain.0.lock().height_of(&hash).is_some()
+        self.chain().height_of(&hash).is_some()
     }
 
     fn fork(&self, height: u64, invalidates: bool) -> Self::Branch {
-        let mut state = self.chain.0.lock();
+        let mut state = self.chain();
         let old = state.clone();
         let dropped = old.executed.iter().filter(|(_, at)| invalidates && *at > height);
         state.rejected.extend(dropped.map(|(tx, _)| tx.hash));
@@ -78,20 +59,20 @@ impl Network for Outputs {
     }
 
     fn switch_to(&self, branch: Self::Branch) {
-        self.chain.0.lock().switch_to(branch);
+        self.chain().switch_to(branch);
     }
 
     fn rebroadcast(&self, branch: &Self::Branch) {
         for (tx, _) in &branch.executed {
-            self.chain.0.lock().submit(tx.hash);
+            self.chain().submit(tx.hash);
         }
     }
 
     fn send_away(&self, percent: u64) -> u64 {
         let amount = self.balance_atomic().saturating_sub(100_000) * percent / 100;
-        let mut state = self.chain.0.lock();
+        let mut state = self.chain();
         if amount > 0 {
-            let inputs = state.outputs(0).iter().map(|(input, _)| *input).collect();
+            let inputs = state.outputs(0).iter().map(|output| output.id).collect();
             let tx = state.build(inputs, vec![(STRANGER.into(), amount)]).unwrap();
             state.mempool = vec![tx];
             state.mine(1);
@@ -101,15 +82,15 @@ impl Network for Outputs {
 
     fn use_wallet(&self, number: u64) {
         self.drop_pending();
-        self.chain.0.lock().wallet = number;
+        self.chain().wallet = number;
     }
 
     fn drop_pending(&self) {
-        self.chain.0.lock().mempool.clear();
+        self.chain().mempool.clear();
     }
 
-    fn restore_wallet(&self, height: u64) {
-        self.restore_height.set(height);
+    fn restore_wallet(&mut self, height: u64) {
+        self.restore_heights = vec![height];
     }
 
     fn transactions(&self) -> Vec<Transaction> {
@@ -118,11 +99,11 @@ impl Network for Outputs {
             fee_atomic: tx.fee,
             transfers: tx.transfers.clone(),
         };
-        self.chain.0.lock().executed.iter().map(convert).collect()
+        self.chain().executed.iter().map(convert).collect()
     }
 
     fn balance_atomic(&self) -> u64 {
-        self.chain.0.lock().outputs(0).iter().map(|(_, amount)| amount).sum()
+        self.chain().outputs(0).iter().map(|output| output.amount_atomic).sum()
     }
 }
 

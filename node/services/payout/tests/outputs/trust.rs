@@ -7,7 +7,7 @@ use raftpool_ledger::command::RecordRestore;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, import_balance};
-use raftpool_payout::testing::{ControlLoop, Scanner, new_alarms, queries, surplus_atomic};
+use raftpool_payout::testing::surplus_atomic;
 use raftpool_payout::{AlarmKind, Reconciliation};
 
 use super::chain::STABILITY;
@@ -44,17 +44,13 @@ fn restore(fixture: &mut PayoutFixture, backup: MemoryState) {
 }
 
 async fn scan(leader: &Leader) {
-    let ctx = leader.driver.context();
-    let mut scanner = Scanner::new(ctx.clone(), Arc::new(new_alarms("scans", &ctx)));
-    for _ in 0..20 {
-        scanner.step().await;
-    }
+    leader.scanner().run_steps(20).await;
 }
 
 async fn reconciliation(fixture: &PayoutFixture) -> Reconciliation {
-    let leader = fixture.leader(None);
+    let leader = fixture.driver();
     scan(&leader).await;
-    queries(&leader.driver).reconciliation().await.unwrap()
+    leader.queries().reconciliation().await.unwrap()
 }
 
 fn is_blocked_by_wallet(found: &Reconciliation) -> bool {
@@ -66,7 +62,7 @@ fn is_blocked_by_wallet(found: &Reconciliation) -> bool {
 async fn reconciliation_finds_lost_first_payout_but_not_earlier_spends() {
     for (has_start, blocks) in [(false, 0), (false, 900), (true, 0), (true, 900)] {
         let mut fixture = migrated();
-        let mut leader = fixture.leader(None);
+        let mut leader = fixture.driver();
         if has_start {
             scan(&leader).await;
         }
@@ -87,7 +83,7 @@ async fn reconciliation_finds_lost_first_payout_but_not_earlier_spends() {
 #[tokio::test]
 async fn spend_between_start_and_first_payout_pauses_payouts() {
     let fixture = migrated();
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     scan(&leader).await;
     let spare = fixture.chain().receive(REWARD);
     spend(&fixture, spare);
@@ -104,9 +100,9 @@ async fn spend_between_start_and_first_payout_pauses_payouts() {
 #[tokio::test]
 async fn late_restore_height_blocks_reconciling_ledger_without_history() {
     let mut fixture = migrated();
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     // Only the import's surplus check has run when the backup is created.
-    surplus_atomic(&leader.driver.context()).await.unwrap();
+    surplus_atomic(&leader.control_loop.context()).await.unwrap();
     import(&fixture, "alice");
     let backup = fixture.ledger.state();
     let height = fixture.chain().height;
@@ -125,17 +121,17 @@ async fn wallet_missing_settled_block_fails_over_to_peer() {
     let mut fixture = PayoutFixture::with_miners(3);
     fixture.chain().receive(REWARD / 2);
     fixture.restore_heights = vec![50];
-    let mut leader = fixture.leader(None);
+    let mut leader = fixture.driver();
     leader.run_until_idle().await;
     assert_eq!(leader.alarms(), [AlarmKind::WalletUnusable]);
     assert!(leader.alarm_details()[0].contains("lacks the pool's block"));
-    let deposit = surplus_atomic(&leader.driver.context()).await;
+    let deposit = surplus_atomic(&leader.control_loop.context()).await;
     assert!(deposit.unwrap_err().contains("restore height"));
     assert_eq!(fixture.open_payouts(), []);
 
     fixture.restore_heights = vec![50, 0];
-    let mut leader = fixture.leader(None);
-    let deposit = surplus_atomic(&leader.driver.context()).await;
+    let mut leader = fixture.driver();
+    let deposit = surplus_atomic(&leader.control_loop.context()).await;
     assert_eq!(deposit, Ok((REWARD / 2).into()));
     fixture.run(&mut leader, 2 * STABILITY).await;
     fixture.assert_paid_once();
@@ -147,7 +143,7 @@ async fn wallet_seeing_only_change_of_payout_is_not_trusted() {
     let mut fixture = migrated();
     import(&fixture, "alice");
     let height = fixture.chain().height;
-    fixture.run(&mut fixture.leader(None), 3 * STABILITY).await;
+    fixture.run(&mut fixture.driver(), 3 * STABILITY).await;
     // Simulate a pool that paid out before the funding was recorded.
     let mut state = fixture.ledger.state();
     let is_record = |key: &&Vec<u8>| key[4] == 0x4c;
@@ -170,10 +166,10 @@ async fn funding_is_corrected_after_reorg_or_older_peer_output() {
         funding.map(|funding| funding.topoheight)
     };
     let undone = fixture.chain().receive(REWARD);
-    scan(&fixture.leader(None)).await;
+    scan(&fixture.driver()).await;
     assert_eq!(funded_at(&fixture), Some(100));
     fixture.chain().undo_receipt(undone);
-    let context = fixture.leader(None).driver.context();
+    let context = fixture.driver().control_loop.context();
     assert_eq!(surplus_atomic(&context).await, Ok(0));
 
     for _ in 0..2 {
@@ -182,7 +178,7 @@ async fn funding_is_corrected_after_reorg_or_older_peer_output() {
     }
     for (restore_heights, expected) in [(vec![115], 120), (vec![115, 0], 110), (vec![115], 110)] {
         fixture.restore_heights = restore_heights;
-        scan(&fixture.leader(None)).await;
+        scan(&fixture.driver()).await;
         assert_eq!(funded_at(&fixture), Some(expected));
     }
 }

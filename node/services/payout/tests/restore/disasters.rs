@@ -47,7 +47,7 @@ struct History<N: Network> {
 
 impl<N: Network> Pool<N> {
     async fn run_disasters(&mut self) {
-        self.done(finalize_at(COMMAND_VERSION, 1));
+        self.apply(finalize_at(COMMAND_VERSION, 1));
         self.backed_up = (self.below(3) == 0).then(watch::Sender::default);
         self.work(1).await;
         self.backup = self.ledger.state();
@@ -124,11 +124,11 @@ impl<N: Network> Pool<N> {
 
     async fn switch_wallet(&mut self) {
         self.acknowledge_strays(|_| true);
-        let defunct_payout_ids = queries(&self.leader().driver).defunct_payout_ids().await.unwrap();
+        let defunct_payout_ids = self.leader().driver.queries().defunct_payout_ids().await.unwrap();
         self.network.use_wallet(1);
         self.leader = None;
-        let chain = self.network.coin().chain;
-        self.done(Body::MoveWallet(MoveWallet {
+        let chain = self.network.connect(&self.ledger).chain;
+        self.apply(Body::MoveWallet(MoveWallet {
             network: chain.network(),
             pool_address: chain.pool_address().into(),
             defunct_payout_ids,
@@ -139,7 +139,7 @@ impl<N: Network> Pool<N> {
     async fn restore(&mut self, history: &mut History<N>) {
         self.leader = None;
         self.wait_after_loss();
-        self.ledger = Arc::new(MemoryCluster::with_state(self.backup.clone()));
+        self.pool.ledger = Arc::new(MemoryCluster::with_state(self.backup.clone()));
         history.has_restored = true;
         history.has_lost_branch |= history.replaced.is_some() && self.backed_up.is_none();
         let has_lost_move =
@@ -149,7 +149,7 @@ impl<N: Network> Pool<N> {
             self.network.use_wallet(0);
         }
         self.restore_and_reconcile().await;
-        self.network.restore_wallet(0);
+        self.pool.network.restore_wallet(0);
         self.leader = None;
         if has_lost_move {
             self.close_open_payouts(usize::MAX);
@@ -171,7 +171,7 @@ impl<N: Network> Pool<N> {
             }
             self.network.mine(STABLE_BLOCKS);
             self.settle_blocks();
-            self.time.advance(1_000);
+            self.clock.advance(1_000);
             self.work(10).await;
             self.acknowledge_deposits();
             if self.view(|view| view.payouts_paused()).is_some() {
@@ -189,14 +189,14 @@ impl<N: Network> Pool<N> {
             self.unblock_payouts().await;
             let threshold_atomic = self.coins(1) / 100;
             let is_paid = self.view(|view| view.payable(threshold_atomic, 1)).is_empty()
-                && self.view(|view| view.open_payouts()).is_empty();
+                && self.open_payouts().is_empty();
             self.work(4).await;
             if is_paid && self.view(|view| view.differences()).is_empty() {
-                return assert_eq!(self.leader().alarms.list(), []);
+                return assert_eq!(self.leader().driver.alarms.list(), []);
             }
         }
         let step = self.leader().driver.step().await;
-        let alarms = self.leader().alarms.list();
+        let alarms = self.leader().driver.alarms.list();
         panic!("no recovery: {step}, {alarms:?}, {:?}", self.view(|view| view.differences()));
     }
 
@@ -208,21 +208,11 @@ impl<N: Network> Pool<N> {
         });
     }
 
-    fn acknowledge_strays(&self, select: impl Fn([u8; 32]) -> bool) {
-        for stray in self.view(|view| view.stray_blocks()) {
-            if stray.acknowledgement.is_none() && select(stray.hash) {
-                self.done(Body::AcknowledgeBlock(AcknowledgeBlock {
-                    hash: stray.hash.to_vec(),
-                    reason: "test".into(),
-                }));
-            }
-        }
-    }
-
     async fn record_balance(&mut self) {
-        let queries = queries(&self.leader().driver);
+        let queries = self.leader().driver.queries();
         let mut statements = Statements::default();
-        for difference in queries.reconciliation().await.unwrap().differences {
+        let preview = queries.reconciliation().await.unwrap();
+        for difference in &preview.differences {
             match difference.kind() {
                 DifferenceKind::Shortfall => statements.shortfall_atomic = difference.amount_atomic,
                 DifferenceKind::Surplus => statements.surplus_atomic = difference.amount_atomic,
@@ -232,19 +222,17 @@ impl<N: Network> Pool<N> {
                 _ => return self.pause(true, false),
             }
         }
-        let found = queries.reconciliation_with(&statements).await.unwrap();
-        if let Ok(commands) = found.commands("test")
-            && !found.repairs.is_empty()
-            && found.spends.is_empty()
+        if (statements.shortfall_atomic > 0 || statements.surplus_atomic > 0)
+            && preview.spends.is_empty()
+            && let Ok(found) = self.repair(&queries, &statements).await
         {
             self.situations.extend(found.repairs.iter().map(|it| it.kind().as_str_name()));
-            commands.into_iter().for_each(|command| self.done(command));
         }
     }
 
     async fn unblock_payouts(&mut self) {
         let step = self.leader().driver.step().await.to_string();
-        let alarms = Vec::from_iter(self.leader().alarms.list().iter().map(|alarm| alarm.kind));
+        let alarms = self.leader().driver.alarms();
         let may_lack_inputs = !self.params.id.is_default()
             && alarms
                 .iter()
@@ -265,7 +253,7 @@ impl<N: Network> Pool<N> {
 
     fn close_open_payouts(&self, count: usize) {
         self.pause(true, false);
-        for payout in self.view(|view| view.open_payouts()).iter().take(count) {
+        for payout in self.open_payouts().iter().take(count) {
             self.close_by_force(payout);
         }
     }
@@ -280,7 +268,7 @@ impl<N: Network> Pool<N> {
         for address in &self.addresses[1..] {
             let transfers = transactions.iter().flat_map(|it| &it.transfers);
             let received: u64 = transfers.filter(|it| it.0 == *address).map(|it| it.1).sum();
-            let miner = self.view(|view| view.miner(address)).unwrap_or_default();
+            let miner = self.miner(address);
             assert_eq!(miner.paid_atomic, received, "charged wrongly: {miner:?}");
             let ever_earned = self.earned(address);
             // Nothing can exclude a transaction that neither the backup nor the chain shows.

@@ -11,7 +11,7 @@ impl<N: Network> Pool<N> {
             "{differences:?}"
         );
         assert_eq!(self.view(|view| view.payouts_paused()), None);
-        assert_eq!(self.leader().alarms.list(), []);
+        assert_eq!(self.leader().driver.alarms.list(), []);
     }
 
     pub(super) fn check_outcome(&self) {
@@ -22,7 +22,7 @@ impl<N: Network> Pool<N> {
         for address in &self.addresses {
             let transfers = transactions.iter().flat_map(|it| &it.transfers);
             let received: u64 = transfers.filter(|it| it.0 == *address).map(|it| it.1).sum();
-            let miner = self.view(|view| view.miner(address)).unwrap_or_default();
+            let miner = self.miner(address);
             assert_eq!(miner.paid_atomic, received, "charged wrongly: {miner:?}");
             let sales = self.records.sales.iter().filter(|it| it.miner == *address);
             let sold: u64 = sales.map(|sale| sale.amount_atomic).sum();

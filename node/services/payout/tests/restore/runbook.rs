@@ -13,7 +13,7 @@ impl<N: Network> Pool<N> {
     }
 
     pub(super) async fn restore_and_reconcile(&mut self) {
-        self.done(Body::RecordRestore(RecordRestore {
+        self.apply(Body::RecordRestore(RecordRestore {
             version: COMMAND_VERSION,
             reason: "restored".into(),
         }));
@@ -24,7 +24,7 @@ impl<N: Network> Pool<N> {
         if self.below(3) == 0 && (has_funding || self.params.id.is_default()) {
             self.situations.insert("an incomplete wallet");
             let height = self.below(self.network.height() + 1);
-            self.network.restore_wallet(height);
+            self.pool.network.restore_wallet(height);
         }
         let is_gateway_first = self.below(2) == 0;
         if is_gateway_first {
@@ -40,12 +40,12 @@ impl<N: Network> Pool<N> {
         for sale in self.records.sales.clone() {
             if self.view(|view| view.sale_by_key(&sale.key)).is_none() {
                 self.situations.insert("a lost sale");
-                self.done(record_sale(&sale, SaleState::Paid));
+                self.apply(record_sale(&sale, SaleState::Paid));
             }
         }
         for provider in PROVIDERS {
-            self.done(reconcile_gateway(provider, self.now_ms(), &[]));
-            self.done(pause_gateway(provider, false));
+            self.apply(reconcile_gateway(provider, self.now_ms(), &[]));
+            self.apply(pause_gateway(provider, false));
         }
     }
 
@@ -57,7 +57,7 @@ impl<N: Network> Pool<N> {
             self.settle_blocks();
             let steps = self.below(6);
             self.work(steps).await;
-            let queries = queries(&self.leader().driver);
+            let queries = self.leader().driver.queries();
             match queries.reconciliation().await {
                 Ok(preview) if preview.problems.is_empty() => {
                     let statements = self.look_up_payees(&preview);
@@ -69,7 +69,7 @@ impl<N: Network> Pool<N> {
                 blocked => last = Some(blocked),
             }
             if attempt == 3 {
-                self.network.restore_wallet(0);
+                self.pool.network.restore_wallet(0);
                 self.leader = None;
             }
             self.network.mine(STABLE_BLOCKS);
@@ -145,7 +145,7 @@ impl<N: Network> Pool<N> {
 
     fn reopened_payout_named_in(&self, rejection: &Outcome) -> Option<Payout> {
         let output = format!("{rejection:?}");
-        let mut open = self.view(|view| view.open_payouts()).into_iter();
+        let mut open = self.open_payouts().into_iter();
         open.find(|payout| output.contains(&format!("reopened payout {}:", payout.id)))
     }
 
@@ -153,24 +153,24 @@ impl<N: Network> Pool<N> {
         if payout.variants.is_empty() {
             self.cancel(payout.id);
         } else {
-            self.done(abandon_payout(payout.id, "test", true));
+            self.apply(abandon_payout(payout.id, "test", true));
         }
     }
 
     /// Cancels an unsigned payout, or abandons one whose slot the leader has seen used.
     pub(super) fn close_payout(&mut self) {
-        let open = self.view(|view| view.open_payouts());
-        let queries = queries(&self.leader().driver);
+        let open = self.open_payouts();
+        let queries = self.leader().driver.queries();
         let is_taken = |id| queries.nonce_of(id).is_some_and(|it| it.is_used_by_another);
         if let Some(unsigned) = open.iter().find(|it| it.variants.is_empty()) {
             self.cancel(unsigned.id);
         } else if let Some(taken) = open.iter().find(|it| is_taken(it.id)) {
-            self.done(abandon_payout(taken.id, "test", false));
+            self.apply(abandon_payout(taken.id, "test", false));
         }
     }
 
     fn cancel(&self, payout_id: u64) {
-        self.done(Body::ReleasePayout(ReleasePayout {
+        self.apply(Body::ReleasePayout(ReleasePayout {
             payout_id,
             reason: "test".into(),
             term: 1,
@@ -186,13 +186,13 @@ impl<N: Network> Pool<N> {
                 continue;
             }
             self.situations.insert("a lost block");
-            self.done(report_block(
+            self.apply(report_block(
                 income.hash,
                 income.height,
                 income.height,
                 income.amount_atomic,
             ));
-            self.done(Body::AdoptBlock(AdoptBlock {
+            self.apply(Body::AdoptBlock(AdoptBlock {
                 hash: income.hash.to_vec(),
                 scheme: Scheme::Solo.into(),
                 miner,
@@ -216,7 +216,7 @@ impl<N: Network> Pool<N> {
         let recorded = self.view(|view| view.accounts()).deposits_atomic;
         let lost_atomic = deposited - u64::try_from(recorded).unwrap();
         if lost_atomic > 0 {
-            self.done(move_funds(Account::Deposits, Account::Reserve, lost_atomic));
+            self.apply(move_funds(Account::Deposits, Account::Reserve, lost_atomic));
         }
     }
 
@@ -230,7 +230,7 @@ impl<N: Network> Pool<N> {
             self.network.mine(STABLE_BLOCKS);
             self.settle_blocks();
             self.withdraw();
-            self.time.advance(1_000);
+            self.clock.advance(1_000);
             self.work(12).await;
             if self.view(|view| view.payouts_paused()).is_some() {
                 self.situations.insert("an execution after the reconciliation");
@@ -239,7 +239,7 @@ impl<N: Network> Pool<N> {
             }
             let threshold_atomic = self.coins(1) / 100;
             let payable = self.view(|view| view.payable(threshold_atomic, 1));
-            if payable.is_empty() && self.view(|view| view.open_payouts()).is_empty() {
+            if payable.is_empty() && self.open_payouts().is_empty() {
                 return;
             }
         }

@@ -1,8 +1,7 @@
 //! The audit and its repair with the real `monerod` and `monero-wallet-rpc` (guarantee P4).
 
 use anyhow::{Error, Result};
-use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AcknowledgeBlock, Difference, DifferenceKind};
+use raftpool_ledger::command::{Difference, DifferenceKind};
 use raftpool_monero_chain::Hash;
 use raftpool_monero_chain::regtest::{self, BLOCKS_FOR_RINGS};
 use raftpool_monero_chain::wallet::Payee;
@@ -84,18 +83,9 @@ async fn repair(fixture: &mut PayoutFixture, statements: Statements) -> Result<(
     }
     let queries = fixture.service().queries();
     fixture.stop_leader().await;
-    for stray in fixture.ledger.view(|view| view.stray_blocks()) {
-        if stray.acknowledgement.is_none() {
-            fixture.ledger.commit(Body::AcknowledgeBlock(AcknowledgeBlock {
-                hash: stray.hash.to_vec(),
-                reason: "the wallet's funding".into(),
-            }));
-        }
-    }
-    let found = queries.reconciliation_with(&statements).await.map_err(Error::msg)?;
-    for command in found.commands("test").map_err(Error::msg)? {
-        fixture.ledger.commit(command);
-    }
+    // The wallet's funding was mined.
+    fixture.ledger.acknowledge_strays(|_| true);
+    fixture.ledger.repair(&queries, &statements).await.map_err(Error::msg)?;
     fixture.ledger.pause(false);
     Ok(())
 }

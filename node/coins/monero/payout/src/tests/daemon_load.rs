@@ -78,7 +78,7 @@ impl Fixture {
         let ledger = Ledger::new(&address(0));
         for id in 1..=3 {
             ledger.credit(&address(id), XMR);
-            ledger.commit(reserve_inputs(
+            ledger.apply(reserve_inputs(
                 id,
                 vec![sample_payee(&address(id).to_string(), XMR, XMR - XMR / 100)],
                 vec![vec![u8::try_from(id).unwrap(); 32]],

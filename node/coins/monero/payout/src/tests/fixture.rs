@@ -159,7 +159,7 @@ impl PayoutFixture {
     pub(super) async fn find_block(&self, to: &Address, miner: &Address) -> Result<[u8; 32]> {
         self.chain.generate(1, to).await?;
         let tip = self.chain.client().tip().await?;
-        self.ledger.record(tip.hash.0, tip.height, miner);
+        self.ledger.record_solo(tip.hash.0, tip.height, miner.as_str());
         Ok(tip.hash.0)
     }
 
@@ -174,7 +174,7 @@ impl PayoutFixture {
     }
 
     fn start_leader(&mut self) -> Result<()> {
-        let term = self.ledger.elect();
+        let term = self.ledger.next_term();
         self.log(&format!("term {term} begins"));
         let server = WalletServer::new(self.wallet.clone(), self.ledger.cluster());
         let lender: Arc<dyn WalletPeers> = Arc::new(Lender(1, server));
@@ -211,14 +211,8 @@ impl PayoutFixture {
             wallet_timeout: Duration::from_secs(30),
             ..PayoutConfig::default()
         };
-        let parts = PayoutDeps {
-            cluster: self.ledger.cluster(),
-            clock: self.ledger.clone(),
-            coin: payouts.into_coin(),
-            registry: prometheus::Registry::new(),
-            backups: None,
-            step_hook: Some(hook),
-        };
+        let parts =
+            PayoutDeps { step_hook: Some(hook), ..self.ledger.deps_with(payouts.into_coin()) };
         self.service = Some(PayoutService::start(config, parts)?);
         Ok(())
     }

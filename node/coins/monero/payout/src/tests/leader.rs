@@ -8,18 +8,16 @@ use raftpool_coin_traits::payout::{EntryKind, HistoryEntry};
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_chain::{Daemon, DaemonSet, Hash, Network, Wallet};
-use raftpool_payout::testing::{
-    Alarms, Context, ControlLoop, PayoutDriver, Scanner, new_alarms, queries,
-};
-use raftpool_payout::{PayoutConfig, PayoutDeps, Reconciliation};
+use raftpool_payout::testing::PayoutDriver;
+use raftpool_payout::{PayoutConfig, Reconciliation};
+use raftpool_payout_testkit::Node;
 
 use super::ledger::Ledger;
 use super::lending::Lender;
 use crate::{LocalWallet, MoneroPayouts, PAYOUT_STABILITY_BLOCKS, Priority, WalletServer};
 
 pub(super) struct Leader {
-    pub(super) driver: PayoutDriver,
-    pub(super) alarms: Arc<Alarms>,
+    pub(super) driver: Node<PayoutDriver>,
     ledger: Arc<Ledger>,
 }
 
@@ -63,24 +61,13 @@ impl Leader {
 
     pub(super) fn with_payouts(ledger: &Arc<Ledger>, payouts: MoneroPayouts) -> Result<Self> {
         let config = PayoutConfig {
-            retry_interval: Duration::ZERO,
-            observation_gap: Duration::ZERO,
-            audit_delay: Duration::ZERO,
             sample_blocks: 10,
+            resend_interval: PayoutConfig::default().resend_interval,
             wallet_timeout: Duration::from_secs(90),
-            ..PayoutConfig::default()
+            ..ledger.config.clone()
         };
-        let parts = PayoutDeps {
-            cluster: ledger.cluster(),
-            clock: ledger.clone(),
-            coin: payouts.into_coin(),
-            registry: prometheus::Registry::new(),
-            backups: None,
-            step_hook: None,
-        };
-        let ctx = Arc::new(Context::new(config, parts)?);
-        let alarms = Arc::new(new_alarms("payouts", &ctx));
-        Ok(Self { driver: PayoutDriver::new(ctx, alarms.clone()), alarms, ledger: ledger.clone() })
+        let driver = Node::driver(config, ledger.deps_with(payouts.into_coin()));
+        Ok(Self { driver, ledger: ledger.clone() })
     }
 
     /// Takes enough steps to send a payout and to report what the audit finds, and describes them.
@@ -96,7 +83,7 @@ impl Leader {
     pub(super) async fn assert_quiet(&mut self) {
         let steps = self.run().await;
         assert_eq!(self.ledger.view(|view| view.differences()), [], "{steps}");
-        assert_eq!(self.alarms.list(), [], "{steps}");
+        assert_eq!(self.driver.alarms.list(), [], "{steps}");
     }
 
     /// Sends the next payout and confirms it.
@@ -123,12 +110,8 @@ impl Leader {
 
     /// Advances the scanner to the stable height, then runs a reconciliation.
     pub(super) async fn reconciliation(&self) -> Result<Reconciliation> {
-        let ctx = self.driver.context();
-        let mut scanner = Scanner::new(ctx.clone(), Arc::new(new_alarms("scans", &ctx)));
-        for _ in 0..30 {
-            scanner.step().await;
-        }
-        let found = queries(&self.driver).reconciliation().await;
+        self.driver.scanner().run_steps(30).await;
+        let found = self.driver.queries().reconciliation().await;
         found.map_err(anyhow::Error::msg)
     }
 }

@@ -77,7 +77,7 @@ fn with_payout(pool: &Address, payee: &Address) -> Arc<Ledger> {
 /// Opens a payout of 1 XMR with a fee budget of 0.01 XMR.
 pub(super) fn reserve(ledger: &Ledger, payee: &Address) {
     ledger.credit(payee, 2 * XMR);
-    ledger.commit(reserve_inputs(
+    ledger.apply(reserve_inputs(
         1,
         vec![sample_payee(&payee.to_string(), XMR + XMR / 100, XMR)],
         vec![vec![1; 32]],

@@ -17,7 +17,6 @@ use raftpool_ledger::{COMMAND_VERSION, Rule};
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::wallet::Output;
 use raftpool_monero_chain::{DaemonSet, KeyImage, Network};
-use raftpool_payout::testing::queries;
 use serde_json::json;
 
 use super::XMR;
@@ -47,15 +46,15 @@ impl Fixture {
     async fn new(follows_mempool: bool, version: u32) -> Result<Self> {
         let monero = FakeMonero::new(follows_mempool, &[6 * XMR, 5 * XMR]);
         let ledger = Ledger::with_version(&monero.wallet().address().await?, version);
-        ledger.commit(move_funds(Account::Deposits, Account::Reserve, 10 * XMR));
+        ledger.apply(move_funds(Account::Deposits, Account::Reserve, 10 * XMR));
         ledger.credit(&address(1), XMR);
         let mut leader = new_leader(&monero, &ledger).await?;
-        assert_eq!(queries(&leader.driver).wallet_surplus_atomic().await, Ok(0));
+        assert_eq!(leader.driver.queries().wallet_surplus_atomic().await, Ok(0));
         let backup = ledger.restored();
         leader.run().await;
         let payout = ledger.open_payouts().remove(0);
         assert_eq!(payout.inputs, [[1; 32]]);
-        ledger.commit(Body::SignPayout(SignPayout {
+        ledger.apply(Body::SignPayout(SignPayout {
             payout_id: payout.id,
             tx_hash: vec![SENT; 32],
             tx: vec![SENT],
@@ -72,7 +71,7 @@ impl Fixture {
     fn abandon(&self) {
         self.ledger.pause(true);
         self.monero.state().mempool.clear();
-        self.ledger.commit(abandon_payout(self.payout.id, "test", true));
+        self.ledger.apply(abandon_payout(self.payout.id, "test", true));
         self.ledger.pause(false);
         self.ledger.begin_next_round();
         self.monero.state().mine();
@@ -142,7 +141,7 @@ async fn reconciliation_waits_for_a_pending_payout_that_the_backup_lacks() -> Re
     for (follows_mempool, hides_mempool) in [(false, false), (true, false), (true, true)] {
         let fixture = Fixture::new(follows_mempool, COMMAND_VERSION).await?;
         fixture.monero.state().hides_mempool = hides_mempool;
-        let queries = queries(&new_leader(&fixture.monero, &fixture.backup).await?.driver);
+        let queries = new_leader(&fixture.monero, &fixture.backup).await?.driver.queries();
         let found = queries.reconciliation().await.unwrap();
         assert!(found.problems.concat().contains("belongs to no open payout"), "{found:?}");
         assert_eq!(found.differences, []);

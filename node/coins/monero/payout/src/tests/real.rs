@@ -38,12 +38,12 @@ async fn settle_blocks(fixture: &mut PayoutFixture) -> Result<()> {
     let standard = fixture.payees.address().clone();
     let integrated = integrated_address(&standard, 7);
     let found = fixture.find_block(&pool, &standard).await?;
-    fixture.ledger.commit(orphan_block(found, "by mistake"));
+    fixture.ledger.apply(orphan_block(found, "by mistake"));
     fixture.find_block(&pool, &integrated).await?;
     let foreign = fixture.find_block(&regtest::address(0), &standard).await?;
     fixture.find_block(&pool, &standard).await?;
     fixture.chain.reorganize(1, &regtest::address(0)).await?;
-    fixture.ledger.record([7; 32], 5, &standard);
+    fixture.ledger.record_solo([7; 32], 5, standard.as_str());
     // Only the last of these blocks is recorded. Each miner's part of it is below the payout
     // threshold.
     fixture.chain.generate(6, &pool).await?;

@@ -8,14 +8,13 @@ use raftpool_ledger::testing::import_balance;
 use raftpool_monero_chain::Address;
 use raftpool_monero_chain::regtest::{self, BLOCKS_FOR_RINGS, RegtestDaemon, RegtestWallet};
 use raftpool_payout::AlarmKind;
-use raftpool_payout::testing::{ControlLoop, queries};
 
 use super::XMR;
 use super::leader::{Leader, payouts};
 use super::ledger::Ledger;
 
 fn import(ledger: &Ledger, miner: &Address) {
-    ledger.commit(import_balance(&miner.to_string(), XMR));
+    ledger.apply(import_balance(&miner.to_string(), XMR));
     ledger.begin_next_round();
 }
 
@@ -30,7 +29,7 @@ async fn restore_finds_lost_payout_and_skips_incomplete_wallet() -> Result<()> {
     let ledger = Ledger::new(complete.address());
     let at_creation = ledger.restored();
     let mut leader = Leader::new(&chain, &ledger, &complete, None).await?;
-    let surplus = queries(&leader.driver).wallet_surplus_atomic().await;
+    let surplus = leader.driver.queries().wallet_surplus_atomic().await;
     assert_eq!(surplus, Ok(0), "the funding is a stray block that is not scanned yet");
     import(&ledger, &regtest::address(1));
     let after_import = ledger.restored();
@@ -72,14 +71,14 @@ async fn pay_only_through_a_complete_wallet(
     import(ledger, &regtest::address(2));
     let mut alone = Leader::new(chain, ledger, late, None).await?;
     alone.driver.step().await;
-    let alarms = Vec::from_iter(alone.alarms.list().into_iter().map(|alarm| alarm.kind));
+    let alarms = Vec::from_iter(alone.driver.alarms.list().into_iter().map(|alarm| alarm.kind));
     assert_eq!(alarms, [AlarmKind::WalletUnusable]);
     assert_eq!(ledger.open_payouts(), []);
-    let surplus = queries(&alone.driver).wallet_surplus_atomic().await;
+    let surplus = alone.driver.queries().wallet_surplus_atomic().await;
     assert!(surplus.unwrap_err().contains("restore height"));
 
     let mut borrowing = Leader::new(chain, ledger, late, Some(complete)).await?;
     borrowing.pay(chain).await?;
-    assert_eq!(borrowing.alarms.list(), []);
+    assert_eq!(borrowing.driver.alarms.list(), []);
     Ok(())
 }

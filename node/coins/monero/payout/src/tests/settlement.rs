@@ -9,8 +9,9 @@ use raftpool_ledger::testing::discard_block;
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::transport::Bytes;
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, Transport, TransportError};
-use raftpool_payout::testing::{Alarms, BlockSettler, Context, ControlLoop, new_alarms};
-use raftpool_payout::{AlarmKind, PayoutConfig, PayoutDeps};
+use raftpool_payout::AlarmKind;
+use raftpool_payout::testing::BlockSettler;
+use raftpool_payout_testkit::Node;
 use serde_json::{Value, json};
 
 use super::ledger::Ledger;
@@ -65,8 +66,7 @@ struct Leader {
     ledger: Arc<Ledger>,
     daemons: DaemonSet,
     peer: Arc<Peer>,
-    settler: BlockSettler,
-    alarms: Arc<Alarms>,
+    settler: Node<BlockSettler>,
 }
 
 impl Leader {
@@ -75,7 +75,7 @@ impl Leader {
         let data: Value = serde_json::from_str(data).unwrap();
         let pool = Address::parse(data["pool"].as_str().unwrap(), Network::Regtest).unwrap();
         let ledger = Ledger::new(&pool);
-        ledger.record([7; 32], 5, &address(1));
+        ledger.record_solo([7; 32], 5, address(1).as_str());
         let daemons = DaemonSet::new(Network::Regtest, (0..own + borrowed).map(daemon).collect());
         daemons.poll().await;
         let peer = Arc::new(Peer(Mutex::new(Some(data["view_key"].clone()))));
@@ -91,28 +91,16 @@ impl Leader {
             fee_priority: crate::Priority::Low,
             view_key: None,
         };
-        let parts = PayoutDeps {
-            cluster: ledger.cluster(),
-            clock: ledger.clone(),
-            coin: payouts.into_coin(),
-            registry: prometheus::Registry::new(),
-            backups: None,
-            step_hook: None,
-        };
-        let config = PayoutConfig { observation_gap: Duration::ZERO, ..PayoutConfig::default() };
-        let ctx = Arc::new(Context::new(config, parts).unwrap());
-        let alarms = Arc::new(new_alarms("blocks", &ctx));
-        Self { ledger, daemons, peer, settler: BlockSettler::new(ctx, alarms.clone()), alarms }
+        let node = Node::driver(ledger.config.clone(), ledger.deps_with(payouts.into_coin()));
+        Self { ledger, daemons, peer, settler: node.settler() }
     }
 
     /// Runs the settler and asserts that the block is pending with the expected alarm or, for
     /// `None`, orphaned with no alarm.
     async fn check(&mut self, expected: Option<(AlarmKind, &str)>) {
-        for _ in 0..5 {
-            self.settler.step().await;
-        }
+        self.settler.run_steps(5).await;
         let step = self.settler.step().await;
-        let alarms = self.alarms.list();
+        let alarms = self.settler.alarms.list();
         let orphaned = self.ledger.view(|view| view.totals()).blocks_orphaned;
         assert_eq!(orphaned, u64::from(expected.is_none()), "{step}");
         match (expected, &alarms[..]) {
@@ -150,7 +138,7 @@ async fn second_daemon_or_operator_unblocks_orphaning() {
             leader.daemons.poll().await;
         } else {
             // The command that `raftpool block discard` proposes.
-            leader.ledger.commit(discard_block([7; 32], "the explorer shows another block"));
+            leader.ledger.apply(discard_block([7; 32], "the explorer shows another block"));
         }
         leader.check(None).await;
         let ledger = &leader.ledger;

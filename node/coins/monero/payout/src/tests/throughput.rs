@@ -22,7 +22,7 @@ fn amount_to(transfers: &[(String, u64)], payee: &Address) -> u64 {
 
 fn credit_at_own_threshold(pool: &SimulatedPool, payee: &Address, amount_atomic: u64) {
     pool.ledger.credit(payee, amount_atomic);
-    pool.ledger.commit(Body::SetMinerPreferences(SetMinerPreferences {
+    pool.ledger.apply(Body::SetMinerPreferences(SetMinerPreferences {
         miner: payee.to_string(),
         payout_threshold_atomic: amount_atomic,
         reason: "test".into(),
@@ -109,7 +109,7 @@ async fn balances_too_small_for_their_fee_delay_nobody_and_raise_no_alarm() {
         pool.ledger.credit(&integrated_address(&address(1), number), small);
         pool.ledger.credit(&address(number), number);
     }
-    pool.ledger.advance(86_400_000);
+    pool.ledger.clock.advance(86_400_000);
     for number in 51..=64 {
         pool.ledger.credit(&address(number), small);
     }

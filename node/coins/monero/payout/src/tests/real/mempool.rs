@@ -29,7 +29,7 @@ async fn pending_payout_is_no_loss_blocks_reconciliation_and_keeps_its_anchor() 
     let mut leader = Leader::new(&chain, &ledger, &wallet, None).await?;
     let outputs = wallet.client().unspent_outputs().await?;
     let funds_atomic: u64 = outputs.iter().map(|output| output.amount_atomic).sum();
-    ledger.commit(move_funds(Account::Deposits, Account::Reserve, funds_atomic - XMR));
+    ledger.apply(move_funds(Account::Deposits, Account::Reserve, funds_atomic - XMR));
     ledger.credit(&regtest::address(1), XMR);
     let backup = ledger.restored();
 
@@ -43,7 +43,7 @@ async fn pending_payout_is_no_loss_blocks_reconciliation_and_keeps_its_anchor() 
     let abandoned = &first.variants[0];
     ledger.pause(true);
     chain.client().flush_transaction(Hash(abandoned.tx_hash)).await?;
-    ledger.commit(abandon_payout(first.id, "test", true));
+    ledger.apply(abandon_payout(first.id, "test", true));
     ledger.pause(false);
     ledger.begin_next_round();
     chain.generate(1, &regtest::address(0)).await?;

@@ -1,20 +1,17 @@
 //! Shared test addresses, settings and utilities.
 
 use std::str::FromStr;
-use std::time::Duration;
 
 use raftpool_ledger::command::{Scheme, Settings};
 use raftpool_xelis_chain::{Address, Network};
 
-use raftpool_payout::PayoutConfig;
-
 /// Parses "1" as `T`. Used to create a difficulty.
-pub(crate) fn one<T: FromStr>() -> T {
+pub fn one<T: FromStr>() -> T {
     "1".parse().unwrap_or_else(|_| panic!("1 parses"))
 }
 
 /// Derives a valid devnet address deterministically from `number`.
-pub(crate) fn address(number: u64) -> Address {
+pub fn address(number: u64) -> Address {
     let valid = |attempt: u64| {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&number.to_be_bytes()).update(&attempt.to_be_bytes());
@@ -23,21 +20,18 @@ pub(crate) fn address(number: u64) -> Address {
     (0..10_000).find_map(valid).expect("about one key in sixteen is a valid point")
 }
 
-pub(crate) fn pool() -> Address {
+pub fn pool() -> Address {
     address(0)
 }
 
-pub(crate) fn miner(number: u64) -> String {
+pub fn miner(number: u64) -> String {
     address(number).as_str().to_owned()
 }
 
-/// The time at which every test starts.
-pub(crate) const START_MS: u64 = 1_700_000_000_000;
-
 /// The payout threshold in [`settings`].
-pub(crate) const THRESHOLD: u64 = 100_000;
+pub const THRESHOLD: u64 = 100_000;
 
-pub(crate) fn settings() -> Settings {
+pub fn settings() -> Settings {
     Settings {
         network: "devnet".into(),
         pool_address: pool().as_str().into(),
@@ -51,20 +45,5 @@ pub(crate) fn settings() -> Settings {
         payout_interval_ms: 1000,
         payout_payees_max: 255,
         ..Settings::default()
-    }
-}
-
-/// Returns a configuration without delays, in which every observation counts.
-pub(crate) fn fast_config() -> PayoutConfig {
-    PayoutConfig {
-        step_interval: Duration::from_millis(1),
-        wake_debounce: Duration::ZERO,
-        observation_gap: Duration::ZERO,
-        audit_delay: Duration::ZERO,
-        resend_interval: Duration::ZERO,
-        retry_interval: Duration::ZERO,
-        settlement_timeout: Duration::ZERO,
-        sample_blocks: 10,
-        ..PayoutConfig::default()
     }
 }

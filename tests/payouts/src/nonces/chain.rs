@@ -9,30 +9,30 @@ use raftpool_xelis_chain::{Address, Hash, SubmitTransactionResponse};
 use super::fixtures::address;
 
 /// Number of heights below the tip that can still change.
-pub(crate) const STABILITY: u64 = 24;
+pub const STABILITY: u64 = 24;
 
 /// The lowest salt of transactions not built by the pool's wallet.
-pub(crate) const FOREIGN_SALT: u64 = 1_000_000_000;
+pub const FOREIGN_SALT: u64 = 1_000_000_000;
 
 /// A transaction from the pool's account, sent by the pool or by another holder of its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Tx {
-    pub(crate) nonce: u64,
-    pub(crate) fee: u64,
-    pub(crate) salt: u64,
-    pub(crate) reference: u64,
-    pub(crate) transfers: Vec<(String, u64)>,
+pub struct Tx {
+    pub nonce: u64,
+    pub fee: u64,
+    pub salt: u64,
+    pub reference: u64,
+    pub transfers: Vec<(String, u64)>,
 }
 
 impl Tx {
-    pub(crate) fn encode(&self) -> Vec<u8> {
+    pub fn encode(&self) -> Vec<u8> {
         let transfers: Vec<String> =
             self.transfers.iter().map(|(address, amount)| format!("{address}={amount}")).collect();
         let Self { nonce, fee, salt, reference, .. } = self;
         format!("{nonce}|{fee}|{salt}|{reference}|{}", transfers.join(",")).into_bytes()
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
         let text = std::str::from_utf8(bytes).ok()?;
         let parts: Vec<&str> = text.split('|').collect();
         let [nonce, fee, salt, reference, transfers] = parts[..] else {
@@ -51,7 +51,7 @@ impl Tx {
         })
     }
 
-    pub(crate) fn hash(&self) -> Hash {
+    pub fn hash(&self) -> Hash {
         Hash(*blake3::hash(&self.encode()).as_bytes())
     }
 
@@ -61,98 +61,98 @@ impl Tx {
 }
 
 #[derive(Debug, Clone)]
-pub(crate) struct FakeBlock {
-    pub(crate) hash: Hash,
-    pub(crate) miner: String,
-    pub(crate) reward: u64,
-    pub(crate) fees: u64,
-    pub(crate) executed: Vec<Tx>,
+pub struct FakeBlock {
+    pub hash: Hash,
+    pub miner: String,
+    pub reward: u64,
+    pub fees: u64,
+    pub executed: Vec<Tx>,
     /// What its other transactions send to the pool's wallet.
-    pub(crate) deposit: u64,
+    pub deposit: u64,
     /// The height, if it differs from the position because the block has a sibling.
-    pub(crate) height: Option<u64>,
+    pub height: Option<u64>,
     /// Whether it was mined before the pool was created.
-    pub(crate) is_old: bool,
+    pub is_old: bool,
     /// The number of the wallet that sent its transactions.
-    pub(crate) sender: u64,
+    pub sender: u64,
 }
 
 /// A block's index in `blocks` is its topoheight, and also its height unless the block overrides
 /// it.
 #[derive(Default, Clone)]
-pub(crate) struct FakeChain {
-    pub(crate) blocks: Vec<FakeBlock>,
-    pub(crate) mempool: BTreeMap<Hash, Tx>,
+pub struct FakeChain {
+    pub blocks: Vec<FakeBlock>,
+    pub mempool: BTreeMap<Hash, Tx>,
     /// The height and miner of blocks that the daemon stores but has not ordered.
-    pub(crate) unordered: HashMap<Hash, (u64, String)>,
+    pub unordered: HashMap<Hash, (u64, String)>,
     /// Salts of transactions that the daemon rejects permanently.
-    pub(crate) rejected_salts: BTreeSet<u64>,
+    pub rejected_salts: BTreeSet<u64>,
     /// Transactions with a lower fee stay in the mempool.
-    pub(crate) fee_min: u64,
+    pub fee_min: u64,
     /// Number of upcoming submissions that get a "try later" response.
-    pub(crate) try_later: u32,
+    pub try_later: u32,
     /// The highest topoheight that the daemon reports.
-    pub(crate) view_limit: Option<u64>,
+    pub view_limit: Option<u64>,
     /// The peers' best topoheight, if P2P is enabled.
-    pub(crate) peers_top: Option<u64>,
+    pub peers_top: Option<u64>,
     /// The daemon serves mainnet instead of the pool's network.
-    pub(crate) is_mainnet: bool,
-    pub(crate) has_no_peers: bool,
+    pub is_mainnet: bool,
+    pub has_no_peers: bool,
     /// The lowest position that the daemon has not pruned.
-    pub(crate) pruned: Option<u64>,
+    pub pruned: Option<u64>,
     /// The name of another configured daemon that is unavailable.
-    pub(crate) unavailable_daemon: Option<&'static str>,
+    pub unavailable_daemon: Option<&'static str>,
     /// Whether the daemon has lost its index of executed transactions.
-    pub(crate) has_no_index: bool,
+    pub has_no_index: bool,
     /// The response to the next submission, bypassing validation.
-    pub(crate) forced_response: Option<SubmitTransactionResponse>,
+    pub forced_response: Option<SubmitTransactionResponse>,
     /// All transactions ever submitted.
-    pub(crate) submitted: Vec<Tx>,
+    pub submitted: Vec<Tx>,
     /// The number of the pool's current wallet.
-    pub(crate) wallet: u64,
+    pub wallet: u64,
     /// Whether a transaction that exceeds the balance is rejected.
-    pub(crate) checks_funds: bool,
+    pub checks_funds: bool,
     counter: u64,
 }
 
 impl FakeChain {
-    pub(crate) fn new() -> Self {
+    pub fn new() -> Self {
         let mut chain = Self::default();
         chain.mine(STABILITY + 1);
         chain
     }
 
     /// Creates a branch that shares no blocks with [`FakeChain::new`].
-    pub(crate) fn with_other_hashes() -> Self {
+    pub fn with_other_hashes() -> Self {
         let mut chain = Self { counter: 1 << 32, ..Self::default() };
         chain.mine(STABILITY + 1);
         chain
     }
 
     /// Returns the top topoheight as reported by the daemon.
-    pub(crate) fn top(&self) -> u64 {
+    pub fn top(&self) -> u64 {
         let top = self.blocks.len() as u64 - 1;
         self.view_limit.map_or(top, |limit| limit.min(top))
     }
 
-    pub(crate) fn stable(&self) -> u64 {
+    pub fn stable(&self) -> u64 {
         self.top().saturating_sub(STABILITY)
     }
 
-    pub(crate) fn mine(&mut self, blocks: u64) {
+    pub fn mine(&mut self, blocks: u64) {
         for _ in 0..blocks {
             self.push("somebody".into(), 1000);
         }
     }
 
     /// Mines a block for the pool, and returns its hash and height.
-    pub(crate) fn mine_for_pool(&mut self, reward: u64) -> (Hash, u64) {
+    pub fn mine_for_pool(&mut self, reward: u64) -> (Hash, u64) {
         let hash = self.push(self.pool().as_str().into(), reward);
         (hash, self.blocks.len() as u64 - 1)
     }
 
     /// Mines a block in which somebody sends coins to the pool's wallet.
-    pub(crate) fn deposit(&mut self, amount: u64) {
+    pub fn deposit(&mut self, amount: u64) {
         self.mine(1);
         self.blocks.last_mut().unwrap().deposit = amount;
     }
@@ -191,18 +191,18 @@ impl FakeChain {
     }
 
     /// Returns the block at `position`, if the daemon serves it.
-    pub(crate) fn visible(&self, position: u64) -> Option<&FakeBlock> {
+    pub fn visible(&self, position: u64) -> Option<&FakeBlock> {
         let is_visible = position <= self.top() && self.pruned.is_none_or(|from| position >= from);
         let block = self.blocks.get(usize::try_from(position).ok()?);
         block.filter(|_| is_visible)
     }
 
     /// Executes a transaction by another holder of the pool's key.
-    pub(crate) fn foreign_spend(&mut self) {
+    pub fn foreign_spend(&mut self) {
         self.send("thief", 1);
     }
 
-    pub(crate) fn send(&mut self, to: &str, amount: u64) {
+    pub fn send(&mut self, to: &str, amount: u64) {
         let nonce = self.nonce_at(self.blocks.len() as u64);
         self.counter += 1;
         let salt = FOREIGN_SALT + self.counter;
@@ -213,7 +213,7 @@ impl FakeChain {
     }
 
     /// Replaces the newest blocks. Their transactions return to the mempool or are dropped.
-    pub(crate) fn reorder(&mut self, depth: u64, keeps_transactions: bool) {
+    pub fn reorder(&mut self, depth: u64, keeps_transactions: bool) {
         let depth = depth.min(STABILITY - 1);
         for _ in 0..depth {
             let Some(block) = self.blocks.pop() else {
@@ -229,24 +229,24 @@ impl FakeChain {
     }
 
     /// Replaces all blocks above `height`, however stable, with more empty ones.
-    pub(crate) fn fork(&mut self, height: u64) {
+    pub fn fork(&mut self, height: u64) {
         self.switch_to(self.blocks[..=height as usize].to_vec());
     }
 
     /// Makes another branch the longest.
-    pub(crate) fn switch_to(&mut self, branch: Vec<FakeBlock>) {
+    pub fn switch_to(&mut self, branch: Vec<FakeBlock>) {
         let top = self.top();
         self.blocks = branch;
         self.mempool.clear();
         self.mine(top.saturating_sub(self.top()) + 1);
     }
 
-    pub(crate) fn pool(&self) -> Address {
+    pub fn pool(&self) -> Address {
         static WALLETS: LazyLock<[Address; 2]> = LazyLock::new(|| [0, u64::MAX].map(address));
         WALLETS[self.wallet as usize].clone()
     }
 
-    pub(crate) fn lacks(&self, amount: u64) -> bool {
+    pub fn lacks(&self, amount: u64) -> bool {
         self.checks_funds && amount > self.balance()
     }
 
@@ -260,16 +260,16 @@ impl FakeChain {
             .sum()
     }
 
-    pub(crate) fn nonce(&self) -> u64 {
+    pub fn nonce(&self) -> u64 {
         self.nonce_at(self.top() + 1)
     }
 
-    pub(crate) fn stable_nonce(&self) -> u64 {
+    pub fn stable_nonce(&self) -> u64 {
         self.nonce_at(self.stable() + 1)
     }
 
     /// Returns the hash and topoheight of the block that executed `tx`, if the daemon reports it.
-    pub(crate) fn execution(&self, tx: Hash) -> Option<(Hash, u64)> {
+    pub fn execution(&self, tx: Hash) -> Option<(Hash, u64)> {
         let mut visible = self.blocks.iter().zip(0..=self.top());
         visible
             .find(|(block, _)| block.executed.iter().any(|executed| executed.hash() == tx))
@@ -277,11 +277,11 @@ impl FakeChain {
             .filter(|_| !self.has_no_index)
     }
 
-    pub(crate) fn executed(&self) -> impl Iterator<Item = &Tx> {
+    pub fn executed(&self) -> impl Iterator<Item = &Tx> {
         self.blocks.iter().flat_map(|block| &block.executed)
     }
 
-    pub(crate) fn balance(&self) -> u64 {
+    pub fn balance(&self) -> u64 {
         let pool = self.pool();
         let mine = self.blocks.iter().filter(|block| block.miner == pool.as_str());
         let income: u64 = mine.map(|block| block.reward + block.fees).sum();
@@ -291,7 +291,7 @@ impl FakeChain {
     }
 
     /// Applies the daemon's checks in the same order (protocol facts, section 6.3).
-    pub(crate) fn submit(&mut self, bytes: &[u8]) -> SubmitTransactionResponse {
+    pub fn submit(&mut self, bytes: &[u8]) -> SubmitTransactionResponse {
         use SubmitTransactionResponse as A;
         let error = |kind: &str| (kind.to_owned(), "says the fake daemon".to_owned());
         let Some(tx) = Tx::decode(bytes) else {

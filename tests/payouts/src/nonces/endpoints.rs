@@ -12,13 +12,13 @@ use raftpool_xelis_chain::{
 };
 
 use super::chain::{FakeBlock, FakeChain, Tx};
-use super::fixtures::{START_MS, one};
-use super::harness::kill;
-use super::isolation::{Fault, Method, inject_fault};
+use super::faults::{Fault, Method, inject_fault};
+use super::fixtures::one;
+use crate::{START_MS, kill};
 
 /// The injected outcome of one call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum CallOutcome {
+pub enum CallOutcome {
     Succeeds,
     /// The call has no effect and returns an error.
     Fails,
@@ -29,18 +29,18 @@ pub(crate) enum CallOutcome {
 }
 
 /// Chooses each call's outcome by method name. May also modify the fixture or unwind.
-pub(crate) type CallHook = Arc<dyn Fn(&'static str) -> CallOutcome + Send + Sync>;
+pub type CallHook = Arc<dyn Fn(&'static str) -> CallOutcome + Send + Sync>;
 
 /// Inspects every submitted transaction before the daemon processes it.
-pub(crate) type Inspector = Arc<dyn Fn(&[u8]) + Send + Sync>;
+pub type Inspector = Arc<dyn Fn(&[u8]) + Send + Sync>;
 
 #[derive(Clone)]
-pub(crate) struct FakeDaemon {
-    pub(crate) chain: Arc<Mutex<FakeChain>>,
+pub struct FakeDaemon {
+    pub chain: Arc<Mutex<FakeChain>>,
     /// The chain of a second daemon, which is only used for cross-checks.
-    pub(crate) second: Option<Arc<Mutex<FakeChain>>>,
-    pub(crate) call_hook: CallHook,
-    pub(crate) inspector: Inspector,
+    pub second: Option<Arc<Mutex<FakeChain>>>,
+    pub call_hook: CallHook,
+    pub inspector: Inspector,
 }
 
 impl FakeDaemon {
@@ -231,47 +231,47 @@ fn describe(block: &FakeBlock, topoheight: u64) -> ChainBlock {
 
 /// The fake wallet's state and injected faults.
 #[derive(Default)]
-pub(crate) struct WalletState {
-    pub(crate) salt: u64,
-    pub(crate) rejected_payees: BTreeSet<String>,
+pub struct WalletState {
+    pub salt: u64,
+    pub rejected_payees: BTreeSet<String>,
     /// Payees that trigger a fault.
-    pub(super) faults: BTreeMap<String, (Method, Fault)>,
+    pub faults: BTreeMap<String, (Method, Fault)>,
     /// The method hangs for more than this number of transfers.
-    pub(super) transfers_max: Option<(Method, usize)>,
+    pub transfers_max: Option<(Method, usize)>,
     /// If set, every build fails with this error kind.
-    pub(crate) build_error: Option<&'static str>,
+    pub build_error: Option<&'static str>,
     /// The spendable amount, if less than the balance. Spending more fails as in the official
     /// wallet.
-    pub(crate) funds: Option<u64>,
+    pub funds: Option<u64>,
     /// Overrides the wallet's address.
-    pub(crate) address: Option<String>,
-    pub(crate) is_offline: bool,
-    pub(crate) lag: u64,
+    pub address: Option<String>,
+    pub is_offline: bool,
+    pub lag: u64,
     /// An amount subtracted from the reported balance.
-    pub(crate) shortfall: u64,
+    pub shortfall: u64,
     /// The balance and nonce of an abandoned branch, reported until a rescan.
-    pub(crate) stale: Option<(u64, u64)>,
+    pub stale: Option<(u64, u64)>,
     /// The wallet's daemon is still on that branch, so a rescan does not help.
-    pub(crate) stays_stale: bool,
-    pub(crate) rescans: u32,
+    pub stays_stale: bool,
+    pub rescans: u32,
     /// The history lacks transactions below this topoheight.
-    pub(crate) history_from: u64,
+    pub history_from: u64,
     /// Number of builds since the cache was cleared. Must never exceed one.
-    pub(crate) cached: u32,
+    pub cached: u32,
     /// Corrupts each built transaction.
-    pub(crate) corrupt: Option<fn(&mut BuiltTransaction)>,
-    pub(crate) builds: u32,
+    pub corrupt: Option<fn(&mut BuiltTransaction)>,
+    pub builds: u32,
     /// Every call hangs.
-    pub(crate) hangs: bool,
+    pub hangs: bool,
     /// An amount added to the fee estimate.
-    pub(crate) extra_fee: u64,
+    pub extra_fee: u64,
 }
 
 #[derive(Clone)]
-pub(crate) struct FakeWallet {
-    pub(crate) chain: Arc<Mutex<FakeChain>>,
-    pub(crate) state: Arc<Mutex<WalletState>>,
-    pub(crate) call_hook: CallHook,
+pub struct FakeWallet {
+    pub chain: Arc<Mutex<FakeChain>>,
+    pub state: Arc<Mutex<WalletState>>,
+    pub call_hook: CallHook,
 }
 
 fn spent_to((address, amount_atomic): &(String, u64)) -> SpentTransfer {
@@ -284,7 +284,7 @@ fn spent_to((address, amount_atomic): &(String, u64)) -> SpentTransfer {
     }
 }
 
-pub(crate) const fn fee(transfers: usize) -> u64 {
+pub const fn fee(transfers: usize) -> u64 {
     100 + 10 * transfers as u64
 }
 

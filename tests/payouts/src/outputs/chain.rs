@@ -7,72 +7,74 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use raftpool_coin_traits::payout::*;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_ledger::coin::{CoinId, CoinParams, Currency};
+use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::view::Payout;
 
-use super::isolation::{Fault, inject_fault};
+use super::faults::{Fault, inject_fault};
+use super::rules::{Output, OutputRules, SimpleRules};
 
-pub(super) const STABILITY: u64 = 20;
-const ADDRESSES: [&str; 2] = ["pool", "new-pool"];
-pub(super) const PARAMS: CoinParams = CoinParams {
-    id: CoinId::new(2),
-    currency: Currency::new("OUT", 12).unwrap(),
-    payees_max: 3,
-    open_payouts_max: 4,
-    ..CoinParams::DEFAULT
-};
+pub const STABILITY: u64 = 20;
 
-pub(super) fn id(number: u64) -> [u8; 32] {
+pub fn id(number: u64) -> [u8; 32] {
     let mut id = [0; 32];
     id[..8].copy_from_slice(&number.to_be_bytes());
     id
 }
 
+/// Returns the transaction or block that created an output.
+fn origin(mut output: Input) -> [u8; 32] {
+    output[8] = 0;
+    output
+}
+
 #[derive(Clone)]
-pub(super) struct Tx {
-    pub(super) hash: [u8; 32],
-    pub(super) inputs: Vec<Input>,
-    pub(super) transfers: Vec<(String, u64)>,
-    pub(super) fee: u64,
-    change: u64,
+pub struct Tx {
+    pub hash: [u8; 32],
+    pub inputs: Vec<Input>,
+    pub transfers: Vec<(String, u64)>,
+    pub fee: u64,
+    /// The amounts that return to the wallet.
+    change: Vec<u64>,
 }
 
 #[derive(Clone, Default)]
-pub(super) struct FakeChainState {
-    pub(super) height: u64,
+pub struct FakeChainState {
+    pub height: u64,
     serial: u64,
     /// Unlocked outputs received from blocks.
     received: Vec<(Input, u64)>,
     received_at: BTreeMap<Input, u64>,
     /// The height at which the ledger was created. Blocks are two minutes apart.
-    pub(super) created_height: u64,
+    pub created_height: u64,
     built: Vec<Tx>,
-    pub(super) mempool: Vec<Tx>,
-    pub(super) executed: Vec<(Tx, u64)>,
+    pub mempool: Vec<Tx>,
+    pub executed: Vec<(Tx, u64)>,
     /// Daemons reject these transactions. One that is already in the mempool stays there.
-    pub(super) rejected: BTreeSet<[u8; 32]>,
+    pub rejected: BTreeSet<[u8; 32]>,
     /// The daemon denies evictions.
-    pub(super) is_restricted: bool,
+    pub is_restricted: bool,
     /// Blocks leave out the transactions that pay this address.
-    pub(super) censored: Option<String>,
-    pub(super) ignores_binding: bool,
+    pub censored: Option<String>,
+    pub ignores_binding: bool,
     /// The wallet denies that it has this output, and never selects it.
-    pub(super) withheld: Option<Input>,
+    pub withheld: Option<Input>,
     /// Payees that cause wallet failures.
-    pub(super) faults: BTreeMap<String, Fault>,
+    pub faults: BTreeMap<String, Fault>,
     /// Number of queries for whether an output is spent.
-    pub(super) anchor_queries: u64,
+    pub anchor_queries: u64,
+    /// The transactions whose execution was queried.
+    pub polled: BTreeSet<[u8; 32]>,
     /// The wallet reports a fee that exceeds its estimate by this amount.
-    pub(super) surcharge: u64,
+    pub surcharge: u64,
     /// The number of the pool's current wallet, and of the wallet that owns each output.
-    pub(super) wallet: u64,
+    pub wallet: u64,
     owners: BTreeMap<Input, u64>,
     /// The heights above which the chain was replaced, each with a number for the new blocks.
     forks: Vec<(u64, u64)>,
 }
 
 impl FakeChainState {
-    pub(super) fn receive(&mut self, amount: u64) -> [u8; 32] {
+    pub fn receive(&mut self, amount: u64) -> [u8; 32] {
         self.serial += 1;
         self.owners.insert(id(self.serial), self.wallet);
         self.received.push((id(self.serial), amount));
@@ -80,13 +82,13 @@ impl FakeChainState {
         id(self.serial)
     }
 
-    pub(super) fn undo_receipt(&mut self, input: Input) {
+    pub fn undo_receipt(&mut self, input: Input) {
         self.received.retain(|(other, _)| *other != input);
         self.received_at.remove(&input);
     }
 
     /// Replaces all blocks above `height`, however stable, with more empty ones.
-    pub(super) fn fork(&mut self, height: u64) {
+    pub fn fork(&mut self, height: u64) {
         self.received_at.retain(|_, at| *at <= height);
         self.received.retain(|(input, _)| self.received_at.contains_key(input));
         self.executed.retain(|(_, at)| *at <= height);
@@ -97,7 +99,7 @@ impl FakeChainState {
     }
 
     /// Makes an earlier branch the longest.
-    pub(super) fn switch_to(&mut self, branch: Self) {
+    pub fn switch_to(&mut self, branch: Self) {
         self.received = branch.received;
         self.received_at = branch.received_at;
         self.executed = branch.executed;
@@ -113,8 +115,8 @@ impl FakeChainState {
     }
 
     /// Returns the height at which an output was created or a transaction was executed.
-    pub(super) fn height_of(&self, hash: &[u8; 32]) -> Option<u64> {
-        let executed = self.executed.iter().find(|(tx, _)| tx.hash == *hash);
+    pub fn height_of(&self, hash: &[u8; 32]) -> Option<u64> {
+        let executed = self.executed.iter().find(|(tx, _)| tx.hash == origin(*hash));
         let received_at = self.received_at.get(hash).copied();
         received_at.or(executed.map(|(_, at)| *at))
     }
@@ -126,12 +128,29 @@ impl FakeChainState {
             && inputs.any(|input| self.height_of(input) >= Some(restore_height))
     }
 
-    /// Returns the unspent outputs visible to a wallet with this restore height, with their amounts
-    /// and heights.
-    fn outputs_since(&self, restore_height: u64) -> Vec<(Input, u64, u64)> {
-        let with_height = |(input, amount)| Some((input, amount, self.height_of(&input)?));
-        let all = self.outputs(0).into_iter().filter_map(with_height);
-        all.filter(|(_, _, at)| *at >= restore_height).collect()
+    /// Returns the unspent outputs that a wallet with this restore height sees. The first change
+    /// output of a transaction is identified by its hash.
+    pub fn outputs(&self, restore_height: u64) -> Vec<Output> {
+        let mut outputs = Vec::from_iter(self.received.iter().map(|&(id, amount_atomic)| Output {
+            id,
+            amount_atomic,
+            height: self.received_at[&id],
+            is_change: false,
+        }));
+        for (tx, height) in &self.executed {
+            for (&amount_atomic, position) in tx.change.iter().zip(0..) {
+                let mut id = tx.hash;
+                id[8] = position;
+                outputs.push(Output { id, amount_atomic, height: *height, is_change: true });
+            }
+        }
+        let spent = BTreeSet::from_iter(self.executed.iter().flat_map(|(tx, _)| &tx.inputs));
+        outputs.retain(|it| {
+            self.owners[&origin(it.id)] == self.wallet
+                && it.height >= restore_height
+                && !spent.contains(&it.id)
+        });
+        outputs
     }
 
     fn block_at(&self, height: u64, miner: &str) -> ChainBlock {
@@ -153,32 +172,32 @@ impl FakeChainState {
         self.executed.iter().any(|(tx, _)| tx.inputs.contains(input))
     }
 
-    /// Returns the unspent outputs that are at least `age` blocks old. A change output is
-    /// identified by its transaction's hash.
-    pub(super) fn outputs(&self, age: u64) -> Vec<(Input, u64)> {
-        let old = self.executed.iter().filter(|(_, at)| at + age <= self.height);
-        let all = self.received.iter().copied().chain(old.map(|(tx, _)| (tx.hash, tx.change)));
-        all.filter(|(input, _)| self.owners[input] == self.wallet && !self.is_spent(input))
-            .collect()
+    /// Builds a transaction by hand.
+    pub fn build(&mut self, inputs: Vec<Input>, transfers: Vec<(String, u64)>) -> Option<Tx> {
+        self.build_by(&SimpleRules, inputs, transfers, Vec::new())
     }
 
-    pub(super) fn build(
+    /// `change` has the amounts of the wallet's transfers to itself, and gets the remainder.
+    fn build_by(
         &mut self,
+        rules: &dyn OutputRules,
         inputs: Vec<Input>,
         transfers: Vec<(String, u64)>,
+        mut change: Vec<u64>,
     ) -> Option<Tx> {
         inputs.iter().try_for_each(|input| self.height_of(input).map(drop))?;
-        let outputs = self.outputs(0).into_iter().filter(|(it, _)| inputs.contains(it));
-        let funds: u64 = outputs.map(|(_, amount)| amount).sum();
-        let fee = fee_of(&inputs);
-        let change = funds.checked_sub(fee + transfers.iter().map(|it| it.1).sum::<u64>())?;
+        let outputs = self.outputs(0).into_iter().filter(|it| inputs.contains(&it.id));
+        let funds: u64 = outputs.map(|it| it.amount_atomic).sum();
+        let fee = rules.fee_atomic(inputs.len(), transfers.len() + change.len());
+        let sent: u64 = transfers.iter().map(|it| &it.1).chain(&change).sum();
+        change.push(funds.checked_sub(fee + sent)?);
         self.serial += 1;
         self.owners.insert(id(self.serial), self.wallet);
         self.built.push(Tx { hash: id(self.serial), inputs, transfers, fee, change });
         self.built.last().cloned()
     }
 
-    pub(super) fn submit(&mut self, hash: [u8; 32]) -> SubmitStatus {
+    pub fn submit(&mut self, hash: [u8; 32]) -> SubmitStatus {
         let tx = self.built.iter().find(|tx| tx.hash == hash).unwrap().clone();
         let known = self.mempool.iter().chain(self.executed.iter().map(|(tx, _)| tx));
         let mut conflicts =
@@ -197,7 +216,7 @@ impl FakeChainState {
         }
     }
 
-    pub(super) fn mine(&mut self, blocks: u64) {
+    pub fn mine(&mut self, blocks: u64) {
         let is_left_out = |tx: &Tx| {
             self.rejected.contains(&tx.hash)
                 || tx.transfers.iter().any(|it| Some(&it.0) == self.censored.as_ref())
@@ -209,20 +228,35 @@ impl FakeChainState {
     }
 }
 
-fn fee_of(inputs: &[Input]) -> u64 {
-    100 + 50 * inputs.len().max(1) as u64
+/// The chain, with its daemon and one of its wallets.
+#[derive(Clone)]
+pub struct FakeChain {
+    pub state: Arc<Mutex<FakeChainState>>,
+    rules: Arc<dyn OutputRules>,
+    restore_height: u64,
 }
 
-/// The chain, and the restore height of the wallet.
-#[derive(Clone, Default)]
-pub(super) struct FakeChain(pub(super) Arc<Mutex<FakeChainState>>, pub(super) u64);
-
 impl FakeChain {
+    pub fn new(rules: impl OutputRules + 'static) -> Self {
+        Self { state: Arc::default(), rules: Arc::new(rules), restore_height: 0 }
+    }
+
+    /// Returns the coin of a node whose own wallet has the first restore height, and whose peers'
+    /// wallets have the others.
+    pub fn coin(&self, restore_heights: &[u64]) -> PayoutCoin {
+        let mut wallets = restore_heights.iter().map(|&restore_height| -> Arc<dyn Wallet> {
+            Arc::new(Self { restore_height, ..self.clone() })
+        });
+        let (wallet, peers) = (wallets.next(), Vec::from_iter(wallets));
+        let peer_wallets = Arc::new(move || peers.clone());
+        PayoutCoin { chain: Arc::new(self.clone()), wallet, peer_wallets }
+    }
+
     fn with<'a, T: Send + 'a, E: Send + 'a>(
         &self,
         call: impl FnOnce(&mut FakeChainState) -> T,
     ) -> BoxFuture<'a, Result<T, E>> {
-        Box::pin(std::future::ready(Ok(call(&mut self.0.lock()))))
+        Box::pin(std::future::ready(Ok(call(&mut self.state.lock()))))
     }
 }
 
@@ -248,7 +282,7 @@ impl Daemon for FakeChain {
         self.with(|state| {
             let (_, reward) = state.received.iter().find(|(input, _)| *input == hash)?;
             let mut block =
-                state.block_at(state.received_at[&hash], ADDRESSES[state.owners[&hash] as usize]);
+                state.block_at(state.received_at[&hash], self.rules.address(state.owners[&hash]));
             block.ordered.as_mut()?.miner_reward_atomic = *reward;
             Some(block)
         })
@@ -264,6 +298,7 @@ impl Daemon for FakeChain {
 
     fn execution(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<Execution>, DaemonError>> {
         self.with(|state| {
+            state.polled.insert(hash);
             let at = state.height_of(&hash)?;
             Some(Execution { block_hash: state.block_hash(at), topoheight: at })
         })
@@ -285,7 +320,7 @@ impl OutputSource for FakeChain {
 
 impl PayoutChain for FakeChain {
     fn params(&self) -> CoinParams {
-        PARAMS
+        self.rules.params()
     }
 
     fn network(&self) -> String {
@@ -293,7 +328,7 @@ impl PayoutChain for FakeChain {
     }
 
     fn pool_address(&self) -> &str {
-        ADDRESSES[self.0.lock().wallet as usize]
+        self.rules.address(self.state.lock().wallet)
     }
 
     fn unverified_fees_max_atomic(&self) -> u64 {
@@ -332,7 +367,7 @@ impl PayoutChain for FakeChain {
     }
 
     fn evict(&self, hash: [u8; 32]) -> Option<BoxFuture<'_, Result<(), DaemonError>>> {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         if state.is_restricted {
             let error =
                 DaemonError { message: "the daemon is restricted".into(), is_rejection: false };
@@ -347,18 +382,17 @@ impl PayoutChain for FakeChain {
     }
 
     fn payees_per_transaction(&self, payees: &[(String, u64)]) -> usize {
-        let shared = payees.iter().take_while(|it| !it.0.starts_with("alone"));
-        shared.count().max(1)
+        self.rules.payees_per_transaction(payees)
     }
 }
 
 impl Wallet for FakeChain {
     fn name(&self) -> String {
-        format!("wallet from height {}", self.1)
+        format!("wallet from height {}", self.restore_height)
     }
 
     fn address(&self) -> BoxFuture<'_, Result<String, WalletError>> {
-        self.with(|state| ADDRESSES[state.wallet as usize].into())
+        self.with(|state| self.rules.address(state.wallet).into())
     }
 
     fn is_online(&self) -> BoxFuture<'_, Result<bool, WalletError>> {
@@ -374,28 +408,33 @@ impl Wallet for FakeChain {
     }
 
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
-        self.with(|state| state.outputs_since(self.1).iter().map(|it| it.1).sum::<u64>())
+        self.with(|state| {
+            state.outputs(self.restore_height).iter().map(|it| it.amount_atomic).sum::<u64>()
+        })
     }
 
     fn has_history_entry(&self, entry: HistoryEntry) -> BoxFuture<'_, Result<bool, WalletError>> {
         self.with(|state| match entry.kind {
-            EntryKind::Spend => (state.executed.iter())
-                .any(|(tx, _)| tx.hash == entry.hash && state.is_seen_spending(tx, self.1)),
-            EntryKind::Reward | EntryKind::Income => state.height_of(&entry.hash) >= Some(self.1),
+            EntryKind::Spend => (state.executed.iter()).any(|(tx, _)| {
+                tx.hash == entry.hash && state.is_seen_spending(tx, self.restore_height)
+            }),
+            EntryKind::Reward | EntryKind::Income => {
+                state.height_of(&entry.hash) >= Some(self.restore_height)
+            }
         })
     }
 
     fn oldest_output(&self) -> BoxFuture<'_, Result<Option<([u8; 32], u64)>, WalletError>> {
         self.with(|state| {
-            let outputs = state.outputs_since(self.1).into_iter();
-            outputs.map(|it| (it.0, it.2)).min_by_key(|it| it.1)
+            let outputs = state.outputs(self.restore_height).into_iter();
+            outputs.map(|it| (origin(it.id), it.height)).min_by_key(|it| it.1)
         })
     }
 
     fn has_output(&self, output: Input) -> BoxFuture<'_, Result<bool, WalletError>> {
         self.with(|state| {
             state.withheld != Some(output)
-                && state.outputs_since(self.1).iter().any(|it| it.0 == output)
+                && state.outputs(self.restore_height).iter().any(|it| it.id == output)
         })
     }
 
@@ -414,7 +453,7 @@ impl Wallet for FakeChain {
         };
         self.with(|state| {
             let executed = state.executed.iter();
-            let seen = executed.filter(|(tx, _)| state.is_seen_spending(tx, self.1));
+            let seen = executed.filter(|(tx, _)| state.is_seen_spending(tx, self.restore_height));
             Vec::from_iter(seen.map(spend))
         })
     }
@@ -425,7 +464,8 @@ impl Wallet for FakeChain {
         inputs: &'a [Input],
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
         let payees = transfers.iter().map(|it| it.0.clone()).collect();
-        Box::pin(async move { inject_fault(self, true, payees).await.map(|()| fee_of(inputs)) })
+        let fee_atomic = self.rules.fee_atomic(inputs.len(), transfers.len());
+        Box::pin(async move { inject_fault(self, true, payees).await.map(|()| fee_atomic) })
     }
 
     fn build<'a>(
@@ -433,24 +473,27 @@ impl Wallet for FakeChain {
         payout: &'a Payout,
         _: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
-        let mut state = self.0.lock();
+        let mut state = self.state.lock();
         let surcharge = state.surcharge;
         let mut inputs = payout.inputs.clone();
         if state.ignores_binding {
-            let mut others = Vec::from_iter(state.outputs(0).iter().map(|it| it.0));
+            let mut others = Vec::from_iter(state.outputs(0).iter().map(|it| it.id));
             others.retain(|input| !inputs.contains(input));
             let turn = state.serial as usize % others.len();
             others.rotate_left(turn);
             inputs = others[..inputs.len()].to_vec();
         }
         let transfers = payout.payees.iter().map(|it| (it.address.clone(), it.transfer_atomic));
-        let signed = state.build(inputs, transfers.collect()).map(|tx| SignedTransaction {
-            tx_hash: tx.hash,
-            bytes: tx.hash.to_vec(),
-            fee_atomic: tx.fee + surcharge,
-            reference_topoheight: 0,
-            inputs: tx.inputs,
-            coin_data: b"key".to_vec(),
+        let own = self.rules.own_transfers_atomic(payout, &state.outputs(0));
+        let signed = state.build_by(&*self.rules, inputs, transfers.collect(), own).map(|tx| {
+            SignedTransaction {
+                tx_hash: tx.hash,
+                bytes: tx.hash.to_vec(),
+                fee_atomic: tx.fee + surcharge,
+                reference_topoheight: 0,
+                inputs: tx.inputs,
+                coin_data: b"key".to_vec(),
+            }
         });
         let payees = payout.payees.iter().map(|it| it.address.clone()).collect();
         Box::pin(async move {
@@ -464,10 +507,17 @@ impl Wallet for FakeChain {
         request: InputRequest<'a>,
     ) -> BoxFuture<'a, Result<Selection, WalletError>> {
         self.with(|state| {
-            let mut outputs = state.outputs(STABILITY);
-            outputs.retain(|it| state.withheld != Some(it.0));
-            request.largest_first(outputs, 8)
+            let mut outputs = state.outputs(0);
+            outputs.retain(|it| state.withheld != Some(it.id));
+            self.rules.select_inputs(request, &outputs, state.height)
         })
+    }
+
+    fn capacity<'a>(
+        &'a self,
+        taken: &'a BTreeSet<Input>,
+    ) -> BoxFuture<'a, Result<Capacity, WalletError>> {
+        self.with(|state| self.rules.capacity(&state.outputs(0), taken, state.height))
     }
 
     fn pending_inputs(&self) -> BoxFuture<'_, Result<Vec<Input>, WalletError>> {
