@@ -1,17 +1,21 @@
-//! Compares the ledger with the chain and the wallet (guarantee P4). Nothing is proposed here.
+//! Compares the ledger with the chain and the wallet (guarantee P4), for both the periodic audit
+//! and an operator's repair. Nothing is proposed here.
 //!
-//! | Module | Check |
+//! [`observe`] reads the evidence, and [`compare`] derives the differences from it.
+//!
+//! | Module | Evidence |
 //! |---|---|
-//! | `finality` | The newest settled blocks and confirmed payouts are still on the chain |
-//! | `spends` | The ledger knows every transaction that the wallet has sent |
-//! | `funds` | The wallet's balance equals the ledger's accounts |
+//! | `finality` | Whether the newest settled blocks and confirmed payouts are still on the chain |
+//! | `history` | The transactions that the wallet has sent and the ledger has not confirmed |
+//! | `funds` | The wallet's balance, and what the ledger expects of it |
 //!
-//! The last two mean nothing while the ledger follows another branch than the wallet, so they wait
-//! until the findings of the first are repaired.
+//! Evidence that is incomplete or in flux is an `Err`, which means "unknown" and never yields a
+//! difference. Each part is also unknown while the one before it is: a history means nothing while
+//! the ledger follows another branch, and a balance means nothing without the history.
 
 pub(crate) mod finality;
 pub(crate) mod funds;
-pub(crate) mod spends;
+pub(crate) mod history;
 
 use raftpool_ledger::command::{Difference, DifferenceKind};
 
@@ -21,59 +25,66 @@ use crate::driver::snapshot::LedgerSnapshot;
 use crate::wait_reason::WaitReason;
 use finality::Finality;
 use funds::Funds;
-use spends::Spends;
+use history::History;
 
-/// The result of one audit.
-pub(crate) struct Audit {
+/// How much evidence is read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Depth {
+    /// Enough to notice a difference, from any node's wallet.
+    Recent,
+    /// Enough to record it, from this node's wallet.
+    All,
+}
+
+/// What the chain and the wallet show.
+pub(crate) struct Evidence {
     /// Final blocks and payouts that the chain has dropped.
     pub(crate) lost: Vec<Difference>,
-    pub(crate) spends: Result<Spends, WaitReason>,
+    pub(crate) history: Result<History, WaitReason>,
     pub(crate) wallet: Result<(PoolWallet, Funds), WaitReason>,
 }
 
-impl Audit {
-    /// Fails if the daemons cannot tell what is still on the chain.
-    pub(crate) async fn run(
-        ctx: &Context,
-        snapshot: &LedgerSnapshot,
-        tip: &Tip,
-        finality: &mut Finality,
-    ) -> Result<Self, WaitReason> {
-        let lost = finality.find_lost(ctx, snapshot).await?;
-        if !lost.is_empty() {
-            return Ok(Self {
-                lost,
-                spends: Err(WaitReason::Reorganized),
-                wallet: Err(WaitReason::Reorganized),
-            });
-        }
-        let wallet = ctx.trusted_wallet(tip.topoheight).await;
-        let spends = Spends::find(ctx, snapshot, tip, wallet.as_ref()).await;
-        let wallet = async {
-            spends.as_ref().map_err(Clone::clone)?;
-            let wallet = wallet?;
-            let funds = Funds::read(ctx, snapshot, &wallet).await?;
-            Ok((wallet, funds))
-        };
-        Ok(Self { lost, wallet: wallet.await, spends })
+/// Reads the evidence. Fails if the daemons cannot tell what is still on the chain.
+pub(crate) async fn observe(
+    ctx: &Context,
+    snapshot: &LedgerSnapshot,
+    tip: &Tip,
+    depth: Depth,
+    finality: &mut Finality,
+) -> Result<Evidence, WaitReason> {
+    let lost = finality.find_lost(ctx, snapshot).await?;
+    if !lost.is_empty() {
+        let unknown = WaitReason::Reorganized;
+        return Ok(Evidence { lost, history: Err(unknown.clone()), wallet: Err(unknown) });
     }
+    let wallet = match depth {
+        Depth::Recent => ctx.trusted_wallet(tip.topoheight).await,
+        Depth::All => ctx.own_trusted_wallet(tip.topoheight).await,
+    };
+    let history = History::read(ctx, snapshot, tip, depth, wallet.as_ref()).await;
+    let wallet = async {
+        let history = history.as_ref().map_err(Clone::clone)?;
+        history.gaps.first().cloned().map_or(Ok(()), Err)?;
+        let wallet = wallet?;
+        let funds = Funds::read(ctx, snapshot, &wallet, history.unknown_atomic(), depth).await?;
+        Ok((wallet, funds))
+    };
+    Ok(Evidence { lost, wallet: wallet.await, history })
+}
 
-    pub(crate) fn differences(&self) -> Vec<Difference> {
-        let mut differences = self.lost.clone();
-        if let Ok(spends) = &self.spends {
-            differences.extend_from_slice(&spends.unknown);
-            if let Ok((_, funds)) = &self.wallet {
-                differences.extend(funds.differences(&spends.unknown));
-            }
-        }
-        differences
-    }
+/// Returns the differences that the evidence proves.
+pub(crate) fn compare(evidence: &Evidence) -> Vec<Difference> {
+    let spends = evidence.history.iter().flat_map(History::differences);
+    let funds = evidence.wallet.iter().flat_map(|(_, funds)| funds.differences());
+    evidence.lost.iter().cloned().chain(spends).chain(funds).collect()
+}
 
-    /// Returns whether this audit would have found a difference of this kind.
+impl Evidence {
+    /// Returns whether a difference of this kind would have been found.
     pub(crate) fn has_checked(&self, kind: DifferenceKind) -> bool {
         match kind {
             DifferenceKind::LostBlock | DifferenceKind::LostPayout => true,
-            DifferenceKind::UnknownSpend => self.spends.is_ok(),
+            DifferenceKind::UnknownSpend => self.history.is_ok(),
             _ => self.wallet.is_ok(),
         }
     }

@@ -47,8 +47,9 @@
 //! | `driver::abandoned` | Charges the payees when an abandoned payout executes later |
 //! | `settler::distribution` | Distributes a block with more than 1,024 miners in several steps |
 //! | `chain` | The rules for trusting daemons and choosing wallets |
-//! | `audit`, `driver::auditing` | Compare the ledger with the chain and the wallet, and report the differences |
-//! | `reconciliation` | Prepares the repair of those differences, and accounts for every wallet transaction from the start of the pool's history (`wallet_start`) |
+//! | `audit` | Reads the evidence of the chain and the wallet, and derives its differences from the ledger |
+//! | `driver::auditing` | Runs the audit, reports the differences and pauses payouts |
+//! | `reconciliation` | Plans their repair from the same evidence, read from the start of the pool's history (`wallet_start`) |
 //! | `reconciliation::payees` | Classifies each payee as certain, guessed or unknown |
 //!
 //! # Invariants
@@ -60,6 +61,7 @@
 //!   unreachable.
 //! - A block that pays another address never becomes final and raises an alarm, unless it was recorded
 //!   before a move to another wallet.
+//! - Evidence that is incomplete or in flux is unknown, and never a difference.
 //! - The scanner's findings never move funds.
 //! - A wallet's balance and history are used only if they agree with the ledger (`wallet_trust`).
 
@@ -79,6 +81,7 @@ mod settler;
 // Chain and wallet queries.
 mod audit;
 mod chain;
+mod legacy;
 mod past_recipients;
 mod reconciliation;
 mod wallet_move;

@@ -3,24 +3,18 @@
 //!
 //! Lost blocks and payouts are reversed first, and alone. The next run compares the wallet.
 //!
-//! The chain provides the number of irreversibly used nonces and the position of each execution.
-//! The wallet's history provides the transaction that used each nonce and its payees. The result is
-//! complete only if both account for every nonce; otherwise the gaps are reported as problems.
+//! The evidence and the differences are the audit's. `repair` and `payees` plan from them, without
+//! querying anything.
 
-mod outputs;
 mod payees;
 mod repair;
 
-use std::collections::BTreeMap;
+use raftpool_coin_traits::payout::Slots;
+use raftpool_ledger::command::{Difference, ExecutedSpend};
 
-use raftpool_coin_traits::payout::{Slots, Tip, Wallet, WalletSpend};
-use raftpool_ledger::command::{Difference, DifferenceKind, ExecutedSpend};
-
-use crate::audit::finality::Finality;
-use crate::audit::funds::Funds;
-use crate::audit::spends::{first_nonce, to_difference, unrecorded};
-use crate::chain::PoolWallet;
-use crate::chain::slots::Nonces;
+use crate::audit::finality::{Finality, doubts};
+use crate::audit::history::nonces::NonceRange;
+use crate::audit::{Depth, compare, observe};
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::settler::await_settlement;
@@ -69,203 +63,64 @@ pub(crate) async fn reconcile(
     statements: &Statements,
 ) -> Result<Reconciliation, WaitReason> {
     let snapshot = LedgerSnapshot::current(ctx).await?;
-    let chain = &ctx.chain;
+    let wallet = ctx.chain.wallet.as_ref().ok_or(WaitReason::NoWallet)?;
     let mut report = Reconciliation {
+        wallet_atomic: wallet.balance_atomic().await.map_err(WaitReason::wallet("balance"))?,
         owed_atomic: snapshot.owed_atomic(),
         is_paused: snapshot.paused.is_some(),
         ..Reconciliation::default()
     };
-    if let Slots::Nonces(account) = chain.coin.slots() {
-        report.ledger_nonce = match snapshot.open.first() {
-            // Earlier versions cannot record a nonce below the open payout's.
-            Some(open) if !snapshot.has_repairs => open.nonce,
-            Some(open) => open.nonce.min(first_nonce(ctx, &snapshot).await?),
-            None => first_nonce(ctx, &snapshot).await?,
-        };
-        Nonces { top: report.top_nonce, stable: report.stable_nonce } =
-            Nonces::read(account).await?;
-    }
-    // Read after the nonces, so that every execution they reflect is below this tip or unstable.
-    let tip = chain.daemons.info().await.map_err(WaitReason::daemon("info"))?.tip;
-    report.stable_height = tip.stable_height;
-    report.stable_topoheight = tip.stable_topoheight;
-    let wallet = chain.wallet.clone().ok_or(WaitReason::NoWallet)?;
-    let found = wallet.address().await.map_err(WaitReason::wallet("address"))?;
-    if found != chain.pool() {
-        let wanted = chain.pool().to_owned();
-        return Err(WaitReason::WalletAddress { found, wanted });
-    }
-    report.wallet_atomic = wallet.balance_atomic().await.map_err(WaitReason::wallet("balance"))?;
-    match Finality::default().find_lost(ctx, &snapshot).await {
-        Ok(lost) if lost.is_empty() => {}
-        Ok(lost) => {
-            report.plan_reversals(chain, lost, statements).await;
-            return Ok(report);
-        }
-        Err(reason) => report.problems.push(reason.to_string()),
+    if let Slots::Nonces(account) = ctx.chain.coin.slots() {
+        let NonceRange { first, chain, .. } = NonceRange::read(ctx, &snapshot, account).await?;
+        (report.ledger_nonce, report.stable_nonce, report.top_nonce) =
+            (first, chain.stable, chain.top);
     }
     if statements.surplus_atomic > 0 {
         // A stale balance must not be recorded as a deposit.
-        chain.rescans.hurry(ctx.config.wallet_timeout);
+        ctx.chain.rescans.hurry(ctx.config.wallet_timeout);
     }
-    report.problems.extend(wallet_problems(ctx, wallet.as_ref(), &tip).await?);
-    report.report_pending_state(ctx, &tip).await?;
-    report.match_history(ctx, &snapshot, wallet.as_ref(), statements).await?;
-    if report.problems.is_empty() {
-        let funds = Funds::read(ctx, &snapshot, &PoolWallet::new(chain.clone(), wallet)).await?;
-        let mut found = funds.differences(&report.differences);
-        match funds.with_new_blocks(ctx, &snapshot).await {
-            Ok(funds) => found = funds.differences(&report.differences),
-            Err(reason) => {
-                found.retain(|it| it.kind() != DifferenceKind::Surplus);
-                report.problems.extend((statements.surplus_atomic > 0).then(|| reason.to_string()));
-            }
-        }
-        report.differences.extend(found);
-        report.plan_balance(chain.currency, statements);
+    match report.prepare(ctx, &snapshot, statements).await {
+        Ok(()) => {}
+        // Waiting does not help with these.
+        Err(
+            reason @ (WaitReason::Ledger(_)
+            | WaitReason::Daemon { .. }
+            | WaitReason::Wallet { .. }
+            | WaitReason::WalletAddress { .. }),
+        ) => return Err(reason),
+        Err(reason) => report.problems.push(reason.to_string()),
     }
     Ok(report)
 }
 
-/// Checks that the wallet is online, synced and consistent with the ledger. Otherwise its balance
-/// and history are unreliable.
-async fn wallet_problems(
-    ctx: &Context,
-    wallet: &dyn Wallet,
-    tip: &Tip,
-) -> Result<Vec<String>, WaitReason> {
-    let is_online = wallet.is_online().await;
-    if !is_online.map_err(WaitReason::wallet("is online"))? {
-        return Ok(vec![WaitReason::WalletOffline.to_string()]);
-    }
-    let seen = wallet.topoheight().await;
-    let seen = seen.map_err(WaitReason::wallet("topoheight"))?;
-    if seen.abs_diff(tip.topoheight) <= ctx.config.wallet_lag_max {
-        let problem = crate::wallet_trust::check(ctx, wallet).await.err();
-        return Ok(Vec::from_iter(problem.map(|it| it.to_string())));
-    }
-    let behind = WaitReason::WalletBehind {
-        position: ctx.chain.coin.position_name(),
-        wallet: seen,
-        daemon: tip.topoheight,
-    };
-    Ok(vec![format!("{behind}: wait for the wallet to catch up")])
-}
-
 impl Reconciliation {
-    async fn match_history(
+    /// Fails if the evidence that the repair needs is unknown.
+    async fn prepare(
         &mut self,
         ctx: &Context,
         snapshot: &LedgerSnapshot,
-        wallet: &dyn Wallet,
         statements: &Statements,
     ) -> Result<(), WaitReason> {
-        let mut transfers = BTreeMap::new();
-        let unknown = if ctx.chain.has_outputs() {
-            let from = crate::wallet_start::find(ctx).await?.topoheight;
-            // Read before the history, so that a transaction executed in between appears in both
-            // rather than in neither.
-            let pending =
-                wallet.pending_inputs().await.map_err(WaitReason::wallet("pending outputs"))?;
-            let mut history = wallet.spends(from).await.map_err(WaitReason::wallet("history"))?;
-            history.retain(|spend| spend.topoheight >= from);
-            let unknown = unrecorded(ctx, &history)?;
-            self.match_outputs(ctx, &pending, history).await?;
-            unknown
-        } else {
-            let history = wallet.spends(self.ledger_nonce).await;
-            let mut history = history.map_err(WaitReason::wallet("history"))?;
-            history.retain(|spend| (self.ledger_nonce..self.stable_nonce).contains(&spend.nonce));
-            // Only here does every wallet with the pool's key know the payees.
-            transfers.extend(history.iter().map(|it| (it.hash.to_vec(), it.transfers.clone())));
-            let unknown = unrecorded(ctx, &history)?;
-            self.match_nonces(ctx, snapshot, history).await?;
-            unknown
-        };
-        self.differences.extend(unknown.iter().map(to_difference));
-        ctx.read(|view| self.assign_payees(view, &*ctx.chain.coin, &transfers, statements))
-    }
-
-    async fn report_pending_state(&mut self, ctx: &Context, tip: &Tip) -> Result<(), WaitReason> {
-        let waiting = await_settlement(ctx, tip, self.is_paused).await?;
-        if waiting > 0 {
-            self.problems.push(format!(
-                "{waiting} stable blocks are not settled yet: wait until they are settled, because \
-                 they count towards the balances that were paid"
-            ));
+        let chain = &ctx.chain;
+        let tip = chain.trusted_tip().await?;
+        (self.stable_height, self.stable_topoheight) = (tip.stable_height, tip.stable_topoheight);
+        let evidence = observe(ctx, snapshot, &tip, Depth::All, &mut Finality::default()).await?;
+        self.differences = compare(&evidence);
+        if !evidence.lost.is_empty() {
+            self.plan_reversals(evidence.lost, &doubts(chain), statements);
+            return Ok(());
         }
-        if self.top_nonce != self.stable_nonce {
-            self.problems.push(format!(
-                "a pool transaction is executed but not stable yet (next nonce {} at the chain \
-                 tip, {} at the stable topoheight): wait until it is stable",
-                self.top_nonce, self.stable_nonce
-            ));
+        let history = evidence.history?;
+        let transfers = self.plan_spends(history.spends, snapshot.has_repairs, chain.currency);
+        ctx.read(|view| self.assign_payees(view, &*chain.coin, &transfers, statements))?;
+        if !history.gaps.is_empty() {
+            self.problems.extend(history.gaps.iter().map(ToString::to_string));
+            return Ok(());
         }
-        if self.stable_nonce.max(self.top_nonce) < self.ledger_nonce {
-            self.problems.push(format!(
-                "the chain's next nonce is {}, but the ledger has used all nonces below {}: the \
-                 daemon is behind or on a different chain",
-                self.stable_nonce, self.ledger_nonce
-            ));
+        let (_, funds) = evidence.wallet?;
+        match await_settlement(ctx, &tip, self.is_paused).await? {
+            0 => self.plan_balance(&funds, chain.currency, statements),
+            blocks => Err(WaitReason::Unsettled(blocks)),
         }
-        Ok(())
-    }
-
-    /// Finds a transaction for every nonce that is used on the chain but not in the ledger.
-    async fn match_nonces(
-        &mut self,
-        ctx: &Context,
-        snapshot: &LedgerSnapshot,
-        history: Vec<WalletSpend>,
-    ) -> Result<(), WaitReason> {
-        let mut by_nonce: BTreeMap<u64, WalletSpend> = BTreeMap::new();
-        for spend in history {
-            by_nonce.insert(spend.nonce, spend);
-        }
-        for nonce in self.ledger_nonce..self.stable_nonce {
-            if nonce < snapshot.nonce_floor && snapshot.open.iter().all(|it| it.nonce != nonce) {
-                continue;
-            }
-            let Some(spend) = by_nonce.remove(&nonce) else {
-                self.problems.push(format!(
-                    "nonce {nonce} was used, but the wallet's history has no matching transaction: \
-                     rescan the wallet, then try again"
-                ));
-                continue;
-            };
-            let pays_nobody = spend.transfers.iter().all(|to| to.amount_atomic == 0);
-            if pays_nobody && !snapshot.has_repairs {
-                let what = spend.other_use.as_deref();
-                let nothing = format!("no {} transfer", ctx.chain.currency.symbol());
-                self.non_payments.push(format!(
-                    "nonce {nonce} was used by {} ({}), which made no payment: there is nothing to \
-                     record, but payouts will pause once for this nonce and must be resumed",
-                    hex::encode(spend.hash),
-                    what.unwrap_or(&nothing)
-                ));
-                continue;
-            }
-            let execution = ctx.chain.execution(spend.hash).await?;
-            let owner = ctx.read(|view| payees::owning_payout(view, &spend.hash))?;
-            let is_final = |at: u64| at <= self.stable_topoheight;
-            match execution.filter(|execution| is_final(execution.topoheight)) {
-                Some(execution) => self.spends.push(ExecutedSpend {
-                    nonce,
-                    tx_hash: spend.hash.to_vec(),
-                    fee_atomic: spend.fee_atomic,
-                    block_hash: execution.block_hash.to_vec(),
-                    topoheight: execution.topoheight,
-                    payees: owner.as_ref().map(payees::payees_of).unwrap_or_default(),
-                    is_written_off: pays_nobody,
-                    ..ExecutedSpend::default()
-                }),
-                None => self.problems.push(format!(
-                    "the wallet reports that {} used nonce {nonce}, but no daemon reports it as \
-                     executed and stable: wait, or rescan the wallet",
-                    hex::encode(spend.hash)
-                )),
-            }
-        }
-        Ok(())
     }
 }

@@ -130,6 +130,26 @@ pub(crate) enum WaitReason {
     NonceGap { payout_id: u64, free: u64 },
     #[error("nonce {0} was used by a transaction that is not in the ledger")]
     SlotTaken(u64),
+    #[error(
+        "nonce {0} was used, but the wallet's history has no matching transaction: rescan the \
+         wallet, then try again"
+    )]
+    NonceUnmatched(u64),
+    #[error(
+        "the wallet reports transaction {0}, but no daemon reports it as executed and stable: \
+         wait, or rescan the wallet"
+    )]
+    NotFinal(String),
+    #[error(
+        "a pool transaction that belongs to no open payout is not in the wallet's history yet: \
+         wait until it is executed and stable"
+    )]
+    UnknownPending,
+    #[error(
+        "{0} stable blocks are not settled yet: wait until they are settled, because they count \
+         towards the balances that were paid"
+    )]
+    Unsettled(usize),
     #[error("the chain no longer has blocks or payouts that the ledger records as final")]
     Reorganized,
     #[error(

@@ -50,6 +50,15 @@ impl Finality {
     }
 }
 
+/// Returns why the daemons' word on a loss may not be the network's.
+pub(crate) fn doubts(chain: &Chain) -> Vec<String> {
+    let untrusted = chain.coin.untrusted_daemons().into_iter().map(|(daemon, problem)| {
+        format!("{daemon} has not confirmed the reorganization ({problem})")
+    });
+    let is_alone = chain.individual_daemons().len() < 2;
+    untrusted.chain(is_alone.then(|| "only one daemon reports the reorganization".into())).collect()
+}
+
 async fn search(
     ctx: &Context,
     snapshot: &LedgerSnapshot,

@@ -2,7 +2,7 @@
 
 use raftpool_ledger::command::{Difference, DifferenceKind};
 
-use super::difference;
+use super::{Depth, difference};
 use crate::chain::{PoolWallet, WalletBalance};
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
@@ -14,43 +14,50 @@ use crate::wallet_start;
 const ATTEMPTS: usize = 3;
 
 /// The wallet's balance, and what the ledger expects of it.
-#[derive(Clone, Copy)]
 pub(crate) struct Funds {
     pub(crate) holdings: WalletBalance,
     /// The liabilities that the wallet must still cover.
     pub(crate) owed_atomic: u128,
-    /// The settled balance minus the ledger's accounts.
+    /// The settled balance and the unknown transactions, minus the ledger's accounts.
     excess_atomic: i128,
-    /// Rewards of unacknowledged stray blocks, which belong to their miners.
-    strays_atomic: i128,
+    /// The excess without the rewards of blocks that the ledger lacks, which belong to their miners.
+    /// Only [`Depth::All`] looks for those that the scanner has not reported.
+    pub(crate) surplus_atomic: Result<i128, WaitReason>,
     uncovered_atomic: i128,
 }
 
 impl Funds {
-    pub(crate) async fn read(
+    /// `unknown_atomic` is what transactions that the ledger lacks have taken from the wallet.
+    pub(super) async fn read(
         ctx: &Context,
         snapshot: &LedgerSnapshot,
         wallet: &PoolWallet,
+        unknown_atomic: i128,
+        depth: Depth,
     ) -> Result<Self, WaitReason> {
         wallet.forget_unsent().await?;
+        let read = || Self::read_once(ctx, snapshot, wallet, unknown_atomic, depth);
         for _ in 1..ATTEMPTS {
-            match Self::read_once(ctx, snapshot, wallet).await {
-                Err(WaitReason::WalletMoved) => {}
+            match read().await {
+                Err(WaitReason::WalletMoved)
+                | Ok(Self { surplus_atomic: Err(WaitReason::WalletMoved), .. }) => {}
                 result => return result,
             }
         }
-        Self::read_once(ctx, snapshot, wallet).await
+        read().await
     }
 
     async fn read_once(
         ctx: &Context,
         snapshot: &LedgerSnapshot,
         wallet: &PoolWallet,
+        unknown_atomic: i128,
+        depth: Depth,
     ) -> Result<Self, WaitReason> {
         let holdings = wallet.holdings(&snapshot.maturing).await?;
         let accounts = &snapshot.accounts;
         let mut owed_atomic = accounts.owed_atomic() + accounts.fee_budget_atomic;
-        let mut excess_atomic = i128::from(holdings.balance_atomic)
+        let mut excess_atomic = i128::from(holdings.balance_atomic) + unknown_atomic
             - i128::from(holdings.unsettled_atomic)
             - accounts.expected_in_wallet_atomic();
         // An executed payout leaves the wallet before the ledger confirms it.
@@ -63,37 +70,22 @@ impl Funds {
                     .saturating_sub(u128::from(sent_atomic) + u128::from(spent_or_freed));
             }
         }
-        Ok(Self {
-            holdings,
-            owed_atomic,
-            excess_atomic,
-            strays_atomic: snapshot.strays.iter().map(|it| i128::from(it.amount_atomic)).sum(),
-            uncovered_atomic: accounts.reconciled_atomic.cast_signed(),
-        })
+        let strays = snapshot.strays.iter().map(|stray| i128::from(stray.amount_atomic));
+        let surplus_atomic = match excess_atomic - strays.sum::<i128>() {
+            surplus if surplus > 0 && depth == Depth::All => {
+                unrecorded_rewards_atomic(ctx, snapshot, &holdings).await.map(|it| surplus - it)
+            }
+            surplus => Ok(surplus),
+        };
+        let uncovered_atomic = accounts.reconciled_atomic.cast_signed();
+        Ok(Self { holdings, owed_atomic, excess_atomic, surplus_atomic, uncovered_atomic })
     }
 
-    /// Treats blocks that the ledger has yet to record as stray, so that their rewards cannot be
-    /// recorded as a deposit and then be credited to miners as well.
-    pub(crate) async fn with_new_blocks(
-        mut self,
-        ctx: &Context,
-        snapshot: &LedgerSnapshot,
-    ) -> Result<Self, WaitReason> {
-        if self.excess_atomic > self.strays_atomic {
-            self.strays_atomic += unrecorded_rewards_atomic(ctx, snapshot, &self.holdings).await?;
-        }
-        Ok(self)
-    }
-
-    /// Returns the differences that remain once the unknown `spends` are taken into account.
-    ///
     /// No account includes a stray block, so its reward is neither a surplus nor ever missing.
-    pub(crate) fn differences(&self, spends: &[Difference]) -> Vec<Difference> {
-        let spent_atomic: i128 = spends.iter().map(|it| i128::from(it.amount_atomic)).sum();
-        let excess_atomic = self.excess_atomic + spent_atomic;
+    pub(super) fn differences(&self) -> Vec<Difference> {
         let amounts = [
-            (DifferenceKind::Shortfall, -excess_atomic),
-            (DifferenceKind::Surplus, excess_atomic - self.strays_atomic),
+            (DifferenceKind::Shortfall, -self.excess_atomic),
+            (DifferenceKind::Surplus, self.surplus_atomic.clone().unwrap_or(0)),
             (DifferenceKind::Uncovered, self.uncovered_atomic),
         ];
         let positive = amounts.into_iter().filter(|(_, amount)| *amount > 0);
@@ -114,6 +106,5 @@ pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, WaitReason> {
     let snapshot = LedgerSnapshot::current(ctx).await?;
     let tip = ctx.chain.trusted_tip().await?;
     let wallet = ctx.trusted_wallet(tip.topoheight).await?;
-    let funds = Funds::read(ctx, &snapshot, &wallet).await?.with_new_blocks(ctx, &snapshot).await?;
-    Ok(funds.excess_atomic - funds.strays_atomic)
+    Funds::read(ctx, &snapshot, &wallet, 0, Depth::All).await?.surplus_atomic
 }

@@ -271,6 +271,15 @@ impl PoolWallet {
         self.query("history", self.wallet.spends(from)).await
     }
 
+    /// Like [`Self::spends`], with the wallet's long timeout, which a whole history may need.
+    pub(crate) async fn all_spends(&self, from: u64) -> Result<Vec<WalletSpend>, WaitReason> {
+        self.wallet.spends(from).await.map_err(WaitReason::wallet("history"))
+    }
+
+    pub(crate) async fn pending_inputs(&self) -> Result<Vec<Input>, WaitReason> {
+        self.wallet.pending_inputs().await.map_err(WaitReason::wallet("pending outputs"))
+    }
+
     /// Builds and signs a payout's transaction for its slot, without sending it.
     pub(crate) async fn build(
         &self,

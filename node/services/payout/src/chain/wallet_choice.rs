@@ -42,6 +42,18 @@ impl Context {
     pub(crate) async fn trusted_wallet(&self, topoheight: u64) -> Result<PoolWallet, WaitReason> {
         self.chain.first_wallet(Some(topoheight), Some(self)).await
     }
+
+    /// Like [`Self::trusted_wallet`], but never returns a peer's wallet.
+    pub(crate) async fn own_trusted_wallet(
+        &self,
+        topoheight: u64,
+    ) -> Result<PoolWallet, WaitReason> {
+        let own = self.chain.wallet.clone().ok_or(WaitReason::NoWallet)?;
+        let wallet = PoolWallet::new(self.chain.clone(), own.clone());
+        wallet.check_ready(Some(topoheight)).await?;
+        wallet_trust::check(self, &*own).await?;
+        Ok(wallet)
+    }
 }
 
 impl Chain {

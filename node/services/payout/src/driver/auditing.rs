@@ -12,7 +12,7 @@ use super::PayoutDriver;
 use super::snapshot::LedgerSnapshot;
 use crate::alarm::AlarmKind;
 use crate::audit::finality::Finality;
-use crate::audit::{Audit, difference};
+use crate::audit::{Depth, Evidence, compare, difference, observe};
 use crate::chain::Tip;
 use crate::chain::slots::UnknownSpend;
 use crate::context::Context;
@@ -92,9 +92,10 @@ impl PayoutDriver {
         snapshot: &LedgerSnapshot,
         tip: &Tip,
         term: u64,
-    ) -> Result<Audit, WaitReason> {
+    ) -> Result<Evidence, WaitReason> {
         self.state.auditing.has_run = true;
-        let audit = Audit::run(&self.ctx, snapshot, tip, &mut self.state.auditing.finality).await;
+        let finality = &mut self.state.auditing.finality;
+        let audit = observe(&self.ctx, snapshot, tip, Depth::Recent, finality).await;
         self.report_daemons(&audit);
         let audit = audit?;
         if let Ok((_, funds)) = &audit.wallet {
@@ -113,8 +114,8 @@ impl PayoutDriver {
         Ok(audit)
     }
 
-    fn update_reported(&mut self, audit: &Audit) {
-        let found = audit.differences();
+    fn update_reported(&mut self, audit: &Evidence) {
+        let found = compare(audit);
         let needed = self.ctx.config.foreign_observations;
         let AuditState { observations, reported, .. } = &mut self.state.auditing;
         observations.retain(|it| found.contains(it) || !audit.has_checked(it.kind()));
@@ -133,19 +134,19 @@ impl PayoutDriver {
         self.audit_again_in(if new.is_empty() { QUIET_INTERVALS } else { 1 });
     }
 
-    fn report_differences(&self, audit: &Audit) {
+    fn report_differences(&self, audit: &Evidence) {
         self.set_audit_alarm(AlarmKind::ChainReorganized, self.name(is_lost, NAMED_MAX));
         let is_shortfall = |it: &Difference| it.kind() == DifferenceKind::Shortfall;
         self.set_audit_alarm(AlarmKind::WalletShortfall, self.name(is_shortfall, NAMED_MAX));
-        if let Ok(spends) = &audit.spends {
-            let detail = spends.newest.and(self.name(is_unknown_spend, NAMED_MAX));
+        if let Ok(history) = &audit.history {
+            let detail = history.newest_unknown.and(self.name(is_unknown_spend, NAMED_MAX));
             self.set_audit_alarm(AlarmKind::UnexplainedNonce, detail);
         }
     }
 
     /// Raises the alarms for daemons that contradict each other, or that stay behind the ledger.
-    fn report_daemons(&mut self, audit: &Result<Audit, WaitReason>) {
-        let problem = audit.as_ref().and_then(|audit| audit.spends.as_ref()).err();
+    fn report_daemons(&mut self, audit: &Result<Evidence, WaitReason>) {
+        let problem = audit.as_ref().and_then(|audit| audit.history.as_ref()).err();
         let advice = |reason| format!("{reason}: check which daemon follows the network's chain");
         let disagreement = problem.filter(|it| matches!(it, WaitReason::DaemonsDisagree { .. }));
         self.set_audit_alarm(AlarmKind::DaemonsDisagree, disagreement.map(advice));
@@ -181,9 +182,9 @@ impl PayoutDriver {
     pub(super) async fn pause_for_findings(
         &self,
         snapshot: &LedgerSnapshot,
-        audit: &Audit,
+        audit: &Evidence,
     ) -> Result<Option<PayoutStep>, WaitReason> {
-        let spend = audit.spends.as_ref().ok().and_then(|spends| spends.newest);
+        let spend = audit.history.as_ref().ok().and_then(|history| history.newest_unknown);
         let spend = spend.filter(|spend| spend.marker() > snapshot.accepted_marker);
         if snapshot.paused.is_some() || (audit.lost.is_empty() && spend.is_none()) {
             return Ok(None);

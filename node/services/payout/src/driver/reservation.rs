@@ -51,10 +51,12 @@ impl PayoutDriver {
             return Ok(paused);
         }
         self.update_wallet_alarms(&audit.wallet);
-        let spends = audit.spends?;
+        let history = audit.history?;
         // The ledger requires the ID in place of the nonce for a payout with inputs.
-        let nonce = spends.nonces.map_or(Ok(payout_id), Nonces::free_slot)?;
-        spends.check_open_slots()?;
+        let nonce = history.nonces.map_or(Ok(payout_id), Nonces::free_slot)?;
+        if history.has_unrecorded_slot {
+            return Err(WaitReason::UnknownSpend);
+        }
         let (wallet, Funds { holdings, owed_atomic, .. }) = audit.wallet?;
         self.check_covered(snapshot, holdings, owed_atomic)?;
         let rules = PlanLimits::new(settings, snapshot, self.ctx.chain.coin.params());

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use raftpool_coin_traits::payout::{Attribution, PayoutChain, SpentTo};
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::{ExecutedSpend, PaidTo};
-use raftpool_ledger::view::{LedgerView, Payout};
+use raftpool_ledger::view::LedgerView;
 
 use super::Reconciliation;
 
@@ -54,22 +54,6 @@ impl<'a> Transfer<'a> {
     fn appearance(&self) -> (&'a str, Option<&'a str>) {
         (&self.entry.address, self.entry.data.as_deref())
     }
-}
-
-/// Returns the payout that has this transaction as a variant.
-pub(super) fn owning_payout(
-    view: &LedgerView<'_>,
-    hash: &[u8; 32],
-) -> Result<Option<Payout>, StateError> {
-    view.payout_id_of(hash)?.map_or(Ok(None), |id| view.stored_payout(id))
-}
-
-pub(super) fn payees_of(payout: &Payout) -> Vec<PaidTo> {
-    let paid = payout.payees.iter().map(|payee| PaidTo {
-        address: payee.address.clone(),
-        amount_atomic: payee.transfer_atomic,
-    });
-    paid.collect()
 }
 
 impl Reconciliation {

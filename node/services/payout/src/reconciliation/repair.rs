@@ -1,5 +1,8 @@
 //! Decides which differences are recorded, and creates the commands that record them.
 
+use std::collections::BTreeMap;
+
+use raftpool_coin_traits::payout::SpentTo;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Difference, DifferenceKind, ReconcilePayouts, RepairDifference};
@@ -7,7 +10,9 @@ use raftpool_ledger::differences::is_lost;
 
 use super::{Reconciliation, Statements};
 use crate::audit::difference;
-use crate::chain::Chain;
+use crate::audit::funds::Funds;
+use crate::audit::history::Spend;
+use crate::wait_reason::WaitReason;
 
 impl Reconciliation {
     /// Returns whether the repair reverses blocks or payouts, and must be followed by another.
@@ -49,20 +54,12 @@ impl Reconciliation {
     }
 
     /// A reversal takes earnings from miners, so one daemon's word is never enough for it.
-    pub(super) async fn plan_reversals(
+    pub(super) fn plan_reversals(
         &mut self,
-        chain: &Chain,
         lost: Vec<Difference>,
+        doubts: &[String],
         statements: &Statements,
     ) {
-        self.problems.extend(chain.trusted_tip().await.err().map(|reason| reason.to_string()));
-        let mut doubts =
-            Vec::from_iter(chain.coin.untrusted_daemons().into_iter().map(|(daemon, problem)| {
-                format!("{daemon} has not confirmed the reorganization ({problem})")
-            }));
-        if chain.individual_daemons().len() < 2 {
-            doubts.push("only one daemon reports the reorganization".to_owned());
-        }
         if !doubts.is_empty() && !statements.trusts_daemon {
             self.payee_problems.push(format!(
                 "{}: add or repair a daemon, or check the listed hashes in a block explorer and \
@@ -70,13 +67,46 @@ impl Reconciliation {
                 doubts.join("; ")
             ));
         }
-        self.differences.clone_from(&lost);
         self.repairs = lost;
+    }
+
+    /// Lists the stable transactions for recording, and returns their transfers by hash.
+    pub(super) fn plan_spends(
+        &mut self,
+        spends: Vec<Spend>,
+        has_repairs: bool,
+        currency: Currency,
+    ) -> BTreeMap<Vec<u8>, Vec<SpentTo>> {
+        let mut transfers = BTreeMap::new();
+        for Spend { sent, record, .. } in spends {
+            if record.is_written_off && !has_repairs {
+                let nothing = format!("no {} transfer", currency.symbol());
+                self.non_payments.push(format!(
+                    "nonce {} was used by {} ({}), which made no payment: there is nothing to \
+                     record, but payouts will pause once for this nonce and must be resumed",
+                    sent.nonce,
+                    hex::encode(sent.hash),
+                    sent.other_use.unwrap_or(nothing)
+                ));
+            } else if !record.block_hash.is_empty() {
+                transfers.insert(record.tx_hash.clone(), sent.transfers);
+                self.spends.push(record);
+            }
+        }
+        transfers
     }
 
     /// No transaction explains a shortfall or a surplus, and either may be temporary, so only an
     /// amount that the operator states is recorded.
-    pub(super) fn plan_balance(&mut self, currency: Currency, statements: &Statements) {
+    pub(super) fn plan_balance(
+        &mut self,
+        funds: &Funds,
+        currency: Currency,
+        statements: &Statements,
+    ) -> Result<(), WaitReason> {
+        if statements.surplus_atomic > 0 {
+            funds.surplus_atomic.clone()?;
+        }
         for (kind, name, stated_atomic) in [
             (DifferenceKind::Shortfall, "shortfall", statements.shortfall_atomic),
             (DifferenceKind::Surplus, "surplus", statements.surplus_atomic),
@@ -90,5 +120,6 @@ impl Reconciliation {
                 self.repairs.push(difference(kind, stated_atomic));
             }
         }
+        Ok(())
     }
 }

@@ -113,7 +113,9 @@ async fn every_block_of_a_returning_branch_is_credited_and_none_is_a_surplus() {
     fixture.chain.lock().switch_to(old);
     repair(&fixture, trusting()).await.unwrap();
     let surplus = Statements { surplus_atomic: AMOUNT, ..Statements::default() };
-    let rejection = repair(&fixture, surplus).await.unwrap_err();
+    let queries = fixture.driver().queries();
+    assert!(fixture.repair(&queries, &surplus).await.unwrap_err().contains("rescanning"));
+    let rejection = fixture.repair(&queries, &surplus).await.unwrap_err();
     assert!(rejection.contains("25 stable blocks are not settled"), "{rejection}");
     scanner.run_steps(60).await;
     fixture.settler().run_steps(60).await;
