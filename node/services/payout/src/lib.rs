@@ -81,7 +81,6 @@ mod settler;
 // Chain and wallet queries.
 mod audit;
 mod chain;
-mod legacy;
 mod past_recipients;
 mod reconciliation;
 mod wallet_move;

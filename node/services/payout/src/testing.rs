@@ -10,7 +10,6 @@ pub use crate::control_loop::Step;
 pub use crate::driver::PayoutDriver;
 pub use crate::driver::eviction::PENDING_BLOCKS_MAX;
 pub use crate::driver::view::DriverView;
-pub use crate::legacy::{compare_audits, compare_repairs};
 pub use crate::scanner::Scanner;
 pub use crate::settler::BlockSettler;
 use crate::{Payment, PayoutQueries, Simulation};

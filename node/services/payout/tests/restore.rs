@@ -25,7 +25,7 @@ use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::*;
 use raftpool_ledger::view::{BlockStatus, Payout};
 use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule};
-use raftpool_payout::testing::{PayoutDriver, Scanner, compare_audits, compare_repairs};
+use raftpool_payout::testing::{PayoutDriver, Scanner};
 use raftpool_payout::{BackedUp, Reconciliation, Statements};
 use raftpool_payout_testkit::{Endpoints, Node, TestPool};
 use raftpool_testkit::Random;
@@ -405,12 +405,6 @@ impl<N: Network> Pool<N> {
             self.leader().driver.step().await;
             self.back_up_signed_payouts();
         }
-        compare_audits(&self.leader().driver.control_loop.context()).await;
-        self.compare_repairs(&Statements::default()).await;
-    }
-
-    async fn compare_repairs(&mut self, statements: &Statements) {
-        compare_repairs(&self.leader().driver.control_loop.context(), statements).await;
     }
 
     fn back_up_signed_payouts(&mut self) {

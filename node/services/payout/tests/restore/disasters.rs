@@ -222,7 +222,6 @@ impl<N: Network> Pool<N> {
                 _ => return self.pause(true, false),
             }
         }
-        self.compare_repairs(&statements).await;
         if (statements.shortfall_atomic > 0 || statements.surplus_atomic > 0)
             && preview.spends.is_empty()
             && let Ok(found) = self.repair(&queries, &statements).await

@@ -61,7 +61,6 @@ impl<N: Network> Pool<N> {
             match queries.reconciliation().await {
                 Ok(preview) if preview.problems.is_empty() => {
                     let statements = self.look_up_payees(&preview);
-                    self.compare_repairs(&statements).await;
                     let found = queries.reconciliation_with(&statements).await.unwrap();
                     if self.record(found) {
                         return;
