@@ -1,9 +1,7 @@
 //! Tests on a chain whose slots are nonces: a fake XELIS daemon and wallet behind the real adapter.
 
-mod chain;
-mod endpoints;
-mod fixtures;
-mod harness;
+use raftpool_payout_testkit::nonces::{chain, endpoints, faults, fixtures, harness};
+
 mod node_cluster;
 
 mod audit;
@@ -16,6 +14,7 @@ mod payees;
 mod preconditions;
 mod queue;
 mod recovery;
+mod repair;
 mod restore;
 mod rules;
 mod scanner;

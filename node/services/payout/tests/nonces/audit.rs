@@ -8,16 +8,17 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, DifferenceKind, RecordRestore};
 use raftpool_ledger::testing::{abandon_payout, finalize_at, move_funds, set_paused};
 use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule};
-use raftpool_payout::testing::{PayoutDriver, queries};
+use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig, Statements};
+use raftpool_payout_testkit::Node;
 
 use super::endpoints::CallOutcome;
 use super::fixtures::{miner, settings};
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 
 const AMOUNT: u64 = 500_000;
 
-fn listed(fixture: &PayoutFixture) -> Vec<(DifferenceKind, u64)> {
+pub(super) fn listed(fixture: &PayoutFixture) -> Vec<(DifferenceKind, u64)> {
     let differences = fixture.view(|view| view.differences());
     differences.iter().map(|it| (it.kind(), it.amount_atomic)).collect()
 }
@@ -26,17 +27,12 @@ fn is_paused(fixture: &PayoutFixture) -> bool {
     fixture.view(|view| view.payouts_paused()).is_some()
 }
 
-fn trusting() -> Statements {
+pub(super) fn trusting() -> Statements {
     Statements { trusts_daemon: true, ..Statements::default() }
 }
 
-async fn repair(fixture: &PayoutFixture, statements: Statements) -> Result<(), String> {
-    let found = queries(&fixture.driver().control_loop).reconciliation_with(&statements).await?;
-    for command in found.commands("test")? {
-        assert_eq!(fixture.propose(command), Outcome::Done);
-    }
-    assert_eq!(fixture.view(|view| view.verify()), []);
-    Ok(())
+pub(super) async fn repair(fixture: &PayoutFixture, statements: Statements) -> Result<(), String> {
+    fixture.repair(&fixture.driver().queries(), &statements).await.map(drop)
 }
 
 /// Settles and pays one block for each of two miners, and returns the height before the first.
@@ -117,7 +113,9 @@ async fn every_block_of_a_returning_branch_is_credited_and_none_is_a_surplus() {
     fixture.chain.lock().switch_to(old);
     repair(&fixture, trusting()).await.unwrap();
     let surplus = Statements { surplus_atomic: AMOUNT, ..Statements::default() };
-    let rejection = repair(&fixture, surplus).await.unwrap_err();
+    let queries = fixture.driver().queries();
+    assert!(fixture.repair(&queries, &surplus).await.unwrap_err().contains("rescanning"));
+    let rejection = fixture.repair(&queries, &surplus).await.unwrap_err();
     assert!(rejection.contains("25 stable blocks are not settled"), "{rejection}");
     scanner.run_steps(60).await;
     fixture.settler().run_steps(60).await;
@@ -166,7 +164,7 @@ async fn one_faulty_daemon_never_causes_a_reversal() {
         driver.run_steps(5).await;
         assert_eq!((listed(&fixture), is_paused(&fixture)), (vec![], false), "{fault}");
         assert_eq!(driver.alarms().contains(&AlarmKind::DaemonsDisagree), fault == "forked");
-        let found = queries(&driver.control_loop).reconciliation_with(&trusting()).await;
+        let found = driver.queries().reconciliation_with(&trusting()).await;
         assert!(!found.unwrap().is_reversal(), "{fault}");
     }
     fixture.second = None;
@@ -185,7 +183,7 @@ async fn theft_from_an_idle_pool_is_reported_in_five_minutes_and_written_off() {
     let mut fixture = PayoutFixture::new();
     fixture.config = PayoutConfig::default();
     fixture.scanner().step().await;
-    fixture.chain.lock().mine_for_pool(95_000);
+    fixture.chain.lock().deposit(95_000);
     fixture.propose(move_funds(Account::Deposits, Account::Reserve, 95_000));
     let mut driver = fixture.driver();
     driver.step().await;
@@ -219,7 +217,7 @@ async fn theft_from_an_idle_pool_is_reported_in_five_minutes_and_written_off() {
 async fn old_surplus_raises_no_alarm_before_or_after_the_upgrade() {
     let fixture = PayoutFixture::not_finalized(settings());
     fixture.propose(finalize_at(Rule::WalletHistory.version(), 1));
-    fixture.chain.lock().mine_for_pool(777);
+    fixture.chain.lock().deposit(777);
     let mut driver = fixture.driver();
     pay_two_blocks(&fixture, &mut driver).await;
     assert_eq!((driver.alarms(), listed(&fixture)), (vec![], vec![]));
@@ -272,4 +270,19 @@ async fn nonce_of_an_abandoned_payout_is_reused_if_the_chain_frees_it() {
     fixture.pause(false);
     fixture.finish(&mut driver).await;
     assert_eq!(fixture.confirmed()[0].nonce, 0);
+}
+
+#[tokio::test]
+async fn abandoned_payout_that_has_executed_is_no_shortfall() {
+    let fixture = PayoutFixture::new();
+    fixture.credit(&miner(1), AMOUNT);
+    let mut driver = fixture.driver();
+    driver.run_steps(3).await;
+    fixture.pause(true);
+    assert_eq!(fixture.propose(abandon_payout(1, "test", true)), Outcome::Done);
+    fixture.mine(1);
+    assert!(fixture.executed_to(&miner(1)) > 0);
+    driver.run_steps(5).await;
+    assert_eq!((driver.alarms(), listed(&fixture)), (vec![], vec![]));
+    assert_eq!(driver.queries().wallet_surplus_atomic().await, Ok(0));
 }

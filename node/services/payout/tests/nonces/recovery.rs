@@ -10,12 +10,13 @@ use raftpool_ledger::testing::abandon_payout;
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::testing::{PayoutDriver, surplus_atomic};
 use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService};
+use raftpool_payout_testkit::Node;
 use raftpool_xelis_chain::{Address, EXTRA_DATA_BYTES_MAX, Network};
 use tokio::time::{Instant, advance};
 
 use super::endpoints::{CallOutcome, WalletState, fee};
 use super::fixtures::{address, miner, settings};
-use super::harness::{Node, PayoutFixture};
+use super::harness::PayoutFixture;
 
 /// Steps the driver until a transaction is in the mempool.
 async fn send(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>) {
@@ -245,7 +246,7 @@ async fn integrated_addresses_are_split_across_payouts_by_data_size() {
 async fn surplus_is_constant_throughout_payout() {
     let fixture = PayoutFixture::new();
     fixture.credit(&miner(1), 1_000_000);
-    fixture.chain.lock().mine_for_pool(777);
+    fixture.chain.lock().deposit(777);
     fixture.mine_to_stability();
     let (hash, height) = fixture.chain.lock().mine_for_pool(50_000);
     fixture.record(hash, height, &miner(2));
@@ -291,7 +292,7 @@ async fn lost_first_payout_is_found_after_scanner_passed_it() {
     }));
     let mut scanner = restored.scanner();
     scanner.run_steps(50).await;
-    let queries = raftpool_payout::testing::queries(&restored.driver().control_loop);
+    let queries = restored.driver().queries();
     let found = queries.reconciliation().await.unwrap();
     let [spend] = &found.spends[..] else {
         panic!("{found:?}");
