@@ -20,6 +20,7 @@ use crate::scrub::{scan, verify_checkpoint};
 use crate::snapshot::{self, SnapshotFiles};
 use crate::state::{Position, generation};
 use crate::synced::SyncedMark;
+use crate::table_format;
 use crate::types::LogId;
 use crate::write_ahead::{ZeroTails, first_sequence};
 
@@ -174,6 +175,7 @@ impl Survey {
             }
             return Ok(());
         };
+        table_format::check(&current)?;
         if !is_created(&current)? {
             return Ok(());
         }
@@ -228,6 +230,7 @@ impl Survey {
 
     fn read_log(&mut self, options: &StoreOptions, depth: Depth) -> Result<(), StoreError> {
         let raft = options.directory.join("raft");
+        table_format::check(&raft)?;
         let synced = SyncedMark::read(&raft)?;
         let was_used = synced > Some(0)
             || self.applied.or(self.snapshot).is_some()

@@ -6,8 +6,8 @@ use std::sync::{Arc, OnceLock};
 
 use raftpool_base::error::chain;
 use rocksdb::{
-    BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamily, ColumnFamilyDescriptor, DB,
-    DBCompressionType, DBRecoveryMode, LogLevel, Options, WriteBatch, WriteOptions,
+    BlockBasedIndexType, ColumnFamily, ColumnFamilyDescriptor, DB, DBCompressionType,
+    DBRecoveryMode, LogLevel, Options, WriteBatch, WriteOptions,
 };
 use tokio::sync::mpsc;
 
@@ -15,6 +15,7 @@ use crate::error::{StoreError, is_damage};
 use crate::files::{self, DirectoryLock};
 use crate::options::StoreOptions;
 use crate::synced::SyncedMark;
+use crate::table_format;
 use crate::write_ahead::ZeroTails;
 
 const MIB: usize = 1 << 20;
@@ -56,10 +57,8 @@ impl Database {
         database.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
         database.set_track_and_verify_wals_in_manifest(true);
         database.set_recycle_log_file_num(0);
-        let mut table = BlockBasedOptions::default();
-        table.set_block_cache(&Cache::new_lru_cache(8 * MIB));
         let mut family = database.clone();
-        family.set_block_based_table_factory(&table);
+        family.set_block_based_table_factory(&table_format::options(8 * MIB));
         family.set_compression_type(DBCompressionType::Zstd);
         let families = [family::LOG, family::META];
         let open = || Self::open(path, &database, &family, &families, claim.clone());
@@ -375,8 +374,7 @@ fn base_options(options: &StoreOptions) -> Options {
 }
 
 fn state_family(database: &Options, cache_bytes: usize) -> Options {
-    let mut table = BlockBasedOptions::default();
-    table.set_block_cache(&Cache::new_lru_cache(cache_bytes));
+    let mut table = table_format::options(cache_bytes);
     table.set_bloom_filter(10.0, false);
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);

@@ -34,6 +34,9 @@ pub enum StoreError {
         /// Newest version that this binary can read.
         supported: u32,
     },
+    /// A file or record is intact, but in a format that this binary does not know.
+    #[error("{what} was written by a newer release: run that release")]
+    TooNew { what: String },
     /// The directory was written by a pre-release binary.
     #[error(
         "{} contains pre-release data (version {found}) whose ledger has no journal and cannot be \

@@ -9,6 +9,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `header` | The directory's format and identity, and migrations |
+//! | `table_format` | The format of RocksDB's tables, which is pinned |
 //! | `log` | Two threads: one writes entries in order, and the other syncs everything written since its previous sync |
 //! | `state::outcomes` | The outcomes of recent commands, kept in memory for the node that proposed them |
 //! | `state::cache` | The record cache, which only the state writer reads |
@@ -54,6 +55,8 @@ mod snapshot;
 mod backup;
 
 mod database;
+
+mod table_format;
 
 mod synced;
 

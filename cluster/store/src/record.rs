@@ -130,7 +130,8 @@ pub fn decode_entry(bytes: &[u8]) -> Result<Entry, StoreError> {
             EntryPayload::Normal(Proposal::new(command))
         }
         Some(PayloadRecord::Membership(record)) => EntryPayload::Membership(membership_of(record)?),
-        None => return Err(StoreError::damaged(WHAT, "missing or unsupported payload")),
+        // The checksum has matched.
+        None => return Err(StoreError::TooNew { what: format!("{WHAT} {}", log_id.index()) }),
     };
     Ok(Entry { log_id, payload })
 }
@@ -289,6 +290,13 @@ mod tests {
             changed[bit / 8] ^= 1 << (bit % 8);
             assert!(decode_entry_at(7, &changed).is_err(), "bit {bit}");
         }
+    }
+
+    #[test]
+    fn entry_of_an_unknown_kind_is_no_damage() {
+        let record = EntryRecord { log_id: Some(log_id_record(&position(3, 7))), payload: None };
+        let error = decode_entry(&encode_checksummed(&record)).unwrap_err();
+        assert!(matches!(error, StoreError::TooNew { .. }), "{error}");
     }
 
     #[test]

@@ -10,6 +10,7 @@ use crate::error::StoreError;
 use crate::files;
 use crate::log::LogStore;
 use crate::state::StateCore;
+use crate::table_format;
 
 /// One verification of a running node's log and state.
 pub struct Scrub {
@@ -69,6 +70,7 @@ pub(crate) fn scan(
 }
 
 pub(crate) fn verify_checkpoint(path: &Path) -> Result<(), StoreError> {
+    table_format::check(path)?;
     scan(&peek_checkpoint(path)?, &|| Ok(()))
 }
 

@@ -5,18 +5,18 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use futures_util::stream;
-use openraft::EntryPayload;
 use openraft::alias::LeaderIdOf;
 use openraft::storage::{IOFlushed, RaftLogStorage, RaftStateMachine};
 use openraft::type_config::TypeConfigExt;
 use openraft::vote::RaftLeaderId;
+use openraft::{EntryPayload, RaftSnapshotBuilder};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{change_settings, sample_settings, set_paused};
 use raftpool_ledger::view::LedgerView;
 use raftpool_store::{
-    Entry, Identity, LogId, LogStore, OnFatal, Proposal, StateReader, Store, StoreOptions,
-    TypeConfig,
+    Entry, Identity, LogId, LogStore, OnFatal, Proposal, SnapshotFiles, StateReader, Store,
+    StoreOptions, TypeConfig,
 };
 
 pub const IDENTITY: Identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
@@ -94,6 +94,11 @@ pub async fn try_apply(store: &Store, entries: impl Into<Vec<Entry>>) -> io::Res
 pub async fn apply_samples(store: &Store, indexes: std::ops::Range<u64>) {
     let entries: Vec<_> = indexes.map(sample_entry).collect();
     try_apply(store, entries).await.unwrap();
+}
+
+pub async fn snapshot(store: &Store) -> Arc<SnapshotFiles> {
+    let mut builder = store.state().get_snapshot_builder().await;
+    builder.build_snapshot().await.unwrap().snapshot
 }
 
 /// Returns the applied index, the digest, and the pause reason stored by the latest command.

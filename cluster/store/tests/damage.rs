@@ -351,6 +351,42 @@ async fn snapshot_whose_hashes_certify_damage_is_rejected() {
     store.close().await.unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn table_of_a_newer_format_is_no_damage_but_a_flipped_version_is() {
+    let killed = killed_after_a_restart().await;
+    for database in ["state/gen-00000001", "raft"] {
+        for version in [8, 9].into_iter().chain((0..32).step_by(3).map(|bit| 7 ^ (1_u32 << bit))) {
+            let copy = tempfile::tempdir().unwrap();
+            copy_directory(killed.path(), copy.path());
+            rewrite(&files_of(&copy.path().join(database), "sst")[0], |bytes| {
+                let footer = bytes.last_chunk_mut::<53>().unwrap();
+                assert_eq!((footer[0], footer[41]), (4, 7), "0.5.0 reads XXH3 and format 7");
+                footer[41..45].copy_from_slice(&version.to_le_bytes());
+            });
+            let found = Damage::find_at_start(&options(copy.path()));
+            match version {
+                8 | 9 => assert_contains(found.unwrap_err(), "written by a newer release"),
+                _ => assert!(found.unwrap().is_some(), "{version}"),
+            }
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshot_with_a_new_manifest_field_is_received() {
+    let directory = tempfile::tempdir().unwrap();
+    let (store, _) = store_with_table(directory.path()).await;
+    let snapshot = snapshot(&store).await;
+    let manifest = String::from_utf8(snapshot.manifest_bytes().unwrap()).unwrap();
+    let manifest = manifest.replace('{', r#"{"new": 1,"#);
+    let mut receiver = store.state().receive_snapshot(manifest.as_bytes()).unwrap();
+    for (position, (file, _)) in snapshot.files().iter().enumerate() {
+        receiver.write(position, 0, &fs::read(file).unwrap()).unwrap();
+    }
+    assert_eq!(receiver.finish().unwrap().meta(), snapshot.meta());
+    store.close().await.unwrap();
+}
+
 /// A record with a valid checksum was written that way, and so may be the same on every node.
 #[tokio::test(flavor = "multi_thread")]
 async fn entry_that_needs_an_undecodable_record_can_be_skipped() {

@@ -5,18 +5,12 @@ use std::fs;
 use std::sync::Arc;
 
 use crate::common::*;
-use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
 use raftpool_ledger::state::Overlay;
 use raftpool_ledger::testing::corrupt_digest;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Outcome, StateError, StateRead};
 use raftpool_store::{BackupRequest, Fault, SnapshotFiles, StateReader, Store};
-
-async fn snapshot(store: &Store) -> Arc<SnapshotFiles> {
-    let mut builder = store.state().get_snapshot_builder().await;
-    builder.build_snapshot().await.unwrap().snapshot
-}
 
 async fn install(store: &Store, taken: &Arc<SnapshotFiles>) -> std::io::Result<()> {
     let mut state = store.state();

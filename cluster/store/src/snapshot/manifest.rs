@@ -20,8 +20,9 @@ use crate::types::SnapshotMeta;
 pub(crate) const FILE_NAME: &str = "snapshot.json";
 
 /// Lists a snapshot's files with their sizes and hashes, and the log position that they cover.
+///
+/// Unknown fields are ignored, so a field that a reader must understand needs a new `format`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub(super) struct Manifest {
     /// On-disk version of the files.
     format: u32,
@@ -37,7 +38,6 @@ pub(super) struct Manifest {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 struct FileEntry {
     name: String,
     size: u64,
