@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy, StepDownPolicy};
 use raftpool_ledger::{COMMAND_VERSION, Clock};
-use raftpool_store::{Fault, Identity, OnFatal};
+use raftpool_store::{Fault, FreeBytes, Identity, OnFatal};
 
 use crate::error::RaftNodeError;
 use crate::network::Transport;
@@ -50,8 +50,10 @@ pub struct RaftNodeConfig {
     pub sync_stall_limit: Duration,
     /// How often this node compares its ledger's digests with those of its peers.
     pub digest_interval: Duration,
-    /// How often this node reads all of its log and state to find damage.
+    /// The shortest time in which this node reads all of its log and state to find damage. A large
+    /// state takes up to a week.
     pub scrub_interval: Duration,
+    pub free_bytes: FreeBytes,
     /// The newest command version that this node advertises. Tests lower it to simulate an older
     /// binary.
     pub command_version: u32,
@@ -89,6 +91,7 @@ impl RaftNodeConfig {
             sync_stall_limit: Duration::from_secs(30),
             digest_interval: Duration::from_secs(2),
             scrub_interval: SCRUB_INTERVAL,
+            free_bytes: |_| None,
             command_version: COMMAND_VERSION,
             finalize_after: None,
             clock: None,

@@ -20,7 +20,7 @@
 //! | `links` | Reports which members reach each other, and checks that before a promotion |
 //! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
 //! | `stall` | Gives up leadership, and then stops the node, while a disk operation hangs |
-//! | `repair` | Scrubs the stored data, and replaces damaged data when that is safe |
+//! | `scrub`, `repair` | Verify the stored data, and replace damaged data when that is safe |
 //! | `divergence` | Compares the nodes' ledger digests at every 64th entry |
 //!
 //! The response to a proposal is its position in the log, and the proposing node reads the outcome
@@ -94,6 +94,8 @@ mod version;
 mod monitor;
 
 mod stall;
+
+mod scrub;
 
 mod repair;
 

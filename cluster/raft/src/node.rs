@@ -33,8 +33,9 @@ use crate::network::{Channels, Dialer, Incoming, Listener, Network, bind};
 use crate::peer_contact::keep_in_contact;
 use crate::peer_rpc::PeerService;
 use crate::renewal::{Renewal, run_renewal};
-use crate::repair::{open_store, scrub, watch_damage};
+use crate::repair::{open_store, watch_damage};
 use crate::replicas::{Replicas, watch_replication};
+use crate::scrub::scrub;
 use crate::stall::watch_disk;
 use crate::status::PeerStatus;
 use crate::succession::watch_leader;
@@ -128,12 +129,11 @@ impl RaftNode {
         // The steps are boxed to keep the futures of callers within the compiler's depth limit.
         let store = Box::pin(open_store(&config, channels.as_deref(), &vote_floor)).await?;
         openraft.enable_elect = vote_floor.get().is_none();
-        let scrub_requested = Arc::default();
         let node_id = config.identity.node_id;
         let registry = peer_setup.as_ref().map(|peer_setup| peer_setup.registry.clone());
         let network = Network {
             channels,
-            scrub_requested: Arc::clone(&scrub_requested),
+            fail_stop: store.fail_stop().clone(),
             snapshot_bytes_per_second: config.snapshot_bytes_per_second,
             registry: registry.unwrap_or_default(),
             replicas: Arc::default(),
@@ -159,8 +159,7 @@ impl RaftNode {
             node.shutdown().await;
             return Err(error);
         }
-        let scrubs = scrub(Arc::downgrade(&node), node.config.scrub_interval, scrub_requested);
-        node.monitors.lock().push(tokio::spawn(scrubs));
+        node.monitors.lock().push(tokio::spawn(scrub(Arc::downgrade(&node))));
         if let Some(channels) = node.channels.clone() {
             let discovery = tokio::spawn(run_discovery(Arc::downgrade(&node)));
             let renewal = tokio::spawn(run_renewal(Arc::downgrade(&node)));

@@ -19,12 +19,13 @@ use futures_util::future::join_all;
 use openraft::RaftLogReader;
 use openraft::storage::RaftLogStorage;
 use raftpool_base::durable;
-use raftpool_store::{Damage, LogId, Store, StoreError, StoreOptions, Vote, is_damage};
-use tokio::sync::Notify;
-use tokio::time::{Instant, sleep, timeout};
+use raftpool_store::{
+    Damage, LogId, Store, StoreError, StoreOptions, Vote, is_damage, is_io_failure,
+};
+use tokio::time::{Instant, sleep};
 
 use crate::config::RaftNodeConfig;
-use crate::error::{RaftNodeError, chain};
+use crate::error::RaftNodeError;
 use crate::monitor::every;
 use crate::network::peer::StatusResponse;
 use crate::network::{ANY_NODE, Channels};
@@ -36,8 +37,6 @@ const PEERS_FILE: &str = "peers";
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a starting node waits for its peers, in addition to the time for an election.
 const PEERS_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time until the first scrub, and the minimum between two.
-const SCRUB_PAUSE: Duration = Duration::from_secs(600);
 
 /// Opens the data directory, after repairing it if that is necessary and safe.
 pub(crate) async fn open_store(
@@ -48,7 +47,7 @@ pub(crate) async fn open_store(
     let damage = with_options(config, Damage::find_at_start).await?;
     let store = match repair_and_open(config, channels, vote_floor, damage).await {
         // Opening reads more than the search did.
-        Err(RaftNodeError::Store(error)) if is_damage(&error) => {
+        Err(RaftNodeError::Store(error)) if is_damage(&error) || is_io_failure(&error) => {
             let damage = with_options(config, Damage::find).await?;
             repair_and_open(config, channels, vote_floor, damage).await?
         }
@@ -156,6 +155,7 @@ async fn with_options<T: Send + 'static>(
 ) -> Result<T, RaftNodeError> {
     let directory = config.data_directory.clone();
     let mut options = StoreOptions::new(directory, config.identity, config.on_fatal.clone());
+    options.free_bytes = config.free_bytes;
     options.fault = config.fault.clone();
     let result = tokio::task::spawn_blocking(move || work(&options)).await;
     result.map_err(|_| RaftNodeError::OpenPanicked)?.map_err(RaftNodeError::Store)
@@ -188,24 +188,6 @@ pub(crate) async fn watch_damage(node: Weak<RaftNode>, channels: Arc<Channels>) 
         {
             return node.fail_stop.trip(&format!("the next start repairs damaged data: {damage}"));
         }
-    }
-}
-
-/// Verifies the stored data periodically and on request, until damage is found.
-pub(crate) async fn scrub(node: Weak<RaftNode>, interval: Duration, requested: Arc<Notify>) {
-    let pause = SCRUB_PAUSE.min(interval);
-    let mut wait = pause;
-    loop {
-        let _ = timeout(wait, requested.notified()).await;
-        let intact = node.upgrade().filter(|node| node.fail_stop.damage().is_none());
-        let Some(scrub) = intact.and_then(|node| node.prepare_scrub()) else {
-            return;
-        };
-        if let Ok(Err(error)) = tokio::task::spawn_blocking(|| scrub.run()).await {
-            tracing::warn!(error = chain(&error), "cannot verify the stored data");
-        }
-        sleep(pause).await;
-        wait = interval.saturating_sub(pause);
     }
 }
 

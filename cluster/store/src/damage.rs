@@ -11,7 +11,8 @@ use raftpool_base::durable;
 use raftpool_base::error::chain;
 
 use crate::database::{Database, families_of, family, manifest_sequence, open_offline_state};
-use crate::error::{StoreError, is_damage};
+use crate::device;
+use crate::error::{StoreError, is_damage, is_io_failure};
 use crate::files::{self, DirectoryLock};
 use crate::header::stored_identity;
 use crate::log::Extent;
@@ -37,7 +38,7 @@ pub struct Damage {
     pub description: String,
     /// Whether the node's other files are insufficient for a repair.
     pub needs_peer: bool,
-    /// Whether the log is intact and the state opens, so that the node can run until it needs the
+    /// Whether the log is readable and the state opens, so that the node can run until it needs the
     /// damaged records.
     pub can_run: bool,
     directory: PathBuf,
@@ -68,7 +69,11 @@ impl Damage {
         if !suspect.exists() && !Survey::of(options, Depth::Structure)?.is_suspect() {
             return Ok(None);
         }
-        trim_manifests(options)?;
+        match trim_manifests(options) {
+            // The survey finds out whether it persists.
+            Err(error) if is_io_failure(&error) => {}
+            trimmed => trimmed?,
+        }
         let damage = Survey::of(options, Depth::Contents)?.into_damage(directory);
         if damage.is_none() && suspect.exists() {
             fs::remove_file(&suspect).map_err(StoreError::file("remove", suspect))?;
@@ -141,6 +146,8 @@ enum Depth {
 #[derive(Default)]
 struct Survey {
     log_problem: Option<String>,
+    /// True despite a problem if the page cache hides it.
+    is_log_readable: bool,
     state_problem: Option<String>,
     damaged_snapshots: Vec<PathBuf>,
     purged: Option<LogId>,
@@ -152,9 +159,13 @@ struct Survey {
 impl Survey {
     fn of(options: &StoreOptions, depth: Depth) -> Result<Self, StoreError> {
         let mut survey = Self::default();
-        survey.state_problem = problem_of(survey.read_state(options, depth))?;
+        let state = survey.read_state(options, depth);
+        let current = generation::find(&options.directory.join("state")).unwrap_or_default();
+        survey.state_problem = examine(current.as_deref(), state, depth)?;
         survey.read_snapshots(options, depth)?;
-        survey.log_problem = problem_of(survey.read_log(options, depth))?;
+        let log = survey.read_log(options, depth);
+        survey.is_log_readable = log.is_ok();
+        survey.log_problem = examine(Some(&options.directory.join("raft")), log, depth)?;
         if survey.applied.max(survey.snapshot) < survey.purged {
             let problem = "the state lacks entries that were purged from the log";
             survey.state_problem.get_or_insert_with(|| problem.to_owned());
@@ -255,8 +266,7 @@ impl Survey {
     fn into_damage(self, directory: &Path) -> Option<Damage> {
         let needs_peer = self.log_problem.is_some()
             || self.state_problem.is_some() && self.snapshot < self.purged;
-        let can_run =
-            self.log_problem.is_none() && self.applied.is_some() && self.applied >= self.purged;
+        let can_run = self.is_log_readable && self.applied.is_some() && self.applied >= self.purged;
         let mut parts = self.damaged_snapshots;
         let snapshot_problem = parts.first().map(|path| format!("{} is corrupt", path.display()));
         if needs_peer {
@@ -271,6 +281,22 @@ impl Survey {
             directory: directory.into(),
             parts,
         })
+    }
+}
+
+/// Describes the damage to a database, given the result of reading it through the page cache.
+fn examine(
+    database: Option<&Path>,
+    read: Result<(), StoreError>,
+    depth: Depth,
+) -> Result<Option<String>, StoreError> {
+    let needs_device = match &read {
+        Ok(()) => depth == Depth::Contents,
+        Err(error) => is_io_failure(error),
+    };
+    match database.filter(|database| needs_device && database.exists()) {
+        Some(database) => problem_of(device::verify_database(database).and(read)),
+        None => problem_of(read),
     }
 }
 

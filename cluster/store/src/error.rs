@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use raftpool_base::durable::FailedStep;
 use raftpool_base::error::chain;
 
+use crate::device::is_media_error;
+
 /// A failed store operation.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
@@ -218,6 +220,15 @@ pub fn is_damage(error: &(dyn std::error::Error + 'static)) -> bool {
         let kind = error.downcast_ref().map(rocksdb::Error::kind);
         kind == Some(rocksdb::ErrorKind::Corruption)
             || matches!(error.downcast_ref(), Some(StoreError::Damaged { .. }))
+    })
+}
+
+/// Returns whether an error may come from an unreadable file. RocksDB does not report the error's
+/// number, so only reading the files again tells damage from a passing error.
+pub fn is_io_failure(error: &(dyn std::error::Error + 'static)) -> bool {
+    std::iter::successors(Some(error), |error| error.source()).any(|error| {
+        error.downcast_ref().map(rocksdb::Error::kind) == Some(rocksdb::ErrorKind::IOError)
+            || error.downcast_ref().is_some_and(is_media_error)
     })
 }
 

@@ -4,12 +4,16 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use raftpool_base::error::chain;
+use tokio::sync::Notify;
 
 use crate::damage::SUSPECT;
-use crate::error::{StoreError, is_damage};
+use crate::error::{StoreError, is_damage, is_io_failure};
 use crate::files;
-use crate::options::{OnFatal, StoreOptions};
+use crate::options::{FreeBytes, OnFatal, StoreOptions};
 use crate::progress::DiskProgress;
+
+/// With less free space, an I/O error is no reason to read every file.
+const NEARLY_FULL_BYTES: u64 = 256 << 20;
 
 /// A latch that trips on the first failure. Writers check it before writing.
 pub struct FailStop {
@@ -17,7 +21,9 @@ pub struct FailStop {
     on_fatal: OnFatal,
     progress: DiskProgress,
     damage: OnceLock<String>,
+    scrub_requested: Notify,
     directory: PathBuf,
+    free_bytes: FreeBytes,
 }
 
 impl FailStop {
@@ -27,7 +33,9 @@ impl FailStop {
             on_fatal: options.on_fatal.clone(),
             progress: DiskProgress::default(),
             damage: OnceLock::new(),
+            scrub_requested: Notify::new(),
             directory: options.directory.clone(),
+            free_bytes: options.free_bytes,
         }
     }
 
@@ -42,16 +50,38 @@ impl FailStop {
             return;
         }
         tracing::error!(damage, "stored data is damaged");
-        if let Err(error) = files::create(&self.directory.join(SUSPECT)) {
-            tracing::warn!(error = chain(&error), "cannot record the damage for the next start");
-        }
+        self.verify_at_next_start();
         self.damage.get_or_init(|| damage.to_owned());
     }
 
-    /// Records `error` if it reports damage.
-    pub(crate) fn observe(&self, error: &(dyn std::error::Error + 'static)) {
+    /// Records `error` if it reports damage, and requests a scrub if it may.
+    pub fn observe(&self, error: &(dyn std::error::Error + 'static)) {
         if is_damage(error) {
             self.report_damage(&chain(error));
+        } else if self.is_suspicious(error) {
+            self.request_scrub();
+        }
+    }
+
+    /// Reports a sign of damage that only a scrub can confirm.
+    pub fn request_scrub(&self) {
+        self.scrub_requested.notify_one();
+    }
+
+    /// Waits for [`Self::request_scrub`].
+    pub async fn scrub_requested(&self) {
+        self.scrub_requested.notified().await;
+    }
+
+    /// Returns whether `error` is an I/O failure that a full disk does not explain.
+    pub(crate) fn is_suspicious(&self, error: &(dyn std::error::Error + 'static)) -> bool {
+        is_io_failure(error)
+            && (self.free_bytes)(&self.directory).is_none_or(|free| free >= NEARLY_FULL_BYTES)
+    }
+
+    fn verify_at_next_start(&self) {
+        if let Err(error) = files::create(&self.directory.join(SUSPECT)) {
+            tracing::warn!(error = chain(&error), "cannot record the damage for the next start");
         }
     }
 
@@ -93,6 +123,9 @@ impl FailStop {
     pub(crate) fn trip_on_error<T>(&self, result: Result<T, StoreError>) -> Result<T, StoreError> {
         if let Err(error) = &result {
             self.observe(error);
+            if self.is_suspicious(error) {
+                self.verify_at_next_start();
+            }
             self.trip(&chain(error));
         }
         result

@@ -88,6 +88,19 @@ pub(crate) fn names(directory: &Path) -> Result<Vec<String>, StoreError> {
     Ok(names)
 }
 
+/// Returns whether RocksDB needs a file with this name, which excludes its diagnostic logs. Names
+/// that contain a path are rejected, because a snapshot's manifest may come from a peer.
+pub(crate) fn is_database_file(name: &str) -> bool {
+    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
+    let is_known = name.ends_with(".sst")
+        || name.ends_with(".log")
+        || name.starts_with("MANIFEST-")
+        || name.starts_with("OPTIONS-")
+        || name == "CURRENT"
+        || name == "IDENTITY";
+    is_plain && is_known
+}
+
 /// Hard-links an immutable file, or copies it if linking fails.
 pub(crate) fn link_or_copy(from: &Path, to: &Path) -> Result<(), StoreError> {
     if fs::hard_link(from, to).is_ok() {

@@ -1,14 +1,13 @@
 //! The data directory's header, which is read before anything else in the directory.
 
 use std::fs;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use hex::FromHex;
 use raftpool_base::durable;
 
 use crate::error::StoreError;
-use crate::files;
+use crate::{device, files};
 
 /// Format version of the data directory. Directories with a newer version are rejected.
 ///
@@ -44,8 +43,8 @@ pub struct Identity {
 pub fn stored_identity(directory: &Path) -> Result<Option<Identity>, StoreError> {
     let path = directory.join(FILE_NAME);
     let copy = || parse(directory, &path, &fs::read(directory.join(COPY_NAME)).ok()?).ok();
-    match fs::read(&path) {
-        Ok(bytes) => parse(directory, &path, &bytes).map(Some).or_else(|error| {
+    match device::read(&path) {
+        Ok(Some(bytes)) => parse(directory, &path, &bytes).map(Some).or_else(|error| {
             // A header that really has another version has another checksum too.
             let is_damaged = |copy: &Identity| {
                 matches!(error, StoreError::DamagedHeader { .. })
@@ -54,14 +53,15 @@ pub fn stored_identity(directory: &Path) -> Result<Option<Identity>, StoreError>
             };
             copy().filter(is_damaged).map(Some).ok_or(error)
         }),
-        Err(error) if error.kind() == ErrorKind::NotFound => {
+        Ok(None) => {
             if ["raft", "state"].iter().all(|name| !directory.join(name).exists()) {
                 return Ok(None);
             }
             let directory = directory.into();
             copy().map(Some).ok_or(StoreError::MissingHeader { directory, header: path })
         }
-        Err(error) => Err(StoreError::file("read", path)(error)),
+        Err(error @ StoreError::Damaged { .. }) => copy().map(Some).ok_or(error),
+        Err(error) => Err(error),
     }
 }
 

@@ -15,6 +15,7 @@
 //! | `state::cache` | The record cache, which only the state writer reads |
 //! | `snapshot` | A RocksDB checkpoint of the state, with a manifest |
 //! | `synced`, `write_ahead` | Tell lost writes from those that were never synced |
+//! | `device` | Reads past the page cache, and tells persistent read errors from passing ones |
 //! | `scrub`, `damage` | Verify a running and a stopped node's files, and set damaged ones aside |
 //! | `backup` | Copies a snapshot out of the data directory, and creates a new cluster from a backup or a surviving node |
 //!
@@ -58,6 +59,8 @@ mod database;
 
 mod table_format;
 
+mod device;
+
 mod synced;
 
 mod write_ahead;
@@ -84,18 +87,18 @@ pub use backup::{
     list_backups, restore_backup, verify_backup, verify_backup_ledger, verify_backup_with,
 };
 pub use damage::Damage;
-pub use error::{StoreError, is_damage};
+pub use error::{StoreError, is_damage, is_io_failure};
 pub use fail_stop::FailStop;
 pub use header::{FORMAT_VERSION, Identity, stored_identity};
 pub use log::{LogReader, LogStore};
 pub use metrics::{LatencyHistogram, LogStatus, StateStatus};
 pub use offline::OfflineLedger;
-pub use options::{Fault, OnFatal, StoreOptions};
+pub use options::{Fault, FreeBytes, OnFatal, StoreOptions};
 pub use progress::{DiskOperation, DiskProgress};
 pub use record::{
     decode_entry, decode_log_id, decode_vote, encode_entry, encode_log_id, encode_vote,
 };
-pub use scrub::Scrub;
+pub use scrub::{Scrub, ScrubStep};
 pub use skip::{SkippedEntry, skip_entry};
 pub use snapshot::{SnapshotBuilder, SnapshotFiles, SnapshotReceiver};
 pub use state::{Checkpoint, StateReader, StateStore};

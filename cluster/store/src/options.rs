@@ -1,7 +1,7 @@
 //! Store configuration and fault injection.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use raftpool_ledger::StateError;
@@ -12,6 +12,9 @@ use crate::header::Identity;
 
 /// Called once with the reason when the store stops permanently. The process must then exit.
 pub type OnFatal = Arc<dyn Fn(&str) + Send + Sync>;
+
+/// Returns the free space on a directory's file system, or `None` if it is unknown.
+pub type FreeBytes = fn(&Path) -> Option<u64>;
 
 /// Options for opening a store.
 #[derive(Clone)]
@@ -30,6 +33,7 @@ pub struct StoreOptions {
     pub state_cache_bytes: usize,
     /// Number of snapshots kept on disk. At least 1.
     pub snapshots_kept: usize,
+    pub free_bytes: FreeBytes,
     /// Fault injection for tests: failing or stalling disks.
     pub fault: Option<Arc<dyn Fault>>,
 }
@@ -45,6 +49,7 @@ impl StoreOptions {
             memtable_bytes: 32 << 20,
             state_cache_bytes: 64 << 20,
             snapshots_kept: 2,
+            free_bytes: |_| None,
             fault: None,
         }
     }

@@ -13,7 +13,7 @@ use crate::files::{self, DirectoryLock};
 use crate::header;
 use crate::log::LogStore;
 use crate::options::StoreOptions;
-use crate::scrub::Scrub;
+use crate::scrub::{POSITION_FILE, Scrub};
 use crate::snapshot::Snapshots;
 use crate::state::{StateCore, StateReader, StateStore};
 
@@ -109,7 +109,7 @@ impl Store {
 }
 
 /// Names that the store and the rest of the node create in a data directory.
-const KNOWN_NAMES: [&str; 15] = [
+const KNOWN_NAMES: [&str; 16] = [
     "FORMAT",
     "LOCK",
     "raft",
@@ -117,6 +117,7 @@ const KNOWN_NAMES: [&str; 15] = [
     "snapshots",
     "epoch",
     "peers",
+    POSITION_FILE,
     "admin.sock",
     "last-stop.json",
     "disk-usage.json",

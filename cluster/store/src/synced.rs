@@ -5,13 +5,12 @@
 //! after that `fsync` and is not synced itself, so it is never too high. It is too low only after a
 //! power failure, or after an older release has used the directory.
 
-use std::fs::{self, File};
-use std::io::ErrorKind;
+use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use crate::error::StoreError;
-use crate::files;
+use crate::{device, files};
 
 const FILE: &str = "SYNCED";
 
@@ -19,12 +18,11 @@ const FILE: &str = "SYNCED";
 pub(crate) struct SyncedMark(File);
 
 impl SyncedMark {
-    /// Returns the stored number, or `None` if the file is missing or torn.
+    /// Returns the stored number, or `None` if the file is missing, torn or unreadable.
     pub(crate) fn read(database: &Path) -> Result<Option<u64>, StoreError> {
-        let path = database.join(FILE);
-        let bytes = match fs::read(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            read => read.map_err(StoreError::file("read", path))?,
+        let bytes = match device::read(&database.join(FILE)) {
+            Err(StoreError::Damaged { .. }) => return Ok(None),
+            read => read?.unwrap_or_default(),
         };
         let sequence = bytes.first_chunk().copied().map(u64::from_be_bytes);
         Ok(sequence.filter(|sequence| bytes.starts_with(&encode(*sequence))))

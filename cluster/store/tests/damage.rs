@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use futures_util::FutureExt;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftStateMachine};
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_ledger::view::LedgerView;
@@ -12,6 +13,7 @@ use raftpool_store::{
 use raftpool_testkit::{Random, assert_contains, seed};
 use tempfile::TempDir;
 
+use crate::bad_sectors::{self, Sector, UNREADABLE};
 use crate::common::*;
 
 const SYNCED: u64 = 15;
@@ -314,6 +316,89 @@ async fn read_or_scrub_reports_damage_to_the_next_start() {
         store.close().await.unwrap();
         assert!(Damage::find_at_start(&options(directory.path())).unwrap().is_some());
     }
+}
+
+/// Returns a running store that has passed a scrub, and a table or write-ahead file of `database`.
+async fn scrubbed_store(data: &Path, database: &str) -> (Store, PathBuf) {
+    let (store, table) = store_with_table(data).await;
+    append_durably(&mut store.log(), (0..50).map(sample_entry).collect()).await;
+    store.scrub().run().unwrap();
+    (store, if database == "raft" { write_ahead_file(data) } else { table })
+}
+
+/// Takes steps until a pass is complete.
+fn scrub_pass(store: &Store) -> Result<(), StoreError> {
+    let mut bytes = 0;
+    loop {
+        let step = store.scrub().step()?;
+        bytes += step.bytes;
+        if bytes >= step.pass_bytes {
+            return Ok(());
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn scrub_and_search_find_read_errors_and_damage_beneath_the_cache() {
+    for sector in [UNREADABLE, Sector::FlippedBeneathCache] {
+        for database in ["state", "raft"] {
+            let directory = tempfile::tempdir().unwrap();
+            let (store, file) = scrubbed_store(directory.path(), database).await;
+            bad_sectors::damage(&file, sector);
+            assert!(is_damage(&scrub_pass(&store).unwrap_err()), "{sector:?} in {database}");
+            assert_contains(
+                store.fail_stop().damage().unwrap(),
+                directory.path().to_str().unwrap(),
+            );
+            store.close().await.unwrap();
+            if database == "raft" {
+                // Closing has moved the log into tables.
+                bad_sectors::damage(&files_of(&directory.path().join("raft"), "sst")[0], sector);
+            }
+            let damage = Damage::find(&options(directory.path())).unwrap();
+            assert!(damage.is_some(), "{sector:?} in {database}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn passing_read_error_requests_a_scrub_and_is_no_damage() {
+    let directory = tempfile::tempdir().unwrap();
+    let (store, table) = scrubbed_store(directory.path(), "state").await;
+    bad_sectors::damage(&table, UNREADABLE);
+    store.reader().read(&mut |state| LedgerView::new(state).digest().map(drop)).unwrap_err();
+    assert!(store.fail_stop().scrub_requested().now_or_never().is_some());
+    bad_sectors::replace_device();
+    bad_sectors::damage(&table, Sector::Unreadable(2));
+    // It fails if RocksDB meets the error, because RocksDB does not read again.
+    let _ = store.scrub().run();
+    assert_eq!(store.fail_stop().damage(), None);
+    store.close().await.unwrap();
+    for failures in 1..=2 {
+        bad_sectors::replace_device();
+        bad_sectors::damage(&table, Sector::Unreadable(failures));
+        let found = Damage::find_at_start(&options(directory.path()));
+        assert!(!matches!(found, Ok(Some(_))), "{found:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn scrub_continues_its_pass_after_a_restart() {
+    let directory = tempfile::tempdir().unwrap();
+    let (store, _) = store_with_table(directory.path()).await;
+    apply_samples(&store, 50..60).await;
+    let first = store.scrub().step().unwrap();
+    let tables = files_of(snapshot(&store).await.path(), "sst");
+    store.close().await.unwrap();
+    assert!(tables.len() > 2);
+    let mut verified = vec![first.bytes];
+    for _ in 1..tables.len() {
+        let store = open(directory.path());
+        verified.push(store.scrub().step().unwrap().bytes);
+        store.close().await.unwrap();
+    }
+    let sizes = Vec::from_iter(tables.iter().rev().map(|it| it.metadata().unwrap().len()));
+    assert_eq!((verified, first.pass_bytes), (sizes.clone(), sizes.iter().sum()));
 }
 
 #[tokio::test(flavor = "multi_thread")]

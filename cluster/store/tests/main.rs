@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
 mod backups;
+mod bad_sectors;
 mod common;
 mod conformance;
 mod damage;

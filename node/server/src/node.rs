@@ -51,6 +51,7 @@ use tokio::task::JoinSet;
 
 use crate::coins::GetworkAcceptor;
 use crate::config::{ClusterSection, Config};
+use crate::disk::Space;
 use crate::https::{AcmeManager, Https};
 use crate::process::NodeAddresses;
 use crate::system::{CertificateClock, SystemClock, guard_clock, now_ms};
@@ -436,6 +437,7 @@ pub fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNod
     raft.clock = Some(Arc::new(SystemClock));
     raft.certificate_clock = Some(Arc::new(CertificateClock));
     raft.instance = rand::random();
+    raft.free_bytes = |directory| Space::of(directory).ok().map(|space| space.free_bytes);
     raft.log_policy = storage.log_policy();
     raft.snapshot_bytes_per_second = storage.snapshot_bytes_per_second;
     raft.sync_stall_limit = storage.sync_stall_limit();

@@ -13,8 +13,7 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RaftNetworkFactory, RaftNetworkV2};
-use raftpool_store::{PoolNode, SnapshotFiles, TypeConfig, Vote};
-use tokio::sync::Notify;
+use raftpool_store::{FailStop, PoolNode, SnapshotFiles, TypeConfig, Vote};
 use tonic::Status;
 
 use super::pipeline::{Pipeline, Sent};
@@ -38,8 +37,7 @@ pub(crate) struct Network {
     pub(crate) registry: Arc<MemberRegistry>,
     pub(crate) replicas: Arc<Replicas>,
     pub(crate) vote_floor: Arc<VoteFloor>,
-    /// Notified when a peer rejects a snapshot, which may be damaged.
-    pub(crate) scrub_requested: Arc<Notify>,
+    pub(crate) fail_stop: Arc<FailStop>,
 }
 
 /// A client for one peer.
@@ -255,7 +253,8 @@ impl RaftNetworkV2<TypeConfig> for Client {
                     let target = self.target;
                     tracing::warn!(target_node = target, %error, "cannot send a snapshot");
                     if matches!(error, PeerRpcError::Rejected(_)) {
-                        self.network.scrub_requested.notify_one();
+                        // The snapshot may be damaged.
+                        self.network.fail_stop.request_scrub();
                     }
                     Err(Unreachable::new(&error).into())
                 }

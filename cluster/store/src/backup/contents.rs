@@ -73,12 +73,8 @@ impl BackupFile {
     }
 
     pub(super) fn of_snapshot(snapshot: &SnapshotFiles) -> Vec<Self> {
-        let file = |(name, size_bytes, blake3): (&str, u64, &str)| Self {
-            name: name.to_owned(),
-            size_bytes,
-            blake3: blake3.to_owned(),
-        };
-        snapshot.hashes().map(file).collect()
+        let files = snapshot.entries().iter().cloned();
+        files.map(|it| Self { name: it.name, size_bytes: it.size, blake3: it.blake3 }).collect()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::manifest::Manifest;
+use super::manifest::{FileEntry, Manifest};
 use super::receive::StagedDirectory;
 use crate::error::StoreError;
 use crate::files;
@@ -64,9 +64,9 @@ impl SnapshotFiles {
         self.manifest.files().map(|(name, size)| (self.path.join(name), size)).collect()
     }
 
-    /// Returns the name, size in bytes and BLAKE3 hash of each file.
-    pub(crate) fn hashes(&self) -> impl Iterator<Item = (&str, u64, &str)> {
-        self.manifest.hashes()
+    /// Returns the name, size and hash of each file, in manifest order.
+    pub(crate) fn entries(&self) -> &[FileEntry] {
+        self.manifest.entries()
     }
 
     /// Writes the manifest into a directory that holds a copy of the files.
@@ -84,7 +84,7 @@ impl SnapshotFiles {
         self.manifest.verify(&self.path)
     }
 
-    /// Reads every file, and returns the names of those that are missing or have changed.
+    /// Reads every file, and returns the names of those that are missing, unreadable or changed.
     pub(crate) fn damaged_files(&self) -> Result<Vec<&str>, StoreError> {
         self.manifest.damaged_files(&self.path)
     }

@@ -10,8 +10,9 @@ use raftpool_base::durable;
 use serde::{Deserialize, Serialize};
 
 use super::SnapshotFiles;
+use crate::device;
 use crate::error::StoreError;
-use crate::files;
+use crate::files::{self, is_database_file};
 use crate::header::{self, FORMAT_VERSION, Identity};
 use crate::record;
 use crate::scrub::verify_tables;
@@ -38,10 +39,22 @@ pub(super) struct Manifest {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct FileEntry {
-    name: String,
-    size: u64,
-    blake3: String,
+pub(crate) struct FileEntry {
+    pub(crate) name: String,
+    pub(crate) size: u64,
+    pub(crate) blake3: String,
+}
+
+impl FileEntry {
+    /// Returns [`StoreError::Damaged`] unless the device has this content at `path`.
+    pub(crate) fn verify(&self, path: &Path) -> Result<(), StoreError> {
+        let problem = match device::digest(path)? {
+            Some((size, blake3)) if size == self.size && blake3 == self.blake3 => return Ok(()),
+            Some(_) => "has changed",
+            None => "is missing",
+        };
+        Err(StoreError::damaged("file", format!("{} {problem}", path.display())))
+    }
 }
 
 impl Manifest {
@@ -65,7 +78,7 @@ impl Manifest {
                 entries.push(entry.clone());
                 continue;
             }
-            let (size, blake3) = digest(&path)?;
+            let (size, blake3) = cached_digest(&path)?;
             durable::sync(&path)?;
             if name.ends_with(".sst") {
                 new_tables.push(name.clone());
@@ -140,22 +153,20 @@ impl Manifest {
         }
     }
 
-    /// Reads every file, and returns the names of those that are missing or have changed.
+    /// Reads every file, and returns the names of those that are missing, unreadable or changed.
     pub(super) fn damaged_files(&self, directory: &Path) -> Result<Vec<&str>, StoreError> {
         let mut damaged = Vec::new();
         for file in &self.files {
-            let is_intact = match digest(&directory.join(&file.name)) {
-                Ok((size, blake3)) => size == file.size && blake3 == file.blake3,
-                Err(StoreError::File { source, .. }) if source.kind() == ErrorKind::NotFound => {
-                    false
-                }
-                Err(error) => return Err(error),
-            };
-            if !is_intact {
-                damaged.push(file.name.as_str());
+            match file.verify(&directory.join(&file.name)) {
+                Err(StoreError::Damaged { .. }) => damaged.push(file.name.as_str()),
+                verified => verified?,
             }
         }
         Ok(damaged)
+    }
+
+    pub(super) fn entries(&self) -> &[FileEntry] {
+        &self.files
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
@@ -165,11 +176,6 @@ impl Manifest {
     /// Returns the name and size of each file, in order.
     pub(super) fn files(&self) -> impl Iterator<Item = (&str, u64)> {
         self.files.iter().map(|file| (file.name.as_str(), file.size))
-    }
-
-    /// Returns the name, size and hash of each file, in order.
-    pub(super) fn hashes(&self) -> impl Iterator<Item = (&str, u64, &str)> {
-        self.files.iter().map(|file| (file.name.as_str(), file.size, file.blake3.as_str()))
     }
 
     pub(super) fn size_bytes(&self) -> u64 {
@@ -187,22 +193,12 @@ fn shared_table<'a>(snapshot: &'a SnapshotFiles, name: &str, path: &Path) -> Opt
     (name.ends_with(".sst") && own == shared && own.2 == entry.size).then_some(entry)
 }
 
-/// Returns whether RocksDB needs a file with this name, which excludes its diagnostic logs. Names
-/// that contain a path are rejected, because the manifest may come from a peer.
-fn is_database_file(name: &str) -> bool {
-    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
-    let is_known = name.ends_with(".sst")
-        || name.ends_with(".log")
-        || name.starts_with("MANIFEST-")
-        || name.starts_with("OPTIONS-")
-        || name == "CURRENT"
-        || name == "IDENTITY";
-    is_plain && is_known
-}
-
-fn digest(path: &Path) -> Result<(u64, String), StoreError> {
-    let file = File::open(path).map_err(StoreError::file("open", path))?;
-    let mut hasher = blake3::Hasher::new();
-    hasher.update_reader(file).map_err(StoreError::file("read", path))?;
-    Ok((hasher.count(), hasher.finalize().to_hex().to_string()))
+/// Reads through the cache, like the verification of the tables that the hash then stands for.
+fn cached_digest(path: &Path) -> Result<(u64, String), StoreError> {
+    let digest = device::read_persistently(path, || {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update_reader(File::open(path)?)?;
+        Ok((hasher.count(), hasher.finalize().to_hex().to_string()))
+    });
+    digest?.ok_or_else(|| StoreError::file("open", path)(ErrorKind::NotFound.into()))
 }

@@ -1,14 +1,12 @@
 //! Tracks and switches the active database directory under `state/`.
 
-use std::fs;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use raftpool_base::durable;
 
 use crate::error::StoreError;
-use crate::files;
 use crate::snapshot::SnapshotFiles;
+use crate::{device, files};
 
 const POINTER: &str = "CURRENT";
 const PREFIX: &str = "gen-";
@@ -25,19 +23,15 @@ pub(crate) fn current(state: &Path) -> Result<PathBuf, StoreError> {
 
 /// Returns the active generation's directory, if there is one.
 pub(crate) fn find(state: &Path) -> Result<Option<PathBuf>, StoreError> {
-    let pointer = state.join(POINTER);
-    match fs::read(&pointer) {
-        Ok(name) => {
-            let name = String::from_utf8_lossy(&name);
-            number_of(name.trim()).ok_or_else(|| StoreError::Damaged {
-                what: "state pointer",
-                problem: format!("`{}` is not a state generation", name.trim()),
-            })?;
-            Ok(Some(state.join(name.trim())))
-        }
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(StoreError::file("read", pointer)(error)),
-    }
+    let Some(name) = device::read(&state.join(POINTER))? else {
+        return Ok(None);
+    };
+    let name = String::from_utf8_lossy(&name);
+    number_of(name.trim()).ok_or_else(|| StoreError::Damaged {
+        what: "state pointer",
+        problem: format!("`{}` is not a state generation", name.trim()),
+    })?;
+    Ok(Some(state.join(name.trim())))
 }
 
 /// Removes generations left behind by a crash during snapshot installation.
