@@ -1,10 +1,12 @@
-//! A size-limited disk: a small tmpfs that can be filled with a ballast file.
+//! Disks that fail: a small tmpfs that can be filled, and a loop device that can be damaged.
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
 use rustix::io::Errno;
 use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
@@ -14,6 +16,8 @@ const SIZE: &std::ffi::CStr = c"size=512m,mode=0700";
 /// The file that takes up the remaining space.
 const BALLAST: &str = "ballast";
 const CHUNK_BYTES: usize = 1 << 20;
+const IMAGE_BYTES: u64 = 512 << 20;
+const BLOCK_BYTES: usize = 4 << 10;
 
 /// A mounted disk of limited size. Dropping it unmounts it and discards its contents.
 #[derive(Debug)]
@@ -71,10 +75,57 @@ impl LimitedDisk {
 
 impl Drop for LimitedDisk {
     fn drop(&mut self) {
-        // Lazy unmount: a process with open files keeps them until it exits.
-        if let Err(error) = unmount(&self.directory, UnmountFlags::DETACH) {
-            eprintln!("unmount {}: {error}", self.directory.display());
+        detach(&self.directory);
+    }
+}
+
+/// An ext4 file system on a loop device. Dropping it unmounts it, which frees the device.
+#[derive(Debug)]
+pub struct LoopDisk {
+    directory: PathBuf,
+    image: File,
+}
+
+impl LoopDisk {
+    /// Mounts a new file system at `directory`. Returns `None` if this machine or user cannot.
+    pub fn mount(directory: &Path) -> Result<Option<Self>> {
+        std::fs::create_dir_all(directory)?;
+        let path = directory.with_extension("image");
+        let image = File::create_new(&path)?;
+        image.set_len(IMAGE_BYTES)?;
+        let succeeds = |command: &mut Command| command.status().is_ok_and(|it| it.success());
+        let is_mounted = succeeds(Command::new("/sbin/mkfs.ext4").arg("-qb4096").arg(&path))
+            && succeeds(Command::new("mount").args(["-o", "loop"]).arg(&path).arg(directory));
+        Ok(is_mounted.then(|| Self { directory: directory.into(), image }))
+    }
+
+    /// Flips a bit on the device, in the first block of every synced file with this content.
+    pub fn flip_beneath_cache(&self, content: &[u8]) -> Result<()> {
+        let start = &content[..content.len().min(BLOCK_BYTES)];
+        let mut block = [0; BLOCK_BYTES];
+        let mut is_found = false;
+        for offset in (0..IMAGE_BYTES).step_by(BLOCK_BYTES) {
+            self.image.read_exact_at(&mut block, offset)?;
+            if block.starts_with(start) {
+                self.image.write_all_at(&[block[0] ^ 1], offset)?;
+                is_found = true;
+            }
         }
+        ensure!(is_found, "the device does not have the file");
+        Ok(())
+    }
+}
+
+impl Drop for LoopDisk {
+    fn drop(&mut self) {
+        detach(&self.directory);
+    }
+}
+
+/// Unmounts lazily: a process with open files keeps them until it exits.
+fn detach(directory: &Path) {
+    if let Err(error) = unmount(directory, UnmountFlags::DETACH) {
+        eprintln!("unmount {}: {error}", directory.display());
     }
 }
 

@@ -54,6 +54,8 @@ pub struct RaftNodeConfig {
     /// state takes up to a week.
     pub scrub_interval: Duration,
     pub free_bytes: FreeBytes,
+    /// Where a node with a damaged state looks for backups.
+    pub backup_directory: Option<PathBuf>,
     /// The newest command version that this node advertises. Tests lower it to simulate an older
     /// binary.
     pub command_version: u32,
@@ -92,6 +94,7 @@ impl RaftNodeConfig {
             digest_interval: Duration::from_secs(2),
             scrub_interval: SCRUB_INTERVAL,
             free_bytes: |_| None,
+            backup_directory: None,
             command_version: COMMAND_VERSION,
             finalize_after: None,
             clock: None,
@@ -125,7 +128,6 @@ impl RaftNodeConfig {
             max_payload_entries: 64,
             max_append_entries: Some(1_024),
             api_batch_capacity: Some(1_024),
-            install_snapshot_timeout: 60_000,
             snapshot_policy: SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: self.log_policy.entries_kept,
             replication_lag_threshold: self.log_policy.lag_threshold(),
@@ -241,8 +243,7 @@ impl Default for LogPolicy {
 }
 
 impl LogPolicy {
-    /// Returns the lag beyond which a follower gets a snapshot. It must exceed the maximum log
-    /// length.
+    /// Returns the lag up to which openraft considers a new learner to have caught up.
     fn lag_threshold(&self) -> u64 {
         (self.entries_kept + self.snapshot_entries).saturating_mul(2)
     }

@@ -22,7 +22,7 @@ mod compression;
 
 mod service;
 
-mod snapshot;
+pub(crate) mod snapshot;
 
 mod convert;
 

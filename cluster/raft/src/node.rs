@@ -12,7 +12,7 @@ use openraft::type_config::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_store::{
-    FailStop, LogStatus, Scrub, StateReader, StateStore, Store, StoreError, TypeConfig,
+    FailStop, LogStatus, LogStore, Scrub, StateReader, StateStore, Store, StoreError, TypeConfig,
 };
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -33,7 +33,7 @@ use crate::network::{Channels, Dialer, Incoming, Listener, Network, bind};
 use crate::peer_contact::keep_in_contact;
 use crate::peer_rpc::PeerService;
 use crate::renewal::{Renewal, run_renewal};
-use crate::repair::{open_store, watch_damage};
+use crate::repair::{Repairs, open_store, stop_for_repair, watch_damage};
 use crate::replicas::{Replicas, watch_replication};
 use crate::scrub::scrub;
 use crate::stall::watch_disk;
@@ -53,7 +53,7 @@ pub struct RaftNode {
     /// Receives snapshots from peers.
     pub(crate) state: StateStore,
     /// Held while a snapshot is being received.
-    pub(crate) receiving: tokio::sync::Mutex<()>,
+    pub(crate) receiving: Arc<tokio::sync::Mutex<()>>,
     /// Held while the membership is being changed.
     pub(crate) changing: tokio::sync::Mutex<()>,
     /// Channels to peers, or `None` on a standalone node.
@@ -82,6 +82,7 @@ pub struct RaftNode {
     /// Whether an empty node has found that the cluster has not used its ID before.
     pub(crate) is_id_checked: AtomicBool,
     pub(crate) fail_stop: Arc<FailStop>,
+    pub(crate) repairs: Repairs,
     pub(crate) divergence_status: Arc<Mutex<DivergenceStatus>>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) leadership: watch::Receiver<Leadership>,
@@ -93,6 +94,14 @@ pub struct RaftNode {
     pub(crate) listener: Mutex<Option<Listener>>,
     /// Handles application requests from other nodes.
     pub(crate) service: OnceLock<Arc<dyn PeerService>>,
+}
+
+/// What a node prepares before it opens its data directory.
+pub(crate) struct Startup {
+    pub(crate) config: RaftNodeConfig,
+    openraft: openraft::Config,
+    peer_setup: Option<PeerSetup>,
+    pub(crate) vote_floor: VoteFloor,
 }
 
 /// The networking resources of a node with peers, prepared before Raft starts.
@@ -110,7 +119,8 @@ impl RaftNode {
     /// A standalone node bootstraps a single-node cluster in a new directory, and returns once it
     /// is the leader and its state is up to date. A node with peers returns once it is reachable,
     /// and [`status`](Self::status) reports the leader. In a new directory, it then waits to be
-    /// added or for [`bootstrap_cluster`](Self::bootstrap_cluster).
+    /// added or for [`bootstrap_cluster`](Self::bootstrap_cluster). Damaged data is repaired first,
+    /// which may take as long as a snapshot transfer.
     ///
     /// # Errors
     ///
@@ -118,21 +128,20 @@ impl RaftNode {
     /// recovered state is inconsistent, no leader is elected in time, or the directory is empty
     /// although the cluster has already used the node's ID. The directory is released on failure.
     pub async fn start(config: RaftNodeConfig) -> Result<Arc<Self>, RaftNodeError> {
-        let mut openraft = config.openraft()?;
-        let peer_setup = match &config.peers {
-            Some(peers) => Some(PeerSetup::prepare(&config, peers).await?),
-            None => None,
-        };
-        let vote_floor = VoteFloor::open(&config.data_directory);
-        let vote_floor = vote_floor.map_err(|reason| RaftNodeError::Consensus { reason })?;
-        let channels = peer_setup.as_ref().map(|peer_setup| peer_setup.channels.clone());
         // The steps are boxed to keep the futures of callers within the compiler's depth limit.
-        let store = Box::pin(open_store(&config, channels.as_deref(), &vote_floor)).await?;
-        openraft.enable_elect = vote_floor.get().is_none();
+        let (startup, store) = Box::pin(open_store(Startup::prepare(config).await?)).await?;
+        Box::pin(Self::launch(startup, store)).await
+    }
+
+    /// Starts consensus and the node's tasks on an open store.
+    pub(crate) async fn launch(startup: Startup, store: Store) -> Result<Arc<Self>, RaftNodeError> {
+        let Startup { config, mut openraft, peer_setup, vote_floor } = startup;
+        let is_stateless = store.state().is_stateless();
+        openraft.enable_elect = vote_floor.get().is_none() && !is_stateless;
         let node_id = config.identity.node_id;
         let registry = peer_setup.as_ref().map(|peer_setup| peer_setup.registry.clone());
         let network = Network {
-            channels,
+            channels: peer_setup.as_ref().map(|peer_setup| peer_setup.channels.clone()),
             fail_stop: store.fail_stop().clone(),
             snapshot_bytes_per_second: config.snapshot_bytes_per_second,
             registry: registry.unwrap_or_default(),
@@ -151,7 +160,8 @@ impl RaftNode {
         };
         let (node, listener) = Self::assemble(config, raft, store, peer_setup, network);
         node.monitors.lock().push(tokio::spawn(watch_disk(Arc::downgrade(&node))));
-        let joined = match node.check_own_version() {
+        let checked = if is_stateless { Ok(()) } else { node.check_own_version() };
+        let joined = match checked {
             Ok(()) => Box::pin(node.join(listener)).await,
             Err(error) => Err(error),
         };
@@ -159,22 +169,29 @@ impl RaftNode {
             node.shutdown().await;
             return Err(error);
         }
-        node.monitors.lock().push(tokio::spawn(scrub(Arc::downgrade(&node))));
-        if let Some(channels) = node.channels.clone() {
-            let discovery = tokio::spawn(run_discovery(Arc::downgrade(&node)));
-            let renewal = tokio::spawn(run_renewal(Arc::downgrade(&node)));
-            let succession = tokio::spawn(watch_leader(Arc::downgrade(&node)));
-            let damage = tokio::spawn(watch_damage(Arc::downgrade(&node), channels.clone()));
-            let contact = tokio::spawn(keep_in_contact(Arc::downgrade(&node), channels));
-            let replication = tokio::spawn(watch_replication(Arc::downgrade(&node)));
-            let tasks = [discovery, renewal, succession, damage, contact, replication];
-            node.monitors.lock().extend(tasks);
-        }
-        if let Some(after) = node.config.finalize_after {
-            let timer = run_auto_finalize(Arc::downgrade(&node), after);
-            node.monitors.lock().push(tokio::spawn(timer));
-        }
+        node.spawn_tasks();
         Ok(node)
+    }
+
+    fn spawn_tasks(self: &Arc<Self>) {
+        let node = || Arc::downgrade(self);
+        let mut monitors = self.monitors.lock();
+        if let Some(channels) = self.channels.clone() {
+            monitors.push(tokio::spawn(run_discovery(node())));
+            monitors.push(tokio::spawn(run_renewal(node())));
+            monitors.push(tokio::spawn(watch_leader(node())));
+            monitors.push(tokio::spawn(keep_in_contact(node(), channels)));
+            monitors.push(tokio::spawn(watch_replication(node())));
+        }
+        if self.state.is_stateless() {
+            return;
+        }
+        monitors.push(tokio::spawn(scrub(node())));
+        monitors.push(tokio::spawn(watch_damage(node())));
+        monitors.push(tokio::spawn(stop_for_repair(node())));
+        if let Some(after) = self.config.finalize_after {
+            monitors.push(tokio::spawn(run_auto_finalize(node(), after)));
+        }
     }
 
     fn assemble(
@@ -211,7 +228,7 @@ impl RaftNode {
         let node = Arc::new(Self {
             reader: store.reader(),
             state: store.state(),
-            receiving: tokio::sync::Mutex::default(),
+            receiving: Arc::default(),
             changing: tokio::sync::Mutex::default(),
             channels,
             certificates,
@@ -229,6 +246,7 @@ impl RaftNode {
             admitted: AtomicBool::new(false),
             is_id_checked: AtomicBool::new(false),
             fail_stop: store.fail_stop().clone(),
+            repairs: Repairs::new(&config.data_directory),
             divergence_status,
             admission: Arc::new(Admission::new(&config)),
             leadership: leadership.1,
@@ -279,8 +297,12 @@ impl RaftNode {
 
     /// Waits until every entry that this node has accepted is on disk.
     pub(crate) async fn flush_log(&self) -> std::io::Result<()> {
-        let log = self.store.lock().as_ref().map(Store::log);
-        log.ok_or(StoreError::Closed)?.flush().await
+        self.log().ok_or(StoreError::Closed)?.flush().await
+    }
+
+    /// Returns `None` after shutdown. The handle keeps the store open, so it must not be held for long.
+    pub(crate) fn log(&self) -> Option<LogStore> {
+        self.store.lock().as_ref().map(Store::log)
     }
 
     /// Returns the reason why this node has stopped, or `None` if it is running.
@@ -350,6 +372,23 @@ impl RaftNode {
         };
         wait.metrics(has_leader, "a leader is elected").await?;
         self.raft.wait_for_recovery(Some(timeout)).await.map(drop)
+    }
+}
+
+impl Startup {
+    pub(crate) async fn prepare(config: RaftNodeConfig) -> Result<Self, RaftNodeError> {
+        let openraft = config.openraft()?;
+        let peer_setup = match &config.peers {
+            Some(peers) => Some(PeerSetup::prepare(&config, peers).await?),
+            None => None,
+        };
+        let vote_floor = VoteFloor::open(&config.data_directory);
+        let vote_floor = vote_floor.map_err(|reason| RaftNodeError::Consensus { reason })?;
+        Ok(Self { config, openraft, peer_setup, vote_floor })
+    }
+
+    pub(crate) fn channels(&self) -> Option<&Channels> {
+        self.peer_setup.as_ref().map(|peer_setup| &*peer_setup.channels)
     }
 }
 

@@ -1,35 +1,44 @@
 //! Repairs a node whose stored data is damaged (guarantee P15).
 //!
-//! Repairs happen at startup. A running node that finds damage transfers leadership, and stops once
-//! its peers can do without it, so that its supervisor restarts it.
+//! A repair sets aside only the damaged parts, at startup, and only once it can finish. A running node
+//! that finds damage transfers leadership, and stops when that holds, so that its supervisor restarts it.
 //!
-//! If the node's other files do not suffice, it starts empty and the leader treats it like any follower
-//! that has lost entries. That discards its vote and its acknowledgements, so guarantee P1 requires all
-//! other voters to be intact and to follow one leader. No later leader can then have received that
-//! vote, and that leader's log has every committed entry. The node votes for it, and takes the end of
-//! its log as the vote floor.
+//! A damaged state costs neither the log nor the vote, so it cannot affect guarantee P1. The node
+//! rebuilds it from a snapshot and its log; see the `state` module.
+//!
+//! A node with a damaged log starts without one, and the leader treats it like any follower that has lost
+//! entries. That discards its vote and its acknowledgements, so guarantee P1 requires all other voters
+//! to be intact and to follow one leader. No later leader can then have received that vote, and that
+//! leader's log has every committed entry. The node votes for it, and takes the end of its log as the
+//! vote floor. An intact state stays, because it has only committed entries.
+
+mod state;
 
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
-use std::sync::{Arc, Weak};
+use std::path::{Path, PathBuf};
+use std::sync::Weak;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use openraft::RaftLogReader;
 use openraft::storage::RaftLogStorage;
+use parking_lot::Mutex;
 use raftpool_base::durable;
 use raftpool_store::{
-    Damage, LogId, Store, StoreError, StoreOptions, Vote, is_damage, is_io_failure,
+    Damage, LogId, Need, Store, StoreError, StoreOptions, Vote, is_damage, is_io_failure,
 };
+use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
+use self::state::Search;
 use crate::config::RaftNodeConfig;
 use crate::error::RaftNodeError;
 use crate::monitor::every;
 use crate::network::peer::StatusResponse;
 use crate::network::{ANY_NODE, Channels};
-use crate::node::RaftNode;
+use crate::node::{RaftNode, Startup};
 use crate::vote_floor::VoteFloor;
 
 /// The other members' addresses, one per line, because the membership may be lost with the damage.
@@ -38,91 +47,132 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a starting node waits for its peers, in addition to the time for an election.
 const PEERS_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Opens the data directory, after repairing it if that is necessary and safe.
-pub(crate) async fn open_store(
-    config: &RaftNodeConfig,
-    channels: Option<&Channels>,
-    vote_floor: &VoteFloor,
-) -> Result<Store, RaftNodeError> {
-    let damage = with_options(config, Damage::find_at_start).await?;
-    let store = match repair_and_open(config, channels, vote_floor, damage).await {
-        // Opening reads more than the search did.
-        Err(RaftNodeError::Store(error)) if is_damage(&error) || is_io_failure(&error) => {
-            let damage = with_options(config, Damage::find).await?;
-            repair_and_open(config, channels, vote_floor, damage).await?
+/// What operators need to know about a node's repairs.
+pub(crate) struct Repairs {
+    copies: Mutex<Vec<PathBuf>>,
+    /// What prevents the next one.
+    blocker: Mutex<Option<String>>,
+}
+
+impl Repairs {
+    pub(crate) fn new(directory: &Path) -> Self {
+        Self { copies: Mutex::new(Damage::copies(directory)), blocker: Mutex::default() }
+    }
+
+    pub(crate) fn copies(&self) -> Vec<PathBuf> {
+        self.copies.lock().clone()
+    }
+
+    fn set_blocker(&self, blocker: &str) {
+        if self.blocker.lock().replace(blocker.to_owned()).is_none() {
+            tracing::warn!(blocker, "cannot repair this node yet");
         }
-        opened => opened?,
+    }
+}
+
+/// Opens the data directory, after repairing it if that is necessary and safe.
+pub(crate) async fn open_store(startup: Startup) -> Result<(Startup, Store), RaftNodeError> {
+    let config = startup.config.clone();
+    let (startup, store) = match with_options(&config, Damage::find_at_start).await? {
+        Some(damage) => repair_and_open(startup, damage).await?,
+        None => match with_options(&config, Store::open).await {
+            // Opening reads more than the search did.
+            Err(RaftNodeError::Store(error)) if is_damage(&error) || is_io_failure(&error) => {
+                let damage = with_options(&config, Damage::find).await?;
+                repair_and_open(startup, damage.ok_or(RaftNodeError::Store(error))?).await?
+            }
+            opened => (startup, opened?),
+        },
     };
     let mut log = store.log();
-    if let (Some(floor), Ok(None)) = (vote_floor.get(), log.read_vote().await) {
+    if let (Some(floor), Ok(None)) = (startup.vote_floor.get(), log.read_vote().await) {
         let leader = floor.committed_leader_id();
         let saved = log.save_vote(&Vote::new(leader.term, leader.node_id)).await;
         saved.map_err(|error| RaftNodeError::Consensus { reason: error.to_string() })?;
     }
-    Ok(store)
+    Ok((startup, store))
 }
 
 async fn repair_and_open(
-    config: &RaftNodeConfig,
-    channels: Option<&Channels>,
-    vote_floor: &VoteFloor,
-    damage: Option<Damage>,
-) -> Result<Store, RaftNodeError> {
-    let Some(damage) = damage else {
-        return with_options(config, Store::open).await;
+    mut startup: Startup,
+    damage: Damage,
+) -> Result<(Startup, Store), RaftNodeError> {
+    let config = startup.config.clone();
+    let prepared = match (damage.check_room(&store_options(&config)), damage.need) {
+        (Err(error), _) => Err(error.to_string()),
+        (Ok(()), Need::Nothing) => Ok(()),
+        (Ok(()), Need::Log) => raise_floor(&config, startup.channels(), &startup.vote_floor).await,
+        (Ok(()), Need::State) => {
+            let found = Box::pin(state::search_while_voting(startup, &damage)).await?;
+            startup = Startup::prepare(config.clone()).await?;
+            found
+        }
     };
     let description = damage.description.clone();
-    match prepare_repair(config, channels, vote_floor, &damage).await {
+    match prepared {
         Ok(()) => {
-            let copy = with_options(config, move |_| damage.set_aside()).await?;
+            let copy = with_options(&config, move |options| damage.set_aside(options)).await?;
             let copy = copy.display();
             tracing::error!(damage = description, %copy, "damaged data was set aside; check the disk");
-            with_options(config, Store::open).await
+            Ok((startup, with_options(&config, Store::open).await?))
         }
-        Err(blocker) if damage.can_run => {
-            tracing::warn!(blocker, "cannot repair this node yet");
-            let store = with_options(config, Store::open).await?;
-            store.fail_stop().report_damage(&description);
-            Ok(store)
+        Err(_) if damage.can_run => {
+            let store = with_options(&config, Store::open).await?;
+            match damage.need {
+                Need::Log => store.fail_stop().report_log_damage(&description),
+                Need::Nothing | Need::State => store.fail_stop().report_damage(&description),
+            }
+            Ok((startup, store))
         }
         Err(blocker) => Err(RaftNodeError::Damaged { description, blocker }),
     }
 }
 
-/// Makes it safe to set the damaged parts aside, or returns what prevents that.
-async fn prepare_repair(
+/// Makes it safe to set the log aside, or returns what prevents that.
+async fn raise_floor(
     config: &RaftNodeConfig,
     channels: Option<&Channels>,
     vote_floor: &VoteFloor,
-    damage: &Damage,
 ) -> Result<(), String> {
-    Damage::next_copy(&config.data_directory).map_err(|error| error.to_string())?;
-    if !damage.needs_peer {
-        return Ok(());
-    }
-    let channels = channels.ok_or("this node is standalone")?;
-    let deadline = Instant::now() + PEERS_TIMEOUT + config.timing.leader_loss_timeout();
+    let deadline = Instant::now() + peers_timeout(config);
     let floor = loop {
         match query_floor(config, channels).await {
-            Err(_) if Instant::now() < deadline => sleep(CHECK_INTERVAL).await,
+            Err(_) if channels.is_some() && Instant::now() < deadline => {
+                sleep(CHECK_INTERVAL).await
+            }
             floor => break floor?,
         }
     };
-    vote_floor
-        .raise(floor, None)
-        .map_err(|error| format!("cannot store the vote floor: {error}"))?;
-    Ok(())
+    let raised = vote_floor.raise(floor, None);
+    raised.map_err(|error| format!("cannot store the vote floor: {error}"))
 }
 
-/// Returns the end of the leader's log, if the cluster is safe without this node's data.
-async fn query_floor(config: &RaftNodeConfig, channels: &Channels) -> Result<LogId, String> {
-    let own_id = config.identity.node_id;
+fn peers_timeout(config: &RaftNodeConfig) -> Duration {
+    PEERS_TIMEOUT + config.timing.leader_loss_timeout()
+}
+
+/// Returns the address and the status of each known peer that responds.
+async fn query_peers(
+    config: &RaftNodeConfig,
+    channels: &Channels,
+) -> Vec<(String, StatusResponse)> {
     let stored =
         tokio::fs::read_to_string(config.data_directory.join(PEERS_FILE)).await.unwrap_or_default();
     let addresses: BTreeSet<_> =
         stored.lines().chain(config.seeds().iter().map(String::as_str)).collect();
-    let queries = addresses.into_iter().map(|address| channels.query_status((ANY_NODE, address)));
-    let responses = join_all(queries).await.into_iter().flatten();
+    let queries = addresses.iter().map(|address| channels.query_status((ANY_NODE, address)));
+    let responses = addresses.iter().zip(join_all(queries).await);
+    responses.filter_map(|(address, status)| Some(((*address).to_owned(), status.ok()?))).collect()
+}
+
+/// Returns the end of the leader's log, if the cluster is safe without this node's data.
+async fn query_floor(
+    config: &RaftNodeConfig,
+    channels: Option<&Channels>,
+) -> Result<LogId, String> {
+    let channels = channels.ok_or("this node is standalone")?;
+    let own_id = config.identity.node_id;
+    let responses = query_peers(config, channels).await.into_iter().map(|(_, status)| status);
     let newest = responses.max_by_key(|status| status.members_index);
     let mut voters = newest.ok_or("no other member is responding")?.members;
     voters.retain(|member| member.is_voter && member.node_id != own_id);
@@ -148,21 +198,27 @@ fn floor_of(own_id: u64, others: &[StatusResponse]) -> Result<LogId, String> {
     Ok(LogId::new(Vote::new(leader.term, leader.node_id).leader_id, leader.last_log_index))
 }
 
+fn store_options(config: &RaftNodeConfig) -> StoreOptions {
+    let directory = config.data_directory.clone();
+    let mut options = StoreOptions::new(directory, config.identity, config.on_fatal.clone());
+    options.free_bytes = config.free_bytes;
+    options.fault = config.fault.clone();
+    options
+}
+
 /// Runs `work` on a blocking thread.
 async fn with_options<T: Send + 'static>(
     config: &RaftNodeConfig,
     work: impl FnOnce(&StoreOptions) -> Result<T, StoreError> + Send + 'static,
 ) -> Result<T, RaftNodeError> {
-    let directory = config.data_directory.clone();
-    let mut options = StoreOptions::new(directory, config.identity, config.on_fatal.clone());
-    options.free_bytes = config.free_bytes;
-    options.fault = config.fault.clone();
-    let result = tokio::task::spawn_blocking(move || work(&options)).await;
+    let options = store_options(config);
+    let result = spawn_blocking(move || work(&options)).await;
     result.map_err(|_| RaftNodeError::OpenPanicked)?.map_err(RaftNodeError::Store)
 }
 
-/// Once damage is found, gives up leadership and stops the node as soon as it can be repaired.
-pub(crate) async fn watch_damage(node: Weak<RaftNode>, channels: Arc<Channels>) {
+/// Keeps the peers' addresses and the list of copies current, and gives up leadership once damage is
+/// found.
+pub(crate) async fn watch_damage(node: Weak<RaftNode>) {
     let mut interval = every(CHECK_INTERVAL);
     let mut stored_peers = String::new();
     let mut has_warned = false;
@@ -178,20 +234,56 @@ pub(crate) async fn watch_damage(node: Weak<RaftNode>, channels: Arc<Channels>) 
             tracing::warn!(%error, "cannot store the peers' addresses, which a repair needs");
         }
         has_warned = stored.is_err();
-        let Some(damage) = node.fail_stop.damage() else {
-            continue;
-        };
-        if node.is_leader() {
-            node.transfer_to_intact_voter().await;
-        } else if Damage::next_copy(&node.config.data_directory).is_ok()
-            && query_floor(&node.config, &channels).await.is_ok()
+        if !node.repairs.copies().is_empty()
+            && let Ok(copies) =
+                with_options(&node.config, |it| Ok(Damage::copies(&it.directory))).await
         {
-            return node.fail_stop.trip(&format!("the next start repairs damaged data: {damage}"));
+            *node.repairs.copies.lock() = copies;
+        }
+        if node.fail_stop.damage().is_some() {
+            node.transfer_to_intact_voter().await;
         }
     }
 }
 
+/// Once damage is found, prepares its repair and stops the node.
+pub(crate) async fn stop_for_repair(node: Weak<RaftNode>) {
+    let mut interval = every(CHECK_INTERVAL);
+    let mut search = Search::default();
+    loop {
+        interval.tick().await;
+        let Some(node) = node.upgrade() else {
+            return;
+        };
+        let Some(damage) = node.fail_stop.damage() else {
+            continue;
+        };
+        let prepared = match Damage::next_copy(&node.config.data_directory) {
+            Err(error) => Err(error.to_string()),
+            Ok(_) if node.fail_stop.is_log_damaged() => {
+                query_floor(&node.config, node.channels.as_deref()).await.map(drop)
+            }
+            Ok(_) => search.attempt(&node).await,
+        };
+        if let Err(blocker) = prepared {
+            node.repairs.set_blocker(&blocker);
+            continue;
+        }
+        node.transfer_to_intact_voter().await;
+        return node.fail_stop.trip(&format!("the next start repairs damaged data: {damage}"));
+    }
+}
+
 impl RaftNode {
+    /// Describes the damage that was found, and what prevents its repair.
+    pub(crate) fn damage_report(&self) -> Option<String> {
+        let damage = self.fail_stop.damage()?;
+        Some(match &*self.repairs.blocker.lock() {
+            Some(blocker) => format!("{damage}; it cannot be repaired yet: {blocker}"),
+            None => damage.to_owned(),
+        })
+    }
+
     /// Writes the peers' addresses if they differ from `stored`.
     async fn store_peers(&self, stored: &mut String) -> io::Result<()> {
         let others = self.other_members().into_iter();
@@ -205,13 +297,14 @@ impl RaftNode {
             durable::replace(File::create(&temporary)?, &temporary, &path, peers.as_bytes())?;
             io::Result::Ok(peers)
         };
-        *stored = tokio::task::spawn_blocking(write).await??;
+        *stored = spawn_blocking(write).await??;
         Ok(())
     }
 
     async fn transfer_to_intact_voter(&self) {
         for member in self.members_here() {
-            if member.is_voter
+            if self.is_leader()
+                && member.is_voter
                 && !member.is_stalled
                 && self.status_of(&member).await.is_ok_and(|status| !status.is_damaged)
                 && (!self.is_leader() || self.transfer(member.node_id).await.is_ok())

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use openraft::ServerState;
@@ -97,8 +98,10 @@ pub struct RaftStatus {
     pub address_problem: Option<String>,
     /// Round-trip time to each other member that responded recently.
     pub round_trips: BTreeMap<u64, Duration>,
-    /// Describes damage to the stored data that has not been repaired yet.
+    /// Describes damage to the stored data that has not been repaired yet, and what prevents that.
     pub damage: Option<String>,
+    /// The directories in which repairs have kept damaged data.
+    pub damaged_copies: Vec<PathBuf>,
     /// The reason why the node has stopped.
     pub stopped: Option<String>,
 }
@@ -174,7 +177,8 @@ impl RaftNode {
             failed_dry_run: self.failed_dry_run.recent(),
             address_problem: self.address_problem(),
             round_trips: self.registry.round_trips(),
-            damage: self.fail_stop.damage().map(str::to_owned),
+            damage: self.damage_report(),
+            damaged_copies: self.repairs.copies(),
             stopped,
         }
     }

@@ -80,9 +80,10 @@ impl VoteFloor {
 impl RaftNode {
     /// Returns whether this node's log has reached the floor. Below it, the log may end with an old
     /// membership in which this node is the only voter, and would be elected without any request.
+    /// A node without a state never campaigns.
     pub(crate) fn may_campaign(&self) -> bool {
         let last = self.raft.data_metrics().borrow_watched().last_log;
-        self.vote_floor.check(last).is_ok()
+        self.vote_floor.check(last).is_ok() && !self.state.is_stateless()
     }
 
     /// Enables the election timer if this node is willing and allowed to stand.

@@ -8,16 +8,17 @@ use std::time::Duration;
 
 use raftpool_ledger::Cluster;
 use raftpool_raft::{RaftNodeConfig, RaftNodeError};
-use raftpool_store::{Damage, StoreOptions};
+use raftpool_store::{BackupRequest, Damage, StoreOptions};
 use raftpool_testkit::{Random, assert_contains, copy_all, eventually_async, seed, setting};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
+use crate::bad_sectors::{self, Sector, UNREADABLE};
 use crate::common::cluster::{
     Nodes, default_timing, propose_with_retry, short_log, wait_credited, wait_purged, wait_stopped,
 };
 use crate::common::log::Log;
 use crate::common::network::Network;
-use crate::common::{batch, credit_up_to, credited};
+use crate::common::{batch, credit, credit_up_to, credited};
 
 /// Allows for many elections.
 const LONG: Duration = Duration::from_secs(4);
@@ -56,16 +57,32 @@ fn files_in(directory: &Path, suffix: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Damages the state and the snapshots, which share some tables.
+/// Returns the tables of the state and the snapshots, which share some.
+fn state_tables(nodes: &Nodes, id: u64) -> Vec<PathBuf> {
+    let parts = ["state", "snapshots"].map(|part| nodes.directory(id).join(part));
+    let tables = parts.iter().flat_map(|part| files_in(part, ".sst"));
+    // The small tables have only the position and the membership.
+    tables.filter(|table| table.metadata().unwrap().len() > 2_000).collect()
+}
+
 fn damage_tables(nodes: &Nodes, id: u64) {
-    for table in files_in(&nodes.directory(id), ".sst") {
+    for table in state_tables(nodes, id) {
         let mut bytes = fs::read(&table).unwrap();
-        // The small tables have only the position and the membership.
-        if bytes.len() > 2_000 {
-            bytes[20..28].fill(0xa5);
-            fs::write(table, bytes).unwrap();
-        }
+        bytes[20..28].fill(0xa5);
+        fs::write(table, bytes).unwrap();
     }
+}
+
+/// Stops a node, whose next start finds that its own files cannot rebuild its state.
+async fn lose_state(nodes: &mut Nodes, id: u64) {
+    wait_purged(&nodes.get(id), 5).await;
+    nodes.stop(id).await;
+    damage_tables(nodes, id);
+    fs::write(nodes.directory(id).join("verify-at-start"), []).unwrap();
+}
+
+fn has_kept_its_log(nodes: &Nodes, id: u64) -> bool {
+    Damage::copies(&nodes.directory(id)).iter().all(|copy| !copy.join("raft").exists())
 }
 
 async fn lose_write_ahead_files(nodes: &mut Nodes, id: u64) {
@@ -79,61 +96,96 @@ fn assert_credited(nodes: &Nodes, last: u64) {
     }
 }
 
-/// Does what a supervisor does.
-async fn restart(nodes: &mut Nodes, id: u64) {
-    if let Err(error) = nodes.try_start(id).await {
-        println!("node {id} has failed to start: {error}");
-        nodes.start(id).await;
+/// Restarts the nodes that have stopped, until all have run without damage for two scrubs.
+async fn supervise(nodes: &mut Nodes, ids: &[u64]) {
+    let (started, mut disturbed) = (Instant::now(), Instant::now());
+    while disturbed.elapsed() < LONG + LONG / 2 {
+        assert!(started.elapsed() < 30 * LONG, "the nodes do not recover");
+        for &id in ids {
+            let status = nodes.all().find(|it| it.identity().node_id == id).map(|it| it.status());
+            match status {
+                Some(status) if status.stopped.is_some() => nodes.stop(id).await,
+                Some(status) if status.damage.is_none() => continue,
+                Some(_) => {}
+                None => drop(nodes.try_start(id).await.inspect_err(|it| println!("{id}: {it}"))),
+            }
+            disturbed = Instant::now();
+        }
+        sleep(Duration::from_millis(250)).await;
     }
 }
 
+/// Damages a file of a stopped node, in one of the `parts` of its data directory.
+fn damage_any_file(directory: &Path, parts: &[&str], random: &mut Random) {
+    let mut files = Vec::new();
+    while files.is_empty() {
+        let part = directory.join(random.pick(parts));
+        files = files_in(&part, random.pick(&[".log", ".sst", ".sst", ""]));
+    }
+    let file = &files[random.below(files.len() as u64) as usize];
+    let mut bytes = fs::read(file).unwrap();
+    let offset = random.below(bytes.len() as u64) as usize;
+    let kind = random.pick(&["flip", "zero", "shorten", "delete", "unreadable", "beneath"]);
+    println!("{kind} {} at {offset} of {}", file.display(), bytes.len());
+    match kind {
+        "flip" => bytes[offset] ^= 1,
+        "zero" => bytes[offset..].fill(0),
+        "shorten" => bytes.truncate(offset),
+        "delete" => return fs::remove_file(file).unwrap(),
+        "unreadable" => return bad_sectors::damage(file, UNREADABLE),
+        _ => return bad_sectors::damage(file, Sector::FlippedBeneathCache),
+    }
+    fs::write(file, bytes).unwrap();
+}
+
 #[tokio::test(start_paused = true)]
-async fn cluster_repairs_any_damaged_file_of_one_node() {
+async fn cluster_returns_whenever_a_majority_of_logs_and_one_state_remain() {
+    const ANY: &[&str] = &["raft", "state", "snapshots"];
+    const STATE: &[&str] = &["state", "snapshots"];
     let mut random = Random::new(seed(1));
-    let (mut nodes, _) = form(&[1, 2, 3], purging).await;
+    let (mut nodes, _) = form(&[1, 2, 3], scrubbing).await;
     let mut last = 0;
-    for _ in 0..setting("RAFTPOOL_TEST_ROUNDS", 8) {
-        let id = random.pick(&[1, 2, 3]);
+    for round in 0..setting("RAFTPOOL_TEST_ROUNDS", 6) {
+        let first = random.pick(&[1, 2, 3]);
+        let (second, third) = (first % 3 + 1, (first + 1) % 3 + 1);
         for _ in 0..=random.below(15) {
             last += 1;
-            propose_with_retry(&nodes.get(id), &batch(last)).await;
+            propose_with_retry(&nodes.get(first), &batch(last)).await;
         }
-        nodes.stop(id).await;
-        let directory = nodes.directory(id);
-        let mut files = Vec::new();
-        while files.is_empty() {
-            let part = directory.join(random.pick(&["raft", "state", "snapshots"]));
-            files = files_in(&part, random.pick(&[".log", ".sst", "", ""]));
+        let (damaged, running) = match round % 3 {
+            0 => (vec![(first, ANY)], vec![first, second, third]),
+            1 => (vec![(first, STATE), (second, ANY)], vec![first, second, third]),
+            _ => (vec![(first, STATE)], vec![first, third]),
+        };
+        if !running.contains(&second) {
+            nodes.stop(second).await;
         }
-        let file = &files[random.below(files.len() as u64) as usize];
-        let mut bytes = fs::read(file).unwrap();
-        let offset = random.below(bytes.len() as u64) as usize;
-        let kind = random.pick(&["flip", "zero", "shorten", "delete"]);
-        println!("{kind} {} at {offset} of {}", file.display(), bytes.len());
-        match kind {
-            "flip" => bytes[offset] ^= 1,
-            "zero" => bytes[offset..].fill(0),
-            _ => bytes.truncate(offset),
+        for (id, parts) in &damaged {
+            nodes.stop(*id).await;
+            damage_any_file(&nodes.directory(*id), parts, &mut random);
         }
-        if kind == "delete" { fs::remove_file(file) } else { fs::write(file, bytes) }.unwrap();
+        supervise(&mut nodes, &running).await;
+        last += 1;
+        propose_with_retry(&nodes.get(first), &batch(last)).await;
+        assert!(damaged.iter().all(|(id, parts)| *parts == ANY || has_kept_its_log(&nodes, *id)));
+        assert!(Damage::copies(&nodes.directory(third)).is_empty());
 
-        nodes.adjust = scrubbing;
-        restart(&mut nodes, id).await;
-        sleep(LONG).await;
-        nodes.stop(id).await;
-        nodes.adjust = purging;
-        restart(&mut nodes, id).await;
+        if !running.contains(&second) {
+            nodes.start(second).await;
+        }
         nodes.assert_converged().await;
         assert_credited(&nodes, last);
-        assert!(nodes.all().all(|node| node.status().damage.is_none()));
-        Damage::copies(&directory).iter().try_for_each(fs::remove_dir_all).unwrap();
+        for id in [first, second] {
+            Damage::copies(&nodes.directory(id)).iter().try_for_each(fs::remove_dir_all).unwrap();
+        }
+        bad_sectors::replace_device();
         sleep(Duration::from_millis(500)).await;
     }
     nodes.stop_all().await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn damaged_leader_resigns_and_is_repaired_once_the_cluster_can_spare_it() {
+async fn damaged_leader_resigns_and_repairs_itself_while_a_voter_is_down() {
     let (mut nodes, _) = form(&[1, 2, 3], scrubbing).await;
     let damaged = nodes.get(1);
     credit_up_to(&damaged, 40).await;
@@ -142,51 +194,185 @@ async fn damaged_leader_resigns_and_is_repaired_once_the_cluster_can_spare_it() 
     sleep(LONG).await;
     assert!(damaged.leadership().is_leader() && damaged.status().damage.is_none());
     damage_tables(&nodes, 1);
-    eventually_async("node 2 leads", async || nodes.get(2).leadership().is_leader()).await;
-    sleep(LONG).await;
-    assert!(damaged.status().damage.is_some() && damaged.status().stopped.is_none());
-
-    nodes.start(3).await;
     assert_contains(wait_stopped(&damaged).await, "the next start repairs");
+    assert!(nodes.get(2).leadership().is_leader());
     nodes.stop(1).await;
-    wait_credited(&*nodes.start(1).await, 40).await;
-    assert!(nodes.directory(1).join("damaged-1/raft").exists());
-    nodes.stop(3).await;
-    propose_with_retry(&nodes.get(1), &batch(41)).await;
+    let repaired = nodes.start(1).await;
+    assert!(has_kept_its_log(&nodes, 1));
+    propose_with_retry(&repaired, &batch(41)).await;
     nodes.assert_converged().await;
     assert_credited(&nodes, 41);
+
+    let copy = nodes.directory(1).join("damaged-1");
+    assert_eq!(repaired.status().damaged_copies, std::slice::from_ref(&copy));
+    fs::remove_dir_all(copy).unwrap();
+    eventually_async("it is gone", async || repaired.status().damaged_copies.is_empty()).await;
     nodes.stop_all().await;
     let config = nodes.config(1);
     let options = StoreOptions::new(config.data_directory, config.identity, config.on_fatal);
     assert!(Damage::find(&options).unwrap().is_none());
 }
 
+fn slow_transfers(config: &mut RaftNodeConfig) {
+    purging(config);
+    config.snapshot_bytes_per_second = 1 << 10;
+}
+
 #[tokio::test(start_paused = true)]
-async fn rejected_snapshot_makes_the_leader_find_its_damage() {
-    let (mut nodes, _) = form(&[1, 2, 3], purging).await;
+async fn node_without_a_state_votes_and_stores_entries_but_never_leads() {
+    let (mut nodes, _) = form(&[1, 2, 3], slow_transfers).await;
     credit_up_to(&nodes.get(1), 40).await;
-    wait_purged(&nodes.get(1), 5).await;
-    damage_tables(&nodes, 1);
-    let new = nodes.start(4).await;
-    nodes.add(&nodes.get(1), 4).await;
-    wait_credited(&new, 40).await;
-    assert!(nodes.get(1).status().damage.is_some());
+    sleep(Duration::from_secs(1)).await;
+    nodes.stop(3).await;
+    lose_state(&mut nodes, 2).await;
+    nodes.stop(1).await;
+    let first = nodes.start(1).await;
+    let mut starting = Box::pin(nodes.start(2));
+    tokio::select! {
+        _ = &mut starting => panic!("the transfer has ended first"),
+        () = async {
+            propose_with_retry(&first, &batch(41)).await;
+            let _ = first.transfer(2).await;
+            propose_with_retry(&first, &batch(42)).await;
+            assert!(first.leadership().is_leader());
+        } => {}
+    }
+    starting.await;
+
+    // Besides node 1, only the log of node 2 has the last batches.
+    nodes.stop(1).await;
+    wait_credited(&*nodes.start(3).await, 42).await;
+    nodes.assert_converged().await;
+    assert_credited(&nodes, 42);
     nodes.stop_all().await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn two_damaged_nodes_keep_their_data() {
-    let (mut nodes, network) = form(&[1, 2, 3], scrubbing).await;
+async fn two_nodes_take_their_state_from_the_third_without_a_leader() {
+    let (mut nodes, _) = form(&[1, 2, 3], purging).await;
     credit_up_to(&nodes.get(1), 40).await;
-    sleep(LONG).await;
-    network.cut(2, &[3]);
-    for id in [2, 3] {
-        damage_tables(&nodes, id);
-        eventually_async("it is found", async || nodes.get(id).status().damage.is_some()).await;
+    nodes.assert_converged().await;
+    nodes.stop(3).await;
+    // The intact node lags, and cannot be elected.
+    credit(&nodes.get(1), 41).await.unwrap();
+    for id in [2, 1] {
+        lose_state(&mut nodes, id).await;
     }
-    network.heal();
+    for id in [3, 1, 2] {
+        nodes.start(id).await;
+    }
+    assert!(nodes.all().all(|node| node.status().damage.is_none()));
+    assert!(has_kept_its_log(&nodes, 1) && has_kept_its_log(&nodes, 2));
+    nodes.assert_converged().await;
+    assert_credited(&nodes, 41);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn node_without_a_state_that_lags_behind_the_leaders_log_takes_its_snapshot() {
+    let (mut nodes, _) = form(&[1, 2, 3], purging).await;
+    credit_up_to(&nodes.get(1), 40).await;
+    lose_state(&mut nodes, 2).await;
+    credit_up_to(&nodes.get(1), 60).await;
+    wait_purged(&nodes.get(1), 60).await;
+    wait_credited(&*nodes.start(2).await, 60).await;
+    assert!(nodes.directory(2).join("damaged-1/state").exists() && has_kept_its_log(&nodes, 2));
+    nodes.assert_converged().await;
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn single_node_rebuilds_its_state_from_an_intact_backup_and_its_log() {
+    let (mut nodes, _) = form(&[1], |config| {
+        purging(config);
+        config.backup_directory = Some(config.data_directory.with_extension("backups"));
+    })
+    .await;
+    credit_up_to(&nodes.get(1), 45).await;
+    let mut backups = Vec::new();
+    for sequence in [46, 47] {
+        let request = BackupRequest {
+            directory: nodes.config(1).backup_directory.unwrap(),
+            created_at_ms: sequence,
+            program: "test".to_owned(),
+            kept_max: 3,
+            attachments: Vec::new(),
+        };
+        backups.push(nodes.get(1).back_up(request).await.unwrap().path);
+        credit(&nodes.get(1), sequence).await.unwrap();
+    }
+    lose_state(&mut nodes, 1).await;
+    fs::remove_file(files_in(&backups[1], ".sst").pop().unwrap()).unwrap();
+    assert_eq!(nodes.start(1).await.status().damage, None);
+    assert_credited(&nodes, 47);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn node_without_space_says_so_and_sets_nothing_aside() {
+    let (mut nodes, _) = form(&[1, 2, 3], |config| {
+        scrubbing(config);
+        config.free_bytes = |directory| directory.join("full").exists().then_some(1 << 20);
+    })
+    .await;
+    credit_up_to(&nodes.get(1), 40).await;
+    wait_purged(&nodes.get(2), 5).await;
     sleep(LONG).await;
-    assert!(nodes.all().all(|node| node.status().stopped.is_none()));
+    let directory = nodes.directory(2);
+    fs::write(directory.join("full"), []).unwrap();
+    damage_tables(&nodes, 2);
+    let lack = format!("the disk of {} has 1 MiB free", directory.display());
+    let says_so = async || nodes.get(2).status().damage.is_some_and(|it| it.contains(&lack));
+    eventually_async("it reports the lack of space", says_so).await;
+    nodes.stop(2).await;
+    nodes.stop(1).await;
+    // Without a leader to follow, it stops waiting.
+    match nodes.try_start(2).await {
+        Ok(node) => assert!(node.status().damage.is_some()),
+        Err(error) => assert_contains(error, &lack),
+    }
+    assert!(Damage::copies(&directory).is_empty());
+    fs::remove_file(directory.join("full")).unwrap();
+    supervise(&mut nodes, &[1, 2]).await;
+    assert_credited(&nodes, 40);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn leader_that_cannot_read_its_snapshot_hands_over() {
+    let (mut nodes, _) = form(&[1, 2, 3], purging).await;
+    nodes.stop(3).await;
+    credit_up_to(&nodes.get(1), 40).await;
+    wait_purged(&nodes.get(1), 15).await;
+    sleep(Duration::from_secs(1)).await;
+    for table in state_tables(&nodes, 1) {
+        bad_sectors::damage(&table, UNREADABLE);
+    }
+    let lagging = nodes.start(3).await;
+    wait_credited(&lagging, 40).await;
+    assert_contains(nodes.get(1).status().damage.unwrap(), "Input/output error");
+    assert_eq!(lagging.status().damage, None);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn transfer_that_is_interrupted_again_and_again_completes() {
+    let (mut nodes, network) = form(&[1, 2, 3], slow_transfers).await;
+    nodes.stop(3).await;
+    credit_up_to(&nodes.get(1), 40).await;
+    wait_purged(&nodes.get(1), 15).await;
+    let lagging = nodes.start(3).await;
+    let mut interruptions = 0;
+    while credited(&lagging, 40) == 0 {
+        assert!(interruptions < 20, "the transfer makes no progress");
+        sleep(2 * LONG).await;
+        network.cut(3, &[1, 2]);
+        sleep(3 * LONG).await;
+        network.heal();
+        interruptions += 1;
+    }
+    assert!(lagging.status().state.snapshot_transfers > 1);
+    nodes.assert_converged().await;
     nodes.stop_all().await;
 }
 

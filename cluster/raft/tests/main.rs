@@ -1,8 +1,10 @@
 //! In-process tests of single nodes and clusters.
 
-#![forbid(unsafe_code)]
+#![deny(unsafe_code)]
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
+#[path = "../../store/tests/bad_sectors.rs"]
+mod bad_sectors;
 mod cluster;
 mod coins;
 mod common;

@@ -17,6 +17,7 @@ use crate::files::{self, DirectoryLock};
 use crate::header::stored_identity;
 use crate::log::Extent;
 use crate::options::StoreOptions;
+use crate::replacement;
 use crate::scrub::{scan, verify_checkpoint};
 use crate::snapshot::{self, SnapshotFiles};
 use crate::state::{Position, generation};
@@ -36,14 +37,26 @@ const EMPTY_WAL_BYTES_MAX: u64 = 64;
 #[derive(Debug)]
 pub struct Damage {
     pub description: String,
-    /// Whether the node's other files are insufficient for a repair.
-    pub needs_peer: bool,
+    pub need: Need,
     /// Whether the log is readable and the state opens, so that the node can run until it needs the
     /// damaged records.
     pub can_run: bool,
-    directory: PathBuf,
     /// The directories to set aside, in an order in which the next start notices an interruption.
     parts: Vec<PathBuf>,
+    uses_replacement: bool,
+    /// The size of the state, if that must come from the leader after everything is set aside.
+    lost_bytes: Option<u64>,
+}
+
+/// What a repair needs from outside the data directory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Need {
+    Nothing,
+    /// A [replacement](crate::StateStore::keep_replacement) from a backup or a peer. The log and the
+    /// vote stay.
+    State,
+    /// The leader's log. This node's log and vote are lost.
+    Log,
 }
 
 impl Damage {
@@ -54,7 +67,7 @@ impl Damage {
     /// Fails if the directory is in use or cannot be read.
     pub fn find(options: &StoreOptions) -> Result<Option<Self>, StoreError> {
         let _lock = DirectoryLock::acquire_shared(&options.directory)?;
-        Ok(Survey::of(options, Depth::Contents)?.into_damage(&options.directory))
+        Survey::of(options, Depth::Contents)?.into_damage(options)
     }
 
     /// Like [`Self::find`], but reads the tables only if there is a sign of damage. It also
@@ -74,9 +87,10 @@ impl Damage {
             Err(error) if is_io_failure(&error) => {}
             trimmed => trimmed?,
         }
-        let damage = Survey::of(options, Depth::Contents)?.into_damage(directory);
-        if damage.is_none() && suspect.exists() {
-            fs::remove_file(&suspect).map_err(StoreError::file("remove", suspect))?;
+        let damage = Survey::of(options, Depth::Contents)?.into_damage(options)?;
+        if damage.is_none() {
+            replacement::discard(directory)?;
+            files::remove_file(&suspect)?;
         }
         Ok(damage)
     }
@@ -92,20 +106,31 @@ impl Damage {
         free.ok_or_else(|| StoreError::TooManyRepairs { path: directory.into() })
     }
 
+    /// Fails if the disk has no room for another copy, or for the state that the leader must send.
+    pub fn check_room(&self, options: &StoreOptions) -> Result<(), StoreError> {
+        Self::next_copy(&options.directory)?;
+        self.lost_bytes.map_or(Ok(()), |bytes| options.check_space(bytes))
+    }
+
     /// Moves the damaged parts to a new directory, and returns it. Blocks.
     ///
-    /// If the repair needs a peer, these include the log and the vote. The caller must first
-    /// ensure that the cluster is safe without them.
-    pub fn set_aside(&self) -> Result<PathBuf, StoreError> {
-        let _lock = DirectoryLock::acquire(&self.directory)?;
-        let copy = Self::next_copy(&self.directory)?;
+    /// The caller must first meet the [`Need`]: store a replacement, or ensure that the cluster is safe
+    /// without this node's log and vote.
+    pub fn set_aside(&self, options: &StoreOptions) -> Result<PathBuf, StoreError> {
+        let directory = &options.directory;
+        let _lock = DirectoryLock::acquire(directory)?;
+        let copy = Self::next_copy(directory)?;
         files::create_directory(&copy)?;
         for part in self.parts.iter().filter(|part| part.exists()) {
             durable::rename(part, &copy.join(part.file_name().unwrap_or_default()))?;
             durable::sync_parent(part)?;
         }
+        if self.uses_replacement {
+            replacement::publish(options)?;
+        }
+        replacement::discard(directory)?;
         // A file that remains only costs the next start some time.
-        let _ = fs::remove_file(self.directory.join(SUSPECT));
+        let _ = fs::remove_file(directory.join(SUSPECT));
         Ok(copy)
     }
 }
@@ -166,7 +191,7 @@ impl Survey {
         let log = survey.read_log(options, depth);
         survey.is_log_readable = log.is_ok();
         survey.log_problem = examine(Some(&options.directory.join("raft")), log, depth)?;
-        if survey.applied.max(survey.snapshot) < survey.purged {
+        if survey.log_problem.is_none() && survey.applied.max(survey.snapshot) < survey.purged {
             let problem = "the state lacks entries that were purged from the log";
             survey.state_problem.get_or_insert_with(|| problem.to_owned());
         }
@@ -263,24 +288,42 @@ impl Survey {
         Ok(())
     }
 
-    fn into_damage(self, directory: &Path) -> Option<Damage> {
-        let needs_peer = self.log_problem.is_some()
-            || self.state_problem.is_some() && self.snapshot < self.purged;
+    fn into_damage(self, options: &StoreOptions) -> Result<Option<Damage>, StoreError> {
+        let [state, raft] = ["state", "raft"].map(|name| options.directory.join(name));
+        let is_state_damaged = self.state_problem.is_some();
+        let is_log_damaged = self.log_problem.is_some();
+        let uses_replacement = is_state_damaged && !is_log_damaged && self.snapshot < self.purged;
+        let need = if is_log_damaged {
+            Need::Log
+        } else if uses_replacement && replacement::position(options)? < self.purged {
+            Need::State
+        } else {
+            Need::Nothing
+        };
+        let is_all_lost = is_log_damaged && is_state_damaged && self.snapshot.is_none();
+        let lost_bytes = is_all_lost.then(|| size_of(&state));
         let can_run = self.is_log_readable && self.applied.is_some() && self.applied >= self.purged;
-        let mut parts = self.damaged_snapshots;
-        let snapshot_problem = parts.first().map(|path| format!("{} is corrupt", path.display()));
-        if needs_peer {
-            parts = ["state", "snapshots", "raft"].map(|name| directory.join(name)).into();
-        } else if self.state_problem.is_some() {
-            parts.insert(0, directory.join("state"));
-        }
-        Some(Damage {
-            description: self.log_problem.or(self.state_problem).or(snapshot_problem)?,
-            needs_peer,
+        let snapshots = self.damaged_snapshots;
+        let snapshot_problem = snapshots.first().map(|it| format!("{} is corrupt", it.display()));
+        let parts = is_state_damaged.then_some(state).into_iter().chain(snapshots);
+        let parts = parts.chain(is_log_damaged.then_some(raft)).collect();
+        let description = self.log_problem.or(self.state_problem).or(snapshot_problem);
+        Ok(description.map(|description| Damage {
+            description,
+            need,
             can_run,
-            directory: directory.into(),
             parts,
-        })
+            uses_replacement,
+            lost_bytes,
+        }))
+    }
+}
+
+/// Returns the size of a file, or of all that can be listed below a directory.
+fn size_of(path: &Path) -> u64 {
+    match files::names(path) {
+        Ok(names) => names.iter().map(|name| size_of(&path.join(name))).sum(),
+        Err(_) => fs::metadata(path).map_or(0, |found| found.len()),
     }
 }
 

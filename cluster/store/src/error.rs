@@ -107,6 +107,14 @@ pub enum StoreError {
         "the node was repaired too often: check the disk, then remove {}/damaged-*", path.display()
     )]
     TooManyRepairs { path: PathBuf },
+    /// A snapshot does not fit.
+    #[error(
+        "the disk of {} has {} MiB free, but a new state needs {} MiB",
+        path.display(),
+        free_bytes >> 20,
+        needed_bytes.div_ceil(1 << 20)
+    )]
+    NoSpace { path: PathBuf, needed_bytes: u64, free_bytes: u64 },
     /// Appending the entries would leave a gap in the log or duplicate an entry.
     #[error("log entry {found} is out of sequence: expected {expected}")]
     NotContiguous { found: u64, expected: u64 },

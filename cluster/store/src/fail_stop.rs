@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use raftpool_base::error::chain;
 use tokio::sync::Notify;
@@ -21,6 +22,7 @@ pub struct FailStop {
     on_fatal: OnFatal,
     progress: DiskProgress,
     damage: OnceLock<String>,
+    is_log_damaged: AtomicBool,
     scrub_requested: Notify,
     directory: PathBuf,
     free_bytes: FreeBytes,
@@ -33,6 +35,7 @@ impl FailStop {
             on_fatal: options.on_fatal.clone(),
             progress: DiskProgress::default(),
             damage: OnceLock::new(),
+            is_log_damaged: AtomicBool::new(false),
             scrub_requested: Notify::new(),
             directory: options.directory.clone(),
             free_bytes: options.free_bytes,
@@ -52,6 +55,16 @@ impl FailStop {
         tracing::error!(damage, "stored data is damaged");
         self.verify_at_next_start();
         self.damage.get_or_init(|| damage.to_owned());
+    }
+
+    /// Like [`Self::report_damage`], for damage that a new state does not repair.
+    pub fn report_log_damage(&self, damage: &str) {
+        self.is_log_damaged.store(true, Ordering::Release);
+        self.report_damage(damage);
+    }
+
+    pub fn is_log_damaged(&self) -> bool {
+        self.is_log_damaged.load(Ordering::Acquire)
     }
 
     /// Records `error` if it reports damage, and requests a scrub if it may.

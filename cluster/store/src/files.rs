@@ -77,6 +77,14 @@ pub(crate) fn remove_directory(path: &Path) -> Result<(), StoreError> {
     }
 }
 
+/// Removes a file, if it exists.
+pub(crate) fn remove_file(path: &Path) -> Result<(), StoreError> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
+        result => result.map_err(StoreError::file("remove", path)),
+    }
+}
+
 /// Returns the sorted names in a directory, omitting those that are not valid UTF-8.
 pub(crate) fn names(directory: &Path) -> Result<Vec<String>, StoreError> {
     let failed = |source| StoreError::file("list", directory)(source);

@@ -13,10 +13,11 @@
 //! | `log` | Two threads: one writes entries in order, and the other syncs everything written since its previous sync |
 //! | `state::outcomes` | The outcomes of recent commands, kept in memory for the node that proposed them |
 //! | `state::cache` | The record cache, which only the state writer reads |
-//! | `snapshot` | A RocksDB checkpoint of the state, with a manifest |
+//! | `snapshot` | A RocksDB checkpoint of the state, with a manifest, and its resumable transfer |
 //! | `synced`, `write_ahead` | Tell lost writes from those that were never synced |
 //! | `device` | Reads past the page cache, and tells persistent read errors from passing ones |
 //! | `scrub`, `damage` | Verify a running and a stopped node's files, and set damaged ones aside |
+//! | `replacement` | The snapshot that is to replace a damaged state |
 //! | `backup` | Copies a snapshot out of the data directory, and creates a new cluster from a backup or a surviving node |
 //!
 //! Each backup is a complete directory, in which unchanged files are hard links to the previous
@@ -69,6 +70,8 @@ mod scrub;
 
 mod damage;
 
+mod replacement;
+
 mod record;
 
 mod files;
@@ -86,7 +89,7 @@ pub use backup::{
     FoundBackup, Progress, SkippedFile, backup_files, bootstrap_new_cluster, expired_backups,
     list_backups, restore_backup, verify_backup, verify_backup_ledger, verify_backup_with,
 };
-pub use damage::Damage;
+pub use damage::{Damage, Need};
 pub use error::{StoreError, is_damage, is_io_failure};
 pub use fail_stop::FailStop;
 pub use header::{FORMAT_VERSION, Identity, stored_identity};
@@ -100,7 +103,10 @@ pub use record::{
 };
 pub use scrub::{Scrub, ScrubStep};
 pub use skip::{SkippedEntry, skip_entry};
-pub use snapshot::{SnapshotBuilder, SnapshotFiles, SnapshotReceiver};
+pub use snapshot::{
+    HeldFiles, SnapshotBuilder, SnapshotChunk, SnapshotFiles, SnapshotReceiver, SnapshotSender,
+    manifest_position,
+};
 pub use state::{Checkpoint, StateReader, StateStore};
 pub use store::Store;
 pub use types::{

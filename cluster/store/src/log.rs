@@ -62,6 +62,17 @@ impl LogStore {
         self.core.metrics.appended_bytes()
     }
 
+    /// Returns the position of the last entry that was purged.
+    pub fn purged(&self) -> Option<LogId> {
+        self.core.index.lock().purged
+    }
+
+    /// Returns whether the log has the entry at `position`, or begins right after it.
+    pub async fn contains(&mut self, position: LogId) -> io::Result<bool> {
+        let entries = self.try_get_log_entries(position.index()..=position.index()).await?;
+        Ok(entries.first().map(|entry| entry.log_id).or(self.purged()) == Some(position))
+    }
+
     /// Waits until all appended entries are durable.
     ///
     /// # Errors

@@ -8,7 +8,11 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::state::Overlay;
 
+use crate::error::StoreError;
 use crate::header::Identity;
+
+/// Free space that even the smallest snapshot must leave.
+const SPARE_BYTES: u64 = 4 << 20;
 
 /// Called once with the reason when the store stops permanently. The process must then exit.
 pub type OnFatal = Arc<dyn Fn(&str) + Send + Sync>;
@@ -51,6 +55,17 @@ impl StoreOptions {
             snapshots_kept: 2,
             free_bytes: |_| None,
             fault: None,
+        }
+    }
+
+    /// Fails unless a snapshot of this size fits, and leaves room for the log to grow meanwhile.
+    pub(crate) fn check_space(&self, bytes: u64) -> Result<(), StoreError> {
+        let needed_bytes = bytes.saturating_add(bytes / 10).saturating_add(SPARE_BYTES);
+        match (self.free_bytes)(&self.directory) {
+            Some(free_bytes) if free_bytes < needed_bytes => {
+                Err(StoreError::NoSpace { path: self.directory.clone(), needed_bytes, free_bytes })
+            }
+            _ => Ok(()),
         }
     }
 }

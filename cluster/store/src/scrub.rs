@@ -8,10 +8,11 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::Arc;
 
+use raftpool_base::error::chain;
 use rocksdb::{DB, ReadOptions};
 
 use crate::database::{family, peek_checkpoint, verifying_options};
-use crate::error::StoreError;
+use crate::error::{StoreError, is_damage};
 use crate::log::LogStore;
 use crate::snapshot::SnapshotFiles;
 use crate::state::StateCore;
@@ -103,8 +104,12 @@ fn reporting<T>(
 /// Verifies all but the state's tables, and returns a snapshot that has all of those.
 fn begin_pass(log: LogStore, state: &StateCore) -> Result<Arc<SnapshotFiles>, StoreError> {
     let db = log.database().db();
-    device::verify_database(db.path())?;
-    scan(db, &|| state.database().map(drop))?;
+    let proceed = || state.database().map(drop);
+    device::verify_database(db.path()).and_then(|()| scan(db, &proceed)).inspect_err(|error| {
+        if is_damage(error) {
+            state.fail_stop.report_log_damage(&chain(error));
+        }
+    })?;
     drop(log);
     let snapshot = state.build_snapshot()?;
     let mut others = snapshot.entries().iter().filter(|it| table_number(&it.name).is_none());

@@ -2,13 +2,15 @@
 //!
 //! `snapshots/` holds one directory per snapshot, named after the log position it covers and
 //! zero-padded so that names sort by position. A directory with its final name is complete and
-//! durable. All others are removed at the next start.
+//! durable. All others are removed at the next start, except the files of an interrupted transfer.
 
 mod files;
 
 mod manifest;
 
 mod receive;
+
+mod send;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -25,7 +27,9 @@ use rocksdb::checkpoint::Checkpoint;
 pub use self::files::SnapshotFiles;
 pub(crate) use self::manifest::FILE_NAME as MANIFEST_NAME;
 use self::manifest::Manifest;
-pub use self::receive::SnapshotReceiver;
+pub(crate) use self::receive::held_files;
+pub use self::receive::{HeldFiles, SnapshotReceiver, manifest_position};
+pub use self::send::{SnapshotChunk, SnapshotSender};
 use crate::database::{Database, family, peek_checkpoint};
 use crate::error::StoreError;
 use crate::files as disk;
@@ -37,6 +41,7 @@ pub(crate) const PREFIX: &str = "snap-";
 const BUILDING: &str = "building";
 const ADOPTING: &str = "adopting";
 const RECEIVING: &str = "receiving";
+const RECEIVED: &str = "received";
 
 /// The snapshots of a node, oldest first.
 pub(crate) struct Snapshots {
@@ -58,7 +63,7 @@ impl Snapshots {
     ) -> Result<Self, StoreError> {
         disk::create_directory(&directory)?;
         let mut list = Vec::new();
-        for name in disk::names(&directory)? {
+        for name in disk::names(&directory)?.into_iter().filter(|name| name != RECEIVED) {
             let path = directory.join(&name);
             if !name.starts_with(PREFIX) {
                 disk::remove_directory(&path)?;
@@ -81,6 +86,10 @@ impl Snapshots {
 
     pub(crate) fn newest(&self) -> Option<Arc<SnapshotFiles>> {
         self.list.lock().last().cloned()
+    }
+
+    pub(crate) fn all(&self) -> Vec<Arc<SnapshotFiles>> {
+        self.list.lock().clone()
     }
 
     pub(crate) fn transfers(&self) -> u64 {
@@ -120,19 +129,38 @@ impl Snapshots {
         {
             return Ok(own);
         }
+        self.publish(&self.stage(files)?, meta.last_log_id)
+    }
+
+    /// Durably puts a received snapshot at `path`, where it is none of this node's snapshots.
+    pub(crate) fn keep_at(&self, files: &SnapshotFiles, path: &Path) -> Result<(), StoreError> {
+        let _guard = self.build_lock.lock();
+        let staged = self.stage(files)?;
+        disk::remove_directory(path)?;
+        durable::sync(&staged)?;
+        Ok(durable::rename(&staged, path)?)
+    }
+
+    fn stage(&self, files: &SnapshotFiles) -> Result<PathBuf, StoreError> {
         let path = self.directory.join(ADOPTING);
         disk::remove_directory(&path)?;
         disk::create_directory(&path)?;
         files.fill(&path)?;
         files.manifest().write(&path)?;
-        self.publish(&path, meta.last_log_id)
+        Ok(path)
     }
 
-    /// Starts receiving the snapshot that `manifest` describes.
-    pub(crate) fn receive(&self, manifest: &[u8]) -> Result<SnapshotReceiver, StoreError> {
-        let number = self.received.fetch_add(1, Ordering::Relaxed);
-        let path = self.directory.join(format!("{RECEIVING}-{number}"));
-        SnapshotReceiver::begin(path, manifest, self.identity.cluster_id)
+    pub(crate) fn received_directory(&self) -> PathBuf {
+        self.directory.join(RECEIVED)
+    }
+
+    /// Returns where the latest transfer assembles its snapshot.
+    fn staging_directory(&self) -> PathBuf {
+        self.directory.join(format!("{RECEIVING}-{}", self.transfers()))
+    }
+
+    fn count_transfer(&self) {
+        self.received.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Removes all snapshots except `kept` and those in use.
@@ -212,7 +240,13 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let core = self.core.clone();
         let built = tokio::task::spawn_blocking(move || match core.build_snapshot() {
             Err(StoreError::Closed) => Err(StoreError::Closed),
-            built => core.fail_stop.trip_on_error(built),
+            built => {
+                // A node that follows the log does not resume a transfer.
+                if core.fail_stop.damage().is_none() {
+                    let _ = disk::remove_directory(&core.snapshots.received_directory());
+                }
+                core.fail_stop.trip_on_error(built)
+            }
         });
         let files = built.await.map_err(io::Error::other)??;
         Ok(Snapshot { meta: files.meta().clone(), snapshot: files })
@@ -220,7 +254,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
 }
 
 /// Returns the directory name of the snapshot at `position`. The name for `None` sorts first.
-fn name_of(position: Option<LogId>) -> String {
+pub(crate) fn name_of(position: Option<LogId>) -> String {
     let Some(position) = position else {
         return format!("{PREFIX}-empty");
     };

@@ -23,12 +23,12 @@ use openraft::OptionalSend;
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine, Snapshot};
 
 pub use self::checkpoint::Checkpoint;
-pub(crate) use self::core::{CLUSTER, MEMBERSHIP, Position, StateCore};
+pub(crate) use self::core::{CLUSTER, MEMBERSHIP, Origin, Position, StateCore};
 pub use self::read::StateReader;
 pub(crate) use self::read::StateView;
 use crate::error::StoreError;
 use crate::progress::DiskOperation;
-use crate::snapshot::{SnapshotBuilder, SnapshotFiles, SnapshotReceiver};
+use crate::snapshot::{HeldFiles, SnapshotBuilder, SnapshotFiles, SnapshotReceiver, held_files};
 use crate::types::{Entry, LogId, SnapshotMeta, StoredMembership, TypeConfig};
 
 /// Maximum number of entries applied in one batch.
@@ -57,10 +57,27 @@ impl StateStore {
     ///
     /// # Errors
     ///
-    /// Fails if the manifest is corrupt or from another cluster, or the directory cannot be
-    /// created.
+    /// Fails if the manifest is corrupt or from another cluster, or the disk lacks the space.
     pub fn receive_snapshot(&self, manifest: &[u8]) -> Result<SnapshotReceiver, StoreError> {
-        self.core.snapshots.receive(manifest)
+        SnapshotReceiver::begin(self.core.clone(), manifest)
+    }
+
+    /// Returns what the sender of a snapshot may omit. Blocks.
+    pub fn held_files(&self) -> HeldFiles {
+        held_files(&self.core)
+    }
+
+    /// Returns the newest snapshot if it covers the entry at `index`, and otherwise a new one. Blocks.
+    pub fn snapshot_covering(&self, index: u64) -> Result<Arc<SnapshotFiles>, StoreError> {
+        match self.core.snapshots.newest() {
+            Some(it) if it.meta().last_log_id.is_some_and(|last| last.index() >= index) => Ok(it),
+            _ => self.core.build_snapshot(),
+        }
+    }
+
+    /// Returns whether the store was opened without its state.
+    pub fn is_stateless(&self) -> bool {
+        self.core.is_stateless
     }
 
     /// Compacts the state, so that a benchmark can compare sizes. Blocks.
@@ -137,7 +154,11 @@ impl RaftStateMachine<TypeConfig> for StateStore {
     async fn get_current_snapshot(
         &mut self,
     ) -> io::Result<Option<openraft::alias::SnapshotOf<TypeConfig, Arc<SnapshotFiles>>>> {
-        let newest = self.core.snapshots.newest();
+        let newest = if self.core.is_stateless {
+            Some(Arc::new(SnapshotFiles::placeholder(self.core.position.lock().meta())))
+        } else {
+            self.core.snapshots.newest()
+        };
         Ok(newest.map(|files| Snapshot { meta: files.meta().clone(), snapshot: files }))
     }
 }

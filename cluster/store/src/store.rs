@@ -13,9 +13,10 @@ use crate::files::{self, DirectoryLock};
 use crate::header;
 use crate::log::LogStore;
 use crate::options::StoreOptions;
+use crate::replacement;
 use crate::scrub::{POSITION_FILE, Scrub};
 use crate::snapshot::Snapshots;
-use crate::state::{StateCore, StateReader, StateStore};
+use crate::state::{Origin, StateCore, StateReader, StateStore};
 
 /// How long [`Store::close`] waits for readers to finish.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -37,6 +38,21 @@ impl Store {
     /// Fails if the directory is in use, belongs to another node or cluster, was written by a newer
     /// binary, or is corrupt.
     pub fn open(options: &StoreOptions) -> Result<Self, StoreError> {
+        Self::open_with(options, |_| Origin::Disk)
+    }
+
+    /// Opens only the log, so that a node with a damaged state can vote and store entries. Blocks.
+    ///
+    /// Entries are not applied, reads fail, and an installed snapshot becomes the state's
+    /// [replacement](StateStore::keep_replacement). The node must not lead or create snapshots.
+    pub fn open_without_state(options: &StoreOptions) -> Result<Self, StoreError> {
+        Self::open_with(options, |log| Origin::Nothing(log.purged()))
+    }
+
+    fn open_with(
+        options: &StoreOptions,
+        origin: fn(&LogStore) -> Origin,
+    ) -> Result<Self, StoreError> {
         let directory = &options.directory;
         files::create_directory(directory)?;
         let lock = Arc::new(DirectoryLock::acquire(directory)?);
@@ -49,11 +65,9 @@ impl Store {
         let raft = Database::open_raft(&directory.join("raft"), options, claim.clone())?;
         let log = LogStore::open(raft, options, fail_stop.clone())?;
 
-        let state = directory.join("state");
-        files::create_directory(&state)?;
         let snapshots = directory.join("snapshots");
         let snapshots = Snapshots::open(snapshots, options.identity, options.snapshots_kept)?;
-        let core = StateCore::open(state, snapshots, options, claim, fail_stop.clone())?;
+        let core = StateCore::open(origin(&log), snapshots, options, claim, fail_stop.clone())?;
         Ok(Self { log, core: Arc::new(core), fail_stop, released })
     }
 
@@ -109,7 +123,7 @@ impl Store {
 }
 
 /// Names that the store and the rest of the node create in a data directory.
-const KNOWN_NAMES: [&str; 16] = [
+const KNOWN_NAMES: [&str; 17] = [
     "FORMAT",
     "LOCK",
     "raft",
@@ -118,6 +132,7 @@ const KNOWN_NAMES: [&str; 16] = [
     "epoch",
     "peers",
     POSITION_FILE,
+    replacement::DIRECTORY,
     "admin.sock",
     "last-stop.json",
     "disk-usage.json",

@@ -15,8 +15,8 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{change_settings, sample_settings, set_paused};
 use raftpool_ledger::view::LedgerView;
 use raftpool_store::{
-    Entry, Identity, LogId, LogStore, OnFatal, Proposal, SnapshotFiles, StateReader, Store,
-    StoreOptions, TypeConfig,
+    Entry, Identity, LogId, LogStore, OnFatal, Proposal, SnapshotFiles, SnapshotReceiver,
+    SnapshotSender, StateReader, Store, StoreOptions, TypeConfig,
 };
 
 pub const IDENTITY: Identity = Identity { cluster_id: [0xc1; 16], node_id: 1 };
@@ -99,6 +99,22 @@ pub async fn apply_samples(store: &Store, indexes: std::ops::Range<u64>) {
 pub async fn snapshot(store: &Store) -> Arc<SnapshotFiles> {
     let mut builder = store.state().get_snapshot_builder().await;
     builder.build_snapshot().await.unwrap().snapshot
+}
+
+/// Sends what `to` lacks of a snapshot, or only its first chunks. Returns the number of bytes sent.
+pub fn send(
+    files: &Arc<SnapshotFiles>,
+    to: &Store,
+    chunks_max: usize,
+) -> (SnapshotReceiver, usize) {
+    let mut sender = SnapshotSender::new(files.clone(), to.state().held_files());
+    let mut receiver = to.state().receive_snapshot(&files.manifest_bytes().unwrap()).unwrap();
+    let mut bytes = 0;
+    for chunk in std::iter::from_fn(|| sender.next_chunk(1_000).unwrap()).take(chunks_max) {
+        receiver.write(chunk.position, chunk.offset, &chunk.data).unwrap();
+        bytes += chunk.data.len();
+    }
+    (receiver, bytes)
 }
 
 /// Returns the applied index, the digest, and the pause reason stored by the latest command.

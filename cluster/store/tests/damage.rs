@@ -8,7 +8,8 @@ use openraft::storage::{RaftLogReader, RaftLogStorage, RaftStateMachine};
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_ledger::view::LedgerView;
 use raftpool_store::{
-    BackupRequest, Damage, Store, StoreError, Vote, is_damage, list_backups, skip_entry,
+    BackupRequest, Damage, Need, Store, StoreError, StoreOptions, Vote, is_damage, list_backups,
+    skip_entry,
 };
 use raftpool_testkit::{Random, assert_contains, seed};
 use tempfile::TempDir;
@@ -227,11 +228,11 @@ async fn damage_to_any_file_outside_the_log_is_repaired_without_a_peer() {
             println!("change {number} at {offset} in {}", name.display());
             change(&copy.path().join(name), offset);
             match Damage::find_at_start(&options(copy.path())).unwrap() {
-                Some(damage) if damage.needs_peer => {
-                    assert!(name.starts_with("raft"), "{damage:?}");
+                Some(damage) if damage.need != Need::Nothing => {
+                    assert!(name.starts_with("raft") && damage.need == Need::Log, "{damage:?}");
                     continue;
                 }
-                Some(damage) => drop(damage.set_aside().unwrap()),
+                Some(damage) => drop(damage.set_aside(&options(copy.path())).unwrap()),
                 None => {}
             }
             let store = open(copy.path());
@@ -355,8 +356,8 @@ async fn scrub_and_search_find_read_errors_and_damage_beneath_the_cache() {
                 // Closing has moved the log into tables.
                 bad_sectors::damage(&files_of(&directory.path().join("raft"), "sst")[0], sector);
             }
-            let damage = Damage::find(&options(directory.path())).unwrap();
-            assert!(damage.is_some(), "{sector:?} in {database}");
+            let damage = Damage::find(&options(directory.path())).unwrap().unwrap();
+            assert_eq!(damage.need == Need::Log, database == "raft", "{damage:?}");
         }
     }
 }
@@ -411,9 +412,31 @@ async fn damaged_options_file_costs_only_the_snapshot_that_shares_it() {
     let mut files = files_below(directory.path().join("snapshots")).into_iter();
     rewrite(&files.find(|it| it.to_string_lossy().contains("/OPTIONS-")).unwrap(), Vec::clear);
     let damage = Damage::find(&options(directory.path())).unwrap().unwrap();
-    assert!(!damage.needs_peer, "{damage:?}");
-    damage.set_aside().unwrap();
+    assert_eq!(damage.need, Need::Nothing, "{damage:?}");
+    damage.set_aside(&options(directory.path())).unwrap();
     assert_complete(directory.path()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lost_log_costs_no_intact_state_and_a_lost_state_needs_space() {
+    let directory = killed_after_a_restart().await;
+    let full = StoreOptions { free_bytes: |_| Some(0), ..options(directory.path()) };
+    fs::remove_file(write_ahead_file(directory.path())).unwrap();
+    let log_only = Damage::find_at_start(&full).unwrap().unwrap();
+    assert_eq!(log_only.need, Need::Log);
+    log_only.check_room(&full).unwrap();
+
+    let pointer = directory.path().join("state/CURRENT");
+    rewrite(&pointer, |bytes| bytes[0] ^= 1);
+    let both = Damage::find_at_start(&full).unwrap().unwrap();
+    assert!(matches!(both.check_room(&full), Err(StoreError::NoSpace { .. })));
+    rewrite(&pointer, |bytes| bytes[0] ^= 1);
+
+    let copy = log_only.set_aside(&full).unwrap();
+    assert_eq!(paths_in(&copy), [copy.join("raft")]);
+    let store = open(directory.path());
+    assert_eq!(store.reader().status().applied_index, Some(WRITTEN - 1));
+    store.close().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -15,3 +15,4 @@ mod log;
 mod power_cut;
 mod power_failure;
 mod state;
+mod transfers;

@@ -1,15 +1,18 @@
-//! Real processes that lose their write-ahead files (P1, P15).
+//! Real processes that lose their write-ahead files or a table (P1, P15).
 
-use std::path::Path;
+use std::fs;
+use std::path::{Path, PathBuf};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use raftpool_server::recovery::identity_of;
+use raftpool_testkit::copy_all;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::command::ensure_contains;
+use raftpool_tests::disk::LoopDisk;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::credited_by_worker;
-use raftpool_tests::wait;
+use raftpool_tests::{environment, wait};
 
 use super::{run_command, wait_until_serving};
 use crate::runbooks::follow_runbook;
@@ -27,10 +30,10 @@ async fn mine_up_to(node: &NodeProcess, total: u64) -> Result<()> {
 }
 
 fn delete_write_ahead_files(database: &Path) -> Result<()> {
-    for entry in std::fs::read_dir(database)? {
+    for entry in fs::read_dir(database)? {
         let path = entry?.path();
         if path.extension().is_some_and(|extension| extension == "log") {
-            std::fs::remove_file(path)?;
+            fs::remove_file(path)?;
         }
     }
     Ok(())
@@ -71,4 +74,80 @@ async fn standalone_node_names_a_lost_log_and_the_runbook_keeps_every_share() ->
     follow_runbook(&pool, "LedgerUnreadable", "Lost log", &values).await?;
     node.start(&[]).await?;
     mine_up_to(node, 30).await
+}
+
+/// Mines until the second snapshot has purged the log, so that it cannot rebuild the state alone. Returns the total.
+async fn mine_until_purged(node: &NodeProcess) -> Result<u64> {
+    let mut total = 0;
+    while total == 0 || node.metric("raftpool_raft_snapshot_index").await? < 40.0 {
+        total += 10;
+        mine_up_to(node, total).await?;
+    }
+    Ok(total)
+}
+
+/// Returns the largest table of each snapshot. The state shares that of the newest.
+fn snapshot_tables(data: &Path) -> Result<Vec<PathBuf>> {
+    let mut largest = Vec::new();
+    for snapshot in fs::read_dir(data.join("snapshots"))? {
+        let files = fs::read_dir(snapshot?.path())?.flatten().map(|entry| entry.path());
+        let tables = files.filter(|path| path.extension() == Some("sst".as_ref()));
+        largest.extend(tables.max_by_key(|path| path.metadata().map_or(0, |found| found.len())));
+    }
+    Ok(largest)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn damaged_state_is_repaired_and_reported_while_a_voter_is_down() -> Result<()> {
+    let options =
+        ClusterOptions { snapshot_entries: 20, log_entries_kept: 5, ..ClusterOptions::plain() };
+    let pool = ClusterPool::start(options).await?;
+    let member = pool.member(2)?;
+    let data = member.data_directory();
+    let total = mine_until_purged(&member.process).await?;
+    pool.member(3)?.process.kill().await;
+    member.process.kill().await;
+    for table in snapshot_tables(&data)? {
+        fs::write(table, "damaged")?;
+    }
+    fs::write(data.join("state/CURRENT"), "damaged")?;
+    ensure_contains(&run_command(&member.process, &["doctor"], &[])?.1, "a recent backup or")?;
+    member.process.start(&[]).await?;
+    mine_up_to(&member.process, total + 10).await?;
+    ensure!(data.join("damaged-1/state").exists() && !data.join("damaged-1/raft").exists());
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn standalone_node_on_a_damaged_device_keeps_every_share() -> Result<()> {
+    let pool = Pool::start(PoolOptions::default()).await?;
+    let (node, data) = (&pool.node, pool.directory().join("data"));
+    let copy = pool.directory().join("copy");
+    ensure!(node.stop().await);
+    fs::rename(&data, &copy)?;
+    let Some(disk) = LoopDisk::mount(&data)? else {
+        return environment::skip("it needs mkfs.ext4 and the right to mount a loop device");
+    };
+    copy_all(&copy, &data)?;
+    node.append_to_config("\n[storage]\nsnapshot_entries = 20\nlog_entries_kept = 15\n")?;
+    node.append_to_config("\n[backup]\ndirectory = \"backups\"\n")?;
+    node.start(&[]).await?;
+    let total = mine_until_purged(node).await? + 10;
+    node.retry_cli(&["backup", "create"], &[]).await?;
+    mine_up_to(node, total).await?;
+    node.kill().await;
+
+    let mut tables = snapshot_tables(&data)?.iter().map(fs::read).collect::<Result<Vec<_>, _>>()?;
+    tables.dedup();
+    tables.iter().try_for_each(|table| disk.flip_beneath_cache(table))?;
+    let cached = fs::read(snapshot_tables(&data)?.pop().context("a table")?)?;
+    ensure!(tables.contains(&cached), "the page cache hides the damage");
+    ensure_contains(&run_command(node, &["doctor"], &[])?.1, "a recent backup or")?;
+
+    // The scrub leaves this file when it finds damage.
+    fs::write(data.join("verify-at-start"), [])?;
+    node.start(&[]).await?;
+    mine_up_to(node, total + 10).await?;
+    ensure!(data.join("damaged-1/state").exists());
+    node.verify_ledger()
 }

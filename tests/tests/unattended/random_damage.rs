@@ -83,7 +83,8 @@ async fn damage_standalone(seed: u64, rounds: u64) -> Result<()> {
         run.mine(node).await?;
         run.damage_and_stop(node, &data).await?;
         let (_, findings) = run_command(node, &["doctor"], &[])?;
-        if !findings.contains("only from a peer") {
+        // This node has neither a peer nor a backup.
+        if !findings.contains("a peer") {
             run.mine(node).await?;
             scrub_at_next_start(node, &data).await?;
             run.mine(node).await?;

@@ -19,6 +19,7 @@ use tower::Service;
 use super::dial::{DialError, Dialer};
 use super::envelope::ANY_NODE;
 use super::peer::peer_client::PeerClient;
+use super::snapshot::CHUNK_TIMEOUT;
 use super::stream::PeerStream;
 use super::{MESSAGE_BYTES_MAX, compression, envelope, peer};
 use crate::Identity;
@@ -262,7 +263,7 @@ impl Channels {
             return Err(not_sent("its address is unknown".to_owned()));
         }
         let name = self.name_of(target);
-        let endpoint = endpoint(&name).map_err(|error| not_sent(chain(&error)))?;
+        let endpoint = endpoint(&name, purpose).map_err(|error| not_sent(chain(&error)))?;
         let endpoint = endpoint.connect_timeout(self.connect_timeout());
         let server = ServerName::try_from(name).map_err(|error| not_sent(error.to_string()))?;
         let connector = self.connector(address, server, purpose);
@@ -386,10 +387,6 @@ impl Channels {
         PeerRpcError::unresponsive((link.target, &link.address), &reason)
     }
 
-    pub(crate) fn identity(&self) -> Identity {
-        self.identity
-    }
-
     /// Discards the channel if it has been idle for the given time. The next call creates a new
     /// one.
     fn discard(&self, link: &Link, unresponsive: Duration) {
@@ -412,11 +409,13 @@ impl Channels {
     }
 }
 
-fn endpoint(name: &str) -> Result<Endpoint, tonic::transport::Error> {
+fn endpoint(name: &str, purpose: Purpose) -> Result<Endpoint, tonic::transport::Error> {
+    // A snapshot's chunks delay the ping, and no failover waits for this channel.
+    let timeout = if purpose == Purpose::Snapshot { CHUNK_TIMEOUT } else { KEEP_ALIVE };
     // The scheme is `http` because the connector provides TLS.
     Ok(Endpoint::from_shared(format!("http://{name}"))?
         .http2_keep_alive_interval(KEEP_ALIVE)
-        .keep_alive_timeout(KEEP_ALIVE)
+        .keep_alive_timeout(timeout)
         .keep_alive_while_idle(true)
         .initial_stream_window_size(1 << 20)
         .initial_connection_window_size(8 << 20))

@@ -17,7 +17,7 @@ use raftpool_store::{FailStop, PoolNode, SnapshotFiles, TypeConfig, Vote};
 use tonic::Status;
 
 use super::pipeline::{Pipeline, Sent};
-use super::{Channels, Method, PeerClient, PeerRpcError, Purpose, convert, peer, snapshot};
+use super::{Channels, Method, PeerClient, Purpose, convert, peer, snapshot};
 use crate::member_registry::MemberRegistry;
 use crate::replicas::Replicas;
 use crate::vote_floor::VoteFloor;
@@ -237,13 +237,17 @@ impl RaftNetworkV2<TypeConfig> for Client {
         _option: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         let channels = self.channels()?;
-        let bytes_per_second = self.network.snapshot_bytes_per_second;
+        let outgoing = snapshot::Outgoing {
+            files: snapshot.snapshot,
+            bytes_per_second: self.network.snapshot_bytes_per_second,
+            fail_stop: Some(self.network.fail_stop.clone()),
+        };
         let sent = async {
             let reachable = channels.wait_reachable(self.target);
             let _ = tokio::time::timeout(SNAPSHOT_WAIT_MAX, reachable).await;
             let address = self.address();
             let peer = (self.target, address.as_str());
-            snapshot::send(channels, peer, &vote, snapshot.snapshot, bytes_per_second).await
+            snapshot::send(channels, peer, &vote, outgoing).await
         };
         tokio::select! {
             closed = cancel => Err(closed.into()),
@@ -252,10 +256,6 @@ impl RaftNetworkV2<TypeConfig> for Client {
                 Err(error) => {
                     let target = self.target;
                     tracing::warn!(target_node = target, %error, "cannot send a snapshot");
-                    if matches!(error, PeerRpcError::Rejected(_)) {
-                        // The snapshot may be damaged.
-                        self.network.fail_stop.request_scrub();
-                    }
                     Err(Unreachable::new(&error).into())
                 }
             },

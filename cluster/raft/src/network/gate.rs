@@ -4,7 +4,7 @@
 //! |---|---|
 //! | status, ping | every certificate of the cluster that is not revoked |
 //! | admit, and what consensus needs | all but those that were members once; an id that this node does not know only while it hears no leader that it knows |
-//! | propose, read index, change members, ask, renew | members |
+//! | propose, read index, change members, fetch snapshot, ask, renew | members |
 //! | rotate authority | voters, which the handler checks |
 
 use std::sync::{Arc, Weak};

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use openraft::raft::{AppendEntriesRequest, AppendError, VoteRequest};
 use openraft::storage::Snapshot;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 use raftpool_ledger::cluster::BoxStream;
 use raftpool_store::{TypeConfig, Vote};
+use tokio::sync::OwnedMutexGuard;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
 use super::channels::RpcResult;
@@ -106,23 +108,52 @@ impl Peer for Service {
         request: Request<Streaming<peer::SnapshotPart>>,
     ) -> RpcResult<peer::InstallSnapshotResponse> {
         let (node, caller) = self.gate.authorize_consensus(&request)?;
-        // Receive one snapshot at a time, because a second would only compete for the disk.
-        let Ok(_receiving) = node.receiving.try_lock() else {
-            return Err(Status::unavailable("another snapshot is being received"));
+        let receiving = lock_receiving(&node)?;
+        // Verifying a large snapshot takes long, and must go on if the leader gives up the call.
+        let installed = tokio::spawn(async move {
+            let _receiving = receiving;
+            install_snapshot(&node, caller, request.into_inner()).await
+        });
+        let vote = convert::vote_bytes(&installed.await.map_err(stopped)??);
+        Ok(Response::new(peer::InstallSnapshotResponse { vote }))
+    }
+
+    async fn list_held_files(
+        &self,
+        request: Request<peer::ListHeldFilesRequest>,
+    ) -> RpcResult<peer::ListHeldFilesResponse> {
+        let (node, _) = self.gate.authorize_consensus(&request)?;
+        let _receiving = lock_receiving(&node)?;
+        let files = snapshot::held_file_messages(snapshot::held_files(&node.state).await?);
+        Ok(Response::new(peer::ListHeldFilesResponse { files }))
+    }
+
+    type FetchSnapshotStream = BoxStream<Result<peer::SnapshotPart, Status>>;
+
+    async fn fetch_snapshot(
+        &self,
+        request: Request<peer::FetchSnapshotRequest>,
+    ) -> RpcResult<Self::FetchSnapshotStream> {
+        let access = self.gate.authorize_member(&request, 0)?;
+        let (node, caller) =
+            access.map_err(|error| Status::failed_precondition(error.into_reason()))?;
+        let peer::FetchSnapshotRequest { index_min, held_files } = request.into_inner();
+        let status = node.status();
+        if status.damage.or(status.divergence).or(status.stopped).is_some() {
+            return Err(Status::failed_precondition("its own state is in doubt"));
+        }
+        if status.applied_index < Some(index_min) {
+            return Err(Status::failed_precondition("its state is too old"));
+        }
+        tracing::info!(to_node = caller.node_id, "providing a snapshot for a repair");
+        let state = node.state.clone();
+        let outgoing = snapshot::Outgoing {
+            files: snapshot::blocking(move || state.snapshot_covering(index_min)).await?,
+            bytes_per_second: node.config.snapshot_bytes_per_second,
+            fail_stop: Some(node.fail_stop.clone()),
         };
-        tracing::info!(from_node = caller.node_id, "receiving a snapshot");
-        let (vote, files) = snapshot::receive(&node.state, request.into_inner()).await?;
-        check_vote_owner(&vote, caller)?;
-        let meta = files.meta().clone();
-        let size_bytes = files.size_bytes();
-        let index = meta.last_log_id.map(|last| last.index());
-        let snapshot = Snapshot { meta, snapshot: Arc::new(files) };
-        let installed = node.raft.install_full_snapshot(vote, snapshot).await;
-        let response = installed.map_err(stopped)?;
-        tracing::info!(index, size_bytes, "snapshot received");
-        Ok(Response::new(peer::InstallSnapshotResponse {
-            vote: convert::vote_bytes(&response.vote),
-        }))
+        let held = snapshot::held_files_of(held_files);
+        Ok(Response::new(Box::pin(outgoing.into_parts(Bytes::new(), held))))
     }
 
     async fn transfer_leader(
@@ -132,6 +163,9 @@ impl Peer for Service {
         let (node, caller) = self.gate.authorize_consensus(&request)?;
         let request = convert::transfer_request(request.get_ref())?;
         check_vote_owner(request.from_leader(), caller)?;
+        if node.state.is_stateless() && *request.to_node_id() == node.config.identity.node_id {
+            return Err(Status::failed_precondition("a node without a state cannot lead"));
+        }
         let taken = node.raft.handle_transfer_leader(request).await;
         let result = match taken.map_err(stopped)? {
             Ok(()) => peer::transfer_leader_response::Result::Accepted(true),
@@ -234,7 +268,10 @@ impl Peer for Service {
         let id = node.config.identity.node_id;
         let service = node.service.get().cloned();
         let service = service.ok_or_else(|| {
-            Status::failed_precondition(format!("node {id} has not finished starting"))
+            Status::failed_precondition(match node.damage_report() {
+                Some(damage) => format!("node {id} is repairing itself: {damage}"),
+                None => format!("node {id} has not finished starting"),
+            })
         })?;
         let pending = service.handle_request(caller.node_id, request.into_inner().request);
         let response = pending.await.map_err(Status::failed_precondition)?;
@@ -266,6 +303,32 @@ impl Peer for Service {
         };
         Ok(Response::new(peer::RenewResponse { result: Some(result) }))
     }
+}
+
+/// One snapshot is received at a time, because all transfers use the same files.
+fn lock_receiving(node: &RaftNode) -> Result<OwnedMutexGuard<()>, Status> {
+    let locked = node.receiving.clone().try_lock_owned();
+    locked.map_err(|_| Status::unavailable("another snapshot is being received"))
+}
+
+/// Receives and installs the leader's snapshot, and returns this node's vote.
+async fn install_snapshot(
+    node: &RaftNode,
+    caller: Caller,
+    mut parts: Streaming<peer::SnapshotPart>,
+) -> Result<Vote, Status> {
+    tracing::info!(from_node = caller.node_id, "receiving a snapshot");
+    let header = snapshot::receive_header(&mut parts).await?;
+    let vote = convert::vote_of(&header.vote)?;
+    check_vote_owner(&vote, caller)?;
+    let files = snapshot::receive_files(&node.state, header.manifest, parts).await?;
+    let meta = files.meta().clone();
+    let size_bytes = files.size_bytes();
+    let index = meta.last_log_id.map(|last| last.index());
+    let snapshot = Snapshot { meta, snapshot: Arc::new(files) };
+    let response = node.raft.install_full_snapshot(vote, snapshot).await.map_err(stopped)?;
+    tracing::info!(index, size_bytes, "snapshot received");
+    Ok(response.vote)
 }
 
 /// Reads the next request of a stream. Each is authorized anew, because the caller may be removed or

@@ -1,168 +1,211 @@
 //! Streams snapshots between nodes.
 //!
-//! A transfer has an overall deadline and one per chunk. Without the first, a slow peer could block
-//! the sender indefinitely. Without the second, a dead peer would block it until the overall
-//! deadline.
+//! A transfer may take any time, and ends only if one chunk takes too long. The receiver keeps what it
+//! has got and lists it before the next transfer, which therefore resumes.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::stream;
-use raftpool_store::{SnapshotFiles, SnapshotReceiver, StateStore, StoreError, Vote};
-use tokio::fs::File;
-use tokio::io::AsyncReadExt;
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use raftpool_store::{
+    FailStop, HeldFiles, SnapshotFiles, SnapshotReceiver, SnapshotSender, StateStore, StoreError,
+    Vote, is_damage,
+};
 use tokio::sync::mpsc;
-use tokio::time::{Instant, timeout};
-use tonic::{Code, Request, Status, Streaming};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tonic::transport::Channel;
+use tonic::{Code, Request, Response, Status, Streaming};
 
-use super::channels::{Channels, PeerRpcError, Purpose};
+use super::channels::{Channels, PeerRpcError, Purpose, RpcResult};
 use super::peer::snapshot_part::Part;
-use super::{convert, envelope, peer};
+use super::{PeerClient, convert, peer};
 use crate::error::chain;
 
-const TRANSFER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a sender waits for the receiver to verify and install the files. If that takes longer, the
+/// receiver continues, and the next transfer has nothing to send.
+const INSTALL_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 const CHUNK_BYTES_MAX: u64 = 1 << 20;
 const CHUNK_BYTES_MIN: u64 = 4 << 10;
+
+/// A snapshot on its way out.
+pub(crate) struct Outgoing {
+    pub(crate) files: Arc<SnapshotFiles>,
+    pub(crate) bytes_per_second: u64,
+    /// Learns of damage to the files. `None` for those of a backup.
+    pub(crate) fail_stop: Option<Arc<FailStop>>,
+}
+
+impl Outgoing {
+    /// Returns the messages for a receiver that has `held`, within the rate limit.
+    pub(crate) fn into_parts(
+        self,
+        vote: Bytes,
+        held: HeldFiles,
+    ) -> impl Stream<Item = Result<peer::SnapshotPart, Status>> + Send + use<> {
+        let Self { files, bytes_per_second, fail_stop } = self;
+        let bytes_per_second = bytes_per_second.max(1);
+        // Small enough that the receiver never waits long for the next chunk.
+        let chunk_bytes = (bytes_per_second / 4).clamp(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
+        let header = files.manifest_bytes().map_err(status_of);
+        let header =
+            header.map(|it| Part::Header(peer::SnapshotHeader { vote, manifest: it.into() }));
+        let start = (SnapshotSender::new(files, held), fail_stop, Instant::now());
+        let chunks = stream::try_unfold(start, move |(mut sender, fail_stop, due)| async move {
+            sleep_until(due).await;
+            let due = Instant::now();
+            blocking(move || {
+                let chunk = sender.next_chunk(chunk_bytes);
+                if let (Err(error), Some(fail_stop)) = (&chunk, &fail_stop) {
+                    fail_stop.observe(error);
+                }
+                Ok(chunk?.map(|chunk| {
+                    let pause_us = chunk.data.len() as u64 * 1_000_000 / bytes_per_second;
+                    let message = peer::SnapshotChunk {
+                        file: u32::try_from(chunk.position).unwrap_or(u32::MAX),
+                        offset: chunk.offset,
+                        checksum: crc32c::crc32c(&chunk.data),
+                        data: chunk.data.into(),
+                    };
+                    let due = due + Duration::from_micros(pause_us);
+                    (Part::Chunk(message), (sender, fail_stop, due))
+                }))
+            })
+            .await
+        });
+        let end = stream::iter([Ok(Part::End(peer::SnapshotEnd {}))]);
+        let parts = stream::iter([header]).chain(chunks).chain(end);
+        parts.map_ok(|part| peer::SnapshotPart { part: Some(part) })
+    }
+}
 
 /// Sends a snapshot, and returns the receiver's vote once the snapshot is installed.
 pub(super) async fn send(
     channels: &Channels,
     peer: (u64, &str),
     vote: &Vote,
-    files: Arc<SnapshotFiles>,
-    bytes_per_second: u64,
+    outgoing: Outgoing,
 ) -> Result<Vote, PeerRpcError> {
-    let until = Instant::now() + TRANSFER_TIMEOUT;
-    let link = channels.link(peer, Purpose::Snapshot, until).await?;
-    let transfer_error = |reason: String| PeerRpcError::unresponsive(peer, &reason);
-    let manifest = files.manifest_bytes();
-    let manifest = manifest.map_err(|error| transfer_error(chain(&error)))?;
-    let header =
-        peer::SnapshotHeader { vote: convert::vote_bytes(vote), manifest: manifest.into() };
+    let request = peer::ListHeldFilesRequest {};
+    let held = channels.call(peer, Purpose::Snapshot, CHUNK_TIMEOUT, request, list_held_files);
+    let held = held_files_of(held.await?.files);
+    let link = channels.link(peer, Purpose::Snapshot, Instant::now() + CHUNK_TIMEOUT).await?;
+    let fail_stop = outgoing.fail_stop.clone();
     // The bounded channel keeps file reads from running ahead of the peer.
-    let (sender, receiver) = mpsc::channel(2);
-    let parts = stream::unfold(receiver, |mut receiver| async {
-        receiver.recv().await.map(|part| (part, receiver))
-    });
-    let mut request = Request::new(parts);
-    envelope::set_route(&mut request, channels.identity(), peer.0);
+    let (sender, mut receiver) = mpsc::channel(2);
+    let request = channels.request(peer.0, stream::poll_fn(move |cx| receiver.poll_recv(cx)));
     let mut client = link.client.clone();
-    let mut call = std::pin::pin!(client.install_snapshot(request));
-    let mut feed = std::pin::pin!(feed(files, header, bytes_per_second, sender));
-    let mut is_fed = false;
-    loop {
-        tokio::select! {
-            response = &mut call => {
-                return match response {
-                    Ok(response) => {
-                        channels.record_response(&link);
-                        convert::vote_of(&response.into_inner().vote)
-                            .map_err(|status| transfer_error(status.message().to_owned()))
-                    }
-                    // The receiver's store did not accept the files.
-                    Err(status) if status.code() == Code::Aborted => {
-                        Err(PeerRpcError::Rejected(status.message().to_owned()))
-                    }
-                    Err(status) => Err(channels.on_error(&link, &status)),
-                };
-            }
-            fed = &mut feed, if !is_fed => {
-                is_fed = true;
-                fed.map_err(transfer_error)?;
-            }
-            () = tokio::time::sleep_until(until) => {
-                return Err(channels.on_timeout(&link, TRANSFER_TIMEOUT));
-            }
-        }
-    }
-}
-
-/// Reads the files and sends them in chunks, within the rate limit. Returns `Ok` early if the
-/// receiver is dropped, because the RPC then reports the error.
-async fn feed(
-    files: Arc<SnapshotFiles>,
-    header: peer::SnapshotHeader,
-    bytes_per_second: u64,
-    sender: mpsc::Sender<peer::SnapshotPart>,
-) -> Result<(), String> {
-    let bytes_per_second = bytes_per_second.max(1);
-    // Small enough that the receiver never waits long for the next chunk.
-    let chunk_bytes = (bytes_per_second / 4).clamp(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
-    let send_part = async |part| {
-        let part = peer::SnapshotPart { part: Some(part) };
-        match timeout(CHUNK_TIMEOUT, sender.send(part)).await {
-            Ok(sent) => Ok(sent.is_ok()),
-            Err(_) => Err("the peer stopped accepting data".to_owned()),
-        }
-    };
-    if !send_part(Part::Header(header)).await? {
-        return Ok(());
-    }
-    let started = Instant::now();
-    let mut sent = 0_u64;
-    for (number, (path, size)) in files.files().into_iter().enumerate() {
-        let failed = |error: std::io::Error| format!("cannot read {}: {error}", path.display());
-        let mut file = File::open(&path).await.map_err(failed)?;
-        let mut offset = 0;
-        // An empty file is still sent as one chunk.
-        loop {
-            let length = chunk_bytes.min(size - offset);
-            let mut data = vec![0; usize::try_from(length).unwrap_or_default()];
-            file.read_exact(&mut data).await.map_err(failed)?;
-            let checksum = crc32c::crc32c(&data);
-            let chunk = peer::SnapshotChunk {
-                file: u32::try_from(number).unwrap_or(u32::MAX),
-                offset,
-                data: Bytes::from(data),
-                checksum,
+    let feed = async {
+        let mut parts = pin!(outgoing.into_parts(convert::vote_bytes(vote), held));
+        while let Some(part) = parts.next().await {
+            let part = match part {
+                Ok(part) => part,
+                Err(status) => return PeerRpcError::NotSent(status.message().to_owned()),
             };
-            if !send_part(Part::Chunk(chunk)).await? {
-                return Ok(());
-            }
-            (offset, sent) = (offset + length, sent + length);
-            let due_us = u128::from(sent) * 1_000_000 / u128::from(bytes_per_second);
-            let due = Duration::from_micros(u64::try_from(due_us).unwrap_or(u64::MAX));
-            tokio::time::sleep_until(started + due).await;
-            if offset == size {
-                break;
+            match timeout(CHUNK_TIMEOUT, sender.send(part)).await {
+                Ok(Ok(())) => {}
+                // The call reports why.
+                Ok(Err(_)) => break,
+                Err(_) => return channels.on_timeout(&link, CHUNK_TIMEOUT),
             }
         }
-    }
-    send_part(Part::End(peer::SnapshotEnd {})).await.map(drop)
-}
-
-/// Receives a snapshot, and returns the sender's vote and the verified files.
-pub(super) async fn receive(
-    state: &StateStore,
-    parts: Streaming<peer::SnapshotPart>,
-) -> Result<(Vote, SnapshotFiles), Status> {
-    match timeout(TRANSFER_TIMEOUT, receive_parts(state, parts)).await {
-        Ok(received) => received,
-        Err(_) => Err(Status::deadline_exceeded("the snapshot transfer timed out")),
-    }
-}
-
-async fn receive_parts(
-    state: &StateStore,
-    mut parts: Streaming<peer::SnapshotPart>,
-) -> Result<(Vote, SnapshotFiles), Status> {
-    let Part::Header(header) = next_part(&mut parts).await? else {
-        return Err(Status::invalid_argument("a snapshot must begin with its header"));
+        drop(sender);
+        sleep(INSTALL_TIMEOUT).await;
+        channels.on_timeout(&link, INSTALL_TIMEOUT)
     };
-    let vote = convert::vote_of(&header.vote)?;
+    let response = tokio::select! {
+        response = client.install_snapshot(request) => response,
+        error = feed => return Err(error),
+    };
+    match response {
+        Ok(response) => {
+            channels.record_response(&link);
+            let vote = convert::vote_of(&response.into_inner().vote);
+            vote.map_err(|status| PeerRpcError::unresponsive(peer, status.message()))
+        }
+        Err(status) if status.code() == Code::Aborted => {
+            fail_stop.inspect(|fail_stop| fail_stop.request_scrub());
+            Err(PeerRpcError::Rejected(status.message().to_owned()))
+        }
+        Err(status) => Err(channels.on_error(&link, &status)),
+    }
+}
+
+async fn list_held_files(
+    client: &mut PeerClient<Channel>,
+    request: Request<peer::ListHeldFilesRequest>,
+) -> RpcResult<peer::ListHeldFilesResponse> {
+    match client.list_held_files(request).await {
+        Err(status) if status.code() == Code::Unimplemented => {
+            Ok(Response::new(peer::ListHeldFilesResponse::default()))
+        }
+        response => response,
+    }
+}
+
+/// Requests a snapshot that covers the entry at `index_min`.
+pub(crate) async fn fetch(
+    channels: &Channels,
+    peer: (u64, &str),
+    index_min: u64,
+    held: HeldFiles,
+) -> Result<Streaming<peer::SnapshotPart>, PeerRpcError> {
+    async fn method(
+        client: &mut PeerClient<Channel>,
+        request: Request<peer::FetchSnapshotRequest>,
+    ) -> RpcResult<Streaming<peer::SnapshotPart>> {
+        client.fetch_snapshot(request).await.map_err(|status| match status.code() {
+            Code::Unimplemented => Status::failed_precondition("it must be upgraded first"),
+            _ => status,
+        })
+    }
+    let request = peer::FetchSnapshotRequest { index_min, held_files: held_file_messages(held) };
+    channels.call(peer, Purpose::Snapshot, CHUNK_TIMEOUT, request, method).await
+}
+
+pub(crate) async fn held_files(state: &StateStore) -> Result<HeldFiles, Status> {
     let state = state.clone();
-    let manifest = header.manifest;
+    blocking(move || Ok(state.held_files())).await
+}
+
+pub(super) fn held_file_messages(held: HeldFiles) -> Vec<peer::HeldFile> {
+    held.into_iter().map(|(blake3, bytes)| peer::HeldFile { blake3, bytes }).collect()
+}
+
+pub(super) fn held_files_of(messages: Vec<peer::HeldFile>) -> HeldFiles {
+    messages.into_iter().map(|file| (file.blake3, file.bytes)).collect()
+}
+
+/// The messages of an incoming snapshot.
+pub(crate) trait Parts: Stream<Item = Result<peer::SnapshotPart, Status>> + Unpin {}
+
+impl<S: Stream<Item = Result<peer::SnapshotPart, Status>> + Unpin> Parts for S {}
+
+pub(crate) async fn receive_header(parts: &mut impl Parts) -> Result<peer::SnapshotHeader, Status> {
+    match next_part(parts).await? {
+        Part::Header(header) => Ok(header),
+        _ => Err(Status::invalid_argument("a snapshot must begin with its header")),
+    }
+}
+
+/// Receives what follows the header, and returns the verified files. The caller must hold
+/// `RaftNode::receiving`.
+pub(crate) async fn receive_files(
+    state: &StateStore,
+    manifest: Bytes,
+    mut parts: impl Parts,
+) -> Result<SnapshotFiles, Status> {
+    let state = state.clone();
     let mut receiver = blocking(move || state.receive_snapshot(&manifest)).await?;
     loop {
         match next_part(&mut parts).await? {
             Part::Chunk(chunk) => receiver = write_chunk(receiver, chunk).await?,
-            Part::End(_) => break,
+            Part::End(_) => return blocking(move || receiver.finish()).await,
             Part::Header(_) => return Err(Status::invalid_argument("duplicate snapshot header")),
         }
     }
-    Ok((vote, blocking(move || receiver.finish()).await?))
 }
 
 async fn write_chunk(
@@ -180,22 +223,28 @@ async fn write_chunk(
     .await
 }
 
-async fn next_part(parts: &mut Streaming<peer::SnapshotPart>) -> Result<Part, Status> {
-    let part = match timeout(CHUNK_TIMEOUT, parts.message()).await {
-        Ok(part) => part?,
-        Err(_) => {
-            return Err(Status::deadline_exceeded("timed out waiting for the next snapshot chunk"));
-        }
-    };
-    let part = part.and_then(|part| part.part);
+async fn next_part(parts: &mut impl Parts) -> Result<Part, Status> {
+    let part = timeout(CHUNK_TIMEOUT, parts.try_next()).await;
+    let timed_out = |_| Status::deadline_exceeded("timed out waiting for the next snapshot chunk");
+    let part = part.map_err(timed_out)??.and_then(|part| part.part);
     part.ok_or_else(|| Status::invalid_argument("the snapshot stream ended prematurely"))
 }
 
-async fn blocking<T: Send + 'static>(
+/// Runs an operation of the store on a blocking thread.
+pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, StoreError> + Send + 'static,
 ) -> Result<T, Status> {
     match tokio::task::spawn_blocking(work).await {
-        Ok(result) => result.map_err(|error| Status::aborted(chain(&error))),
-        Err(_) => Err(Status::internal("panic while receiving a snapshot")),
+        Ok(result) => result.map_err(status_of),
+        Err(_) => Err(Status::internal("panic while transferring a snapshot")),
+    }
+}
+
+/// [`Code::Aborted`] blames the snapshot's content, and [`Code::FailedPrecondition`] this node.
+fn status_of(error: StoreError) -> Status {
+    if is_damage(&error) || matches!(error, StoreError::Snapshot { .. }) {
+        Status::aborted(chain(&error))
+    } else {
+        Status::failed_precondition(chain(&error))
     }
 }

@@ -4,8 +4,9 @@ use std::path::{Path, PathBuf};
 
 use super::manifest::{FileEntry, Manifest};
 use super::receive::StagedDirectory;
-use crate::error::StoreError;
+use crate::error::{StoreError, is_damage};
 use crate::files;
+use crate::scrub::verify_checkpoint;
 use crate::types::SnapshotMeta;
 
 /// A snapshot's directory, which is kept as long as this value exists.
@@ -15,7 +16,7 @@ pub struct SnapshotFiles {
     manifest: Manifest,
     meta: SnapshotMeta,
     /// Removes a received snapshot's staging directory on drop.
-    _staged: Option<StagedDirectory>,
+    staged: Option<StagedDirectory>,
 }
 
 impl SnapshotFiles {
@@ -28,7 +29,7 @@ impl SnapshotFiles {
         let manifest = Manifest::read(path)?;
         manifest.check_cluster(path, cluster_id)?;
         let meta = manifest.meta(path)?;
-        Ok(Self { path: path.into(), manifest, meta, _staged: None })
+        Ok(Self { path: path.into(), manifest, meta, staged: None })
     }
 
     /// Wraps a received snapshot and takes ownership of its staging directory.
@@ -37,7 +38,12 @@ impl SnapshotFiles {
         manifest: Manifest,
         meta: SnapshotMeta,
     ) -> Self {
-        Self { path: directory.path().into(), manifest, meta, _staged: Some(directory) }
+        Self { path: directory.path().into(), manifest, meta, staged: Some(directory) }
+    }
+
+    /// Returns a snapshot without files, which openraft needs to start a node that has no state.
+    pub(crate) fn placeholder(meta: SnapshotMeta) -> Self {
+        Self { path: PathBuf::new(), manifest: Manifest::default(), meta, staged: None }
     }
 
     pub fn path(&self) -> &Path {
@@ -78,15 +84,26 @@ impl SnapshotFiles {
         &self.manifest
     }
 
-    /// Reads every file and compares it with the manifest.
+    /// Reads every file and compares it with the manifest, unless its receiver has just done so.
     pub(crate) fn verify(&self, cluster_id: [u8; 16]) -> Result<(), StoreError> {
         self.manifest.check_cluster(&self.path, cluster_id)?;
-        self.manifest.verify(&self.path)
+        if self.staged.is_some() { Ok(()) } else { self.manifest.verify(&self.path) }
     }
 
     /// Reads every file, and returns the names of those that are missing, unreadable or changed.
     pub(crate) fn damaged_files(&self) -> Result<Vec<&str>, StoreError> {
         self.manifest.damaged_files(&self.path)
+    }
+
+    /// Returns whether every file matches its hash and every block its checksum.
+    pub(crate) fn is_intact(&self) -> Result<bool, StoreError> {
+        if !self.damaged_files()?.is_empty() {
+            return Ok(false);
+        }
+        match verify_checkpoint(&self.path) {
+            Err(error) if is_damage(&error) => Ok(false),
+            verified => verified.map(|()| true),
+        }
     }
 
     /// Places the database files in `directory`. Immutable files are hard-linked. The others are

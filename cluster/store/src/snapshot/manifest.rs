@@ -23,7 +23,7 @@ pub(crate) const FILE_NAME: &str = "snapshot.json";
 /// Lists a snapshot's files with their sizes and hashes, and the log position that they cover.
 ///
 /// Unknown fields are ignored, so a field that a reader must understand needs a new `format`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Manifest {
     /// On-disk version of the files.
     format: u32,

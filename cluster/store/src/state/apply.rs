@@ -24,6 +24,9 @@ impl StateCore {
     /// Applies entries in order and writes all resulting changes in one batch.
     pub(crate) fn apply(&self, entries: &[Entry]) -> Result<(), StoreError> {
         self.fail_stop.check()?;
+        if self.is_stateless {
+            return Ok(());
+        }
         let mut cache = self.cache.lock();
         let database = self.database()?;
         let snapshot = database.db().snapshot();

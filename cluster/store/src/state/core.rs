@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use arc_swap::ArcSwapOption;
 use parking_lot::Mutex;
@@ -15,13 +16,13 @@ use super::outcomes::Outcomes;
 use crate::database::{Database, DirectoryClaim, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
-use crate::header;
 use crate::metrics::StateStatus;
 use crate::options::StoreOptions;
 use crate::record;
 use crate::scrub::verify_checkpoint;
 use crate::snapshot::{SnapshotFiles, Snapshots};
 use crate::types::{LogId, SnapshotMeta, StoredMembership};
+use crate::{files, header};
 
 /// Keys in the `meta` column family.
 pub(crate) const APPLIED: &str = "applied";
@@ -31,6 +32,9 @@ pub(crate) const CLUSTER: &str = "cluster";
 pub(crate) struct StateCore {
     /// The active generation, or `None` after the store is closed.
     database: ArcSwapOption<Database>,
+    /// See [`Store::open_without_state`](crate::Store::open_without_state).
+    pub(crate) is_stateless: bool,
+    pub(crate) has_replacement: AtomicBool,
     /// Record cache of the active generation. Locked while the generation is written or replaced.
     pub(super) cache: Mutex<RecordCache>,
     /// Path of `state/`.
@@ -72,21 +76,43 @@ impl Position {
     }
 }
 
+/// What a store's state starts with.
+pub(crate) enum Origin {
+    Disk,
+    /// No state, with a log that is purged up to this position.
+    Nothing(Option<LogId>),
+}
+
 impl StateCore {
     pub(crate) fn open(
-        directory: PathBuf,
+        origin: Origin,
         snapshots: Snapshots,
         options: &StoreOptions,
         claim: DirectoryClaim,
         fail_stop: Arc<FailStop>,
     ) -> Result<Self, StoreError> {
-        let current = generation::current(&directory)?;
-        generation::remove_others(&directory, &current)?;
-        let database = open_database(&current, options, claim.clone())?;
-        let position = Position::read(|key| database.meta(key))?;
-        let (applied, _) = watch::channel(position.applied.map(|applied| applied.index()));
+        let directory = options.directory.join("state");
+        let (database, position) = match origin {
+            Origin::Disk => {
+                files::create_directory(&directory)?;
+                let current = generation::current(&directory)?;
+                generation::remove_others(&directory, &current)?;
+                let database = open_database(&current, options, claim.clone())?;
+                let position = Position::read(|key| database.meta(key))?;
+                (Some(Arc::new(database)), position)
+            }
+            Origin::Nothing(purged) => {
+                // The log has any later membership.
+                let known = snapshots.all().into_iter().map(|it| it.meta().last_membership.clone());
+                let membership = known.rev().find(|it| *it.log_id() <= purged).unwrap_or_default();
+                (None, Position { applied: purged, membership })
+            }
+        };
+        let applied = position.applied.filter(|_| database.is_some());
         Ok(Self {
-            database: ArcSwapOption::new(Some(Arc::new(database))),
+            is_stateless: database.is_none(),
+            has_replacement: AtomicBool::new(false),
+            database: ArcSwapOption::new(database),
             cache: Mutex::default(),
             directory,
             options: options.clone(),
@@ -94,7 +120,7 @@ impl StateCore {
             snapshots,
             fail_stop,
             position: Mutex::new(position),
-            applied,
+            applied: watch::Sender::new(applied.map(|applied| applied.index())),
             checkpoints: Checkpoints::default(),
             outcomes: Outcomes::default(),
             backup_lock: Mutex::new(()),
@@ -123,6 +149,9 @@ impl StateCore {
         meta: &SnapshotMeta,
         files: &SnapshotFiles,
     ) -> Result<(), StoreError> {
+        if self.is_stateless {
+            return self.keep_replacement(files);
+        }
         self.fail_stop.check()?;
         let mut cache = self.cache.lock();
         *cache = RecordCache::default();

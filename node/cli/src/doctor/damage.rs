@@ -5,7 +5,7 @@ use std::path::Path;
 use raftpool_server::config::Config;
 use raftpool_server::finding::{Finding, error_chain};
 use raftpool_server::recovery::store_options;
-use raftpool_store::{Damage, StoreError, stored_identity};
+use raftpool_store::{Damage, Need, StoreError, stored_identity};
 
 const SUBJECT: &str = "stored data";
 const RUNBOOK: &str = "see `raftpool help LedgerUnreadable`";
@@ -37,7 +37,11 @@ fn verify(directory: &Path) -> Result<Option<Finding>, StoreError> {
     let Some(damage) = Damage::find(&store_options(directory, identity))? else {
         return Ok(Some(Finding::fine(SUBJECT, "the log, the state and the snapshots are intact")));
     };
-    let source = if damage.needs_peer { "only from a peer" } else { "from its other files" };
+    let source = match damage.need {
+        Need::Nothing => "from its other files",
+        Need::State => "from its log, with the state of a recent backup or of a peer",
+        Need::Log => "only from a peer",
+    };
     let advice = format!("the node can repair itself {source}; {RUNBOOK}");
     Ok(Some(Finding::problem(SUBJECT, damage.description, &advice)))
 }

@@ -70,7 +70,9 @@ async fn skipped_snapshot_is_acknowledged_only_after_the_log_is_durable() {
     assert!(timeout(Duration::ZERO, &mut heartbeat).await.is_err());
 
     let channels = leader.channels.as_ref().unwrap();
-    let sent = snapshot::send(channels, (2, &address), &vote, files.snapshot, 1 << 30);
+    let outgoing =
+        snapshot::Outgoing { files: files.snapshot, bytes_per_second: 1 << 30, fail_stop: None };
+    let sent = snapshot::send(channels, (2, &address), &vote, outgoing);
     let mut sent = pin!(sent);
     let early = timeout(NO_RESPONSE_WAIT, &mut sent).await;
     drop(stalled);

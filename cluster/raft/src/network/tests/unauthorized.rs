@@ -57,6 +57,8 @@ async fn call_all(
         call!(thief, peer, vote, convert::vote_message(&vote)),
         call!(thief, peer, pre_vote, convert::vote_message(&vote)),
         call!(thief, peer, install_snapshot, parts),
+        call!(thief, peer, list_held_files, peer::ListHeldFilesRequest {}),
+        call!(thief, peer, fetch_snapshot, peer::FetchSnapshotRequest::default()),
         call!(thief, peer, transfer_leader, transfer),
         call!(thief, peer, propose, propose.clone()),
         call!(thief, peer, read_index, peer::ReadIndexRequest {}),
