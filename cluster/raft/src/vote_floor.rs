@@ -121,3 +121,25 @@ impl RaftNode {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use raftpool_store::Vote;
+
+    use super::*;
+
+    #[test]
+    fn floor_covers_what_the_leader_has_committed_also_after_a_restart() {
+        let at = |index| LogId::new(Vote::new(2, 1).leader_id, index);
+        for (acknowledged, committed, expected) in [(5, Some(9), 9), (5, Some(3), 5), (5, None, 5)]
+        {
+            let directory = tempfile::tempdir().unwrap();
+            let raised = VoteFloor::open(directory.path()).unwrap();
+            raised.raise(at(acknowledged), committed.map(at)).unwrap();
+            for floor in [raised, VoteFloor::open(directory.path()).unwrap()] {
+                floor.check(Some(at(expected - 1))).unwrap_err();
+                floor.check(Some(at(expected))).unwrap();
+            }
+        }
+    }
+}

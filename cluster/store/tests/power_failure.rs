@@ -6,12 +6,13 @@
 mod disk;
 
 use std::path::Path;
+use std::sync::Arc;
 
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftStateMachine};
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_ledger::view::LedgerView;
-use raftpool_store::{Damage, Entry, Store, StoreOptions, Vote};
+use raftpool_store::{Damage, Entry, SnapshotFiles, Store, StoreOptions, Vote};
 use raftpool_testkit::{Random, seed, setting};
 use tempfile::TempDir;
 
@@ -105,10 +106,26 @@ impl Node {
                     state.install_snapshot(&built.meta, built.snapshot).await.unwrap();
                 }
             }
+            9 if model.terms.len() > applied => {
+                let received = self.receive_from_peer(model.entries_from(0)).await;
+                let meta = received.meta().clone();
+                state.install_snapshot(&meta, Arc::new(received)).await.unwrap();
+                log.purge(meta.last_log_id.unwrap()).await.unwrap();
+                model.purged = model.terms.len();
+            }
             _ => return self.append_concurrently(model, random).await,
         }
         disk::acknowledge(self.history.len());
         self.history.push(model);
+    }
+
+    async fn receive_from_peer(&self, entries: Vec<Entry>) -> SnapshotFiles {
+        let directory = tempfile::tempdir().unwrap();
+        let peer = open(directory.path());
+        try_apply(&peer, entries).await.unwrap();
+        let (receiver, _) = send(&snapshot(&peer).await, &self.store, usize::MAX);
+        peer.close().await.unwrap();
+        receiver.finish().unwrap()
     }
 
     async fn append_concurrently(&mut self, mut model: Log, random: &mut Random) {
