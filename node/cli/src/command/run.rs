@@ -94,8 +94,9 @@ async fn serve(
     config: Config,
     load_hooks: TestHooksLoader,
 ) -> anyhow::Result<ExitCode> {
+    // A repair can make the start take hours. Until then a signal ends the process, which is safe.
+    let node = supervisor::while_starting(Node::start(config, load_hooks()?)).await?;
     let mut stop = ShutdownSignal::listen(args.exit_on_stdin_close)?;
-    let node = Node::start(config, load_hooks()?).await?;
     // Keep the watchdog until the very end, so that a node that hangs during shutdown is killed
     // too.
     let _watchdog = supervisor::notify_ready();

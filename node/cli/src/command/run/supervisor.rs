@@ -6,9 +6,24 @@ use sd_notify::{NotifyState, notify, watchdog_enabled};
 use tokio::task::JoinHandle;
 use tokio::time::MissedTickBehavior;
 
+/// How long the service manager waits for the next sign of a start in progress.
+const START_EXTENSION_US: u32 = 60_000_000;
+
 /// Keeps the watchdog heartbeats running until it is dropped.
 pub(super) struct WatchdogGuard {
     task: Option<JoinHandle<()>>,
+}
+
+/// Awaits `start`, and keeps extending the service manager's timeout for it.
+pub(super) async fn while_starting<T>(start: impl Future<Output = T>) -> T {
+    let mut start = Box::pin(start);
+    let interval = Duration::from_micros((START_EXTENSION_US / 3).into());
+    loop {
+        match tokio::time::timeout(interval, &mut start).await {
+            Ok(started) => return started,
+            Err(_) => send(&[NotifyState::ExtendTimeoutUsec(START_EXTENSION_US)]),
+        }
+    }
 }
 
 /// Reports that the node is serving or waiting to be added to a cluster, and starts the watchdog
