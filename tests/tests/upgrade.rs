@@ -408,6 +408,44 @@ async fn transfer_in_both_directions(release: Release) -> Result<()> {
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshots_pass_between_the_previous_release_and_this_one() -> Result<()> {
+    let Some(old) = Release::Previous.program()? else {
+        return Ok(());
+    };
+    let files = UpgradeBinaries::launchers(&old)?;
+    let pool = ClusterPool::start(ClusterOptions {
+        program: Some(files.old.clone()),
+        snapshot_entries: 20,
+        log_entries_kept: 5,
+        ..ClusterOptions::plain()
+    })
+    .await?;
+    let (old, new) = (pool.member(1)?, pool.member(2)?);
+    restart_with(&pool, &new, &files.new).await?;
+    for (from, to) in [(&old, &new), (&new, &old)] {
+        pool.retry_command(&["transfer"], &[&from.id.to_string()]).await?;
+        to.process.kill().await;
+        let last = from.process.metric("raftpool_raft_applied_index").await?;
+        let mut miner = from.process.connect_miner(MINERS[0], "rig", "d=1000").await?;
+        // The log is purged in steps of 20 entries.
+        while from.process.metric("raftpool_raft_snapshot_index").await? <= last + 40.0 {
+            miner.submit_and_wait(1).await?;
+        }
+        let logged = to.process.log().len();
+        to.process.start(&[]).await?;
+        pool.wait_for_same_ledger().await?;
+        wait::until_ok("it has received a snapshot", || async {
+            ensure_contains(&to.process.log()[logged..], "snapshot received")
+        })
+        .await?;
+        ensure!(pool.leader().await? == from.id);
+    }
+    // The previous release opens what this one has received.
+    restart_with(&pool, &new, &files.old).await?;
+    pool.wait_for_same_ledger().await
+}
+
 /// Upgrades one node, moves leadership in both directions by transfer and by election, and rolls
 /// the node back.
 async fn mixed_cluster(release: Release) -> Result<()> {
