@@ -24,7 +24,7 @@ use tokio::time::{Instant, sleep};
 const FAILOVERS: usize = 3;
 /// Transfers at each of the two distances.
 const TRANSFERS: usize = 12;
-const BACKLOG_ENTRIES: u64 = 4_000;
+const BACKLOG_ENTRIES: u64 = 100_000;
 const APPLIED: &str = "raftpool_raft_applied_index";
 
 /// The rows' arguments and titles.
@@ -85,8 +85,9 @@ impl Regions {
             } else {
                 3 * round_trip_ms
             },
-            snapshot_entries: 100_000,
-            log_entries_kept: 50_000,
+            // The backlog must come from the log.
+            snapshot_entries: 2 * BACKLOG_ENTRIES,
+            log_entries_kept: BACKLOG_ENTRIES,
             ..ClusterOptions::default()
         });
         let regions = Self { pool: pool.await?, round_trip };
