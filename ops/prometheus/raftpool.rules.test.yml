@@ -714,6 +714,7 @@ tests:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="ArchiveStalled"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="DiskLow"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="DiskFull"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="DiskDamaged"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CommandRejected"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NoBackup"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CertificateFaulty"}', values: '1x400' }
@@ -816,6 +817,13 @@ tests:
             exp_annotations:
               summary: 'the disk of node-1:9100 is low on space'
               runbook: raftpool help DiskLow
+      - alertname: DiskDamaged
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'node-1:9100 has repaired damaged data, so its disk may be failing'
+              runbook: raftpool help DiskDamaged
       - alertname: DiskFillingUp
         eval_time: 61m
         exp_alerts:
@@ -1028,6 +1036,7 @@ tests:
       - { alertname: ArchiveIncomplete, eval_time: 2h, exp_alerts: [] }
       - { alertname: ArchiveStalled, eval_time: 2h, exp_alerts: [] }
       - { alertname: DiskLow, eval_time: 2h, exp_alerts: [] }
+      - { alertname: DiskDamaged, eval_time: 2h, exp_alerts: [] }
       - { alertname: DiskFillingUp, eval_time: 2h, exp_alerts: [] }
       - { alertname: DiskFull, eval_time: 2h, exp_alerts: [] }
       - { alertname: CommandRejected, eval_time: 2h, exp_alerts: [] }

@@ -281,6 +281,13 @@ groups:
         annotations:
           summary: 'the disk of {{ $labels.instance }} is low on space'
           runbook: raftpool help DiskLow
+      - alert: DiskDamaged
+        expr: 'max by (instance) (raftpool_health_findings{alert="DiskDamaged"}) > 0'
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $labels.instance }} has repaired damaged data, so its disk may be failing'
+          runbook: raftpool help DiskDamaged
       - alert: NoBackup
         expr: 'max(raftpool_health_findings{alert="NoBackup"}) > 0'
         for: 6h

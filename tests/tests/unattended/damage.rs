@@ -14,7 +14,7 @@ use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::credited_by_worker;
 use raftpool_tests::{environment, wait};
 
-use super::{run_command, wait_until_serving};
+use super::{alert, run_command, wait_until_alert_clears, wait_until_serving};
 use crate::runbooks::follow_runbook;
 
 /// Submits ten shares, and waits until the miner has `total`.
@@ -47,9 +47,12 @@ async fn leader_that_lost_its_log_repairs_itself() -> Result<()> {
     delete_write_ahead_files(&member.data_directory().join("raft"))?;
     member.process.kill().await;
     member.process.start(&[]).await?;
-    ensure!(pool.wait_healthy(HEALING_DEADLINE).await?.voters() == [1, 2, 3]);
     mine_up_to(&member.process, 20).await?;
     ensure_contains(&run_command(&member.process, &["doctor"], &[])?.1, "damaged-1")?;
+    let copy = member.data_directory().join("damaged-1");
+    ensure!(copy.join("raft").exists() && !copy.join("state").exists());
+    fs::remove_dir_all(copy)?;
+    ensure!(pool.wait_healthy(HEALING_DEADLINE).await?.voters() == [1, 2, 3]);
     pool.wait_for_same_ledger().await
 }
 
@@ -114,8 +117,11 @@ async fn damaged_state_is_repaired_and_reported_while_a_voter_is_down() -> Resul
     ensure_contains(&run_command(&member.process, &["doctor"], &[])?.1, "a recent backup or")?;
     member.process.start(&[]).await?;
     mine_up_to(&member.process, total + 10).await?;
-    ensure!(data.join("damaged-1/state").exists() && !data.join("damaged-1/raft").exists());
-    Ok(())
+    let copy = data.join("damaged-1");
+    ensure!(copy.join("state").exists() && !copy.join("raft").exists());
+    ensure_contains(&alert(&member.process, "DiskDamaged").await?, &copy.to_string_lossy())?;
+    fs::remove_dir_all(copy)?;
+    wait_until_alert_clears(&member.process, "DiskDamaged").await
 }
 
 #[tokio::test(flavor = "multi_thread")]

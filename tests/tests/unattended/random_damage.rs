@@ -61,8 +61,8 @@ async fn damage_cluster(seed: u64, rounds: u64) -> Result<()> {
         run.mine(&member.process).await?;
         scrub_at_next_start(&member.process, &member.data_directory()).await?;
         run.mine(&member.process).await?;
-        ensure!(pool.wait_healthy(HEALING_DEADLINE).await?.voters() == [1, 2, 3]);
         remove_copies(&member.data_directory())?;
+        ensure!(pool.wait_healthy(HEALING_DEADLINE).await?.voters() == [1, 2, 3]);
     }
     pool.wait_for_same_ledger().await
 }
@@ -113,7 +113,7 @@ async fn scrub_at_next_start(node: &NodeProcess, data: &Path) -> Result<()> {
     Ok(fs::write(data.join("verify-at-start"), [])?)
 }
 
-/// A node repairs itself only while it has room for another copy.
+/// A copy raises an alert, and a node repairs itself only while it has room for another.
 fn remove_copies(data: &Path) -> io::Result<()> {
     Damage::copies(data).iter().try_for_each(fs::remove_dir_all)
 }

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -196,6 +197,7 @@ impl Reporter {
             (AlarmKind::CaKey, self.raft.authority_problem()),
             (AlarmKind::Stopped, status.stopped),
             (AlarmKind::Damaged, status.damage),
+            (AlarmKind::Repaired, repaired_error(&status.damaged_copies)),
             (AlarmKind::Diverged, status.divergence),
             (AlarmKind::Twin, status.duplicate),
             (AlarmKind::CutOff, status.address_problem),
@@ -266,6 +268,15 @@ fn disk_error(free_bytes: u64) -> String {
         "only {free} MiB of disk space is free: free up space, but do not delete anything in the \
          data directory"
     )
+}
+
+fn repaired_error(copies: &[PathBuf]) -> Option<String> {
+    let directory = copies.first()?.parent()?.display();
+    let copies: Vec<_> = copies.iter().map(|copy| copy.display().to_string()).collect();
+    Some(format!(
+        "the node has repaired damaged data: check the disk of {directory}, then remove {}",
+        copies.join(", ")
+    ))
 }
 
 fn offset_error(offset_ms: i64) -> String {

@@ -35,6 +35,8 @@ alerts! {
             Generated("10m", "the disk of {instance} is low on space");
         DiskFillingUp: Warning, Node, NoEffect, Handwritten;
         LedgerUnreadable: Warning, Node, NoEffect, Handwritten;
+        DiskDamaged: Warning, Node, NoEffect,
+            Generated("1m", "{instance} has repaired damaged data, so its disk may be failing");
         SlowFsync: Warning, Node, NoEffect, PrometheusOnly;
         SlowCommit: Warning, Node, NoEffect, PrometheusOnly;
         NoBackup: Info, Pool, NoEffect,
@@ -235,6 +237,8 @@ kinds! {
         Stopped "stopped" => NodeStopped;
         /// The node has found damaged data.
         Damaged "damaged" => LedgerUnreadable;
+        /// The node keeps a copy of data that it has repaired.
+        Repaired "repaired" => DiskDamaged;
         /// The node's ledger differs from that of other nodes.
         Diverged "diverged" => LedgerDiverged;
         /// Another process uses this node's ID.
