@@ -1,9 +1,10 @@
 //! Real processes that lose their write-ahead files or a table (P1, P15).
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use raftpool_server::recovery::identity_of;
 use raftpool_testkit::copy_all;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
@@ -89,15 +90,19 @@ async fn mine_until_purged(node: &NodeProcess) -> Result<u64> {
     Ok(total)
 }
 
-/// Returns the largest table of each snapshot. The state shares that of the newest.
-fn snapshot_tables(data: &Path) -> Result<Vec<PathBuf>> {
-    let mut largest = Vec::new();
-    for snapshot in fs::read_dir(data.join("snapshots"))? {
-        let files = fs::read_dir(snapshot?.path())?.flatten().map(|entry| entry.path());
-        let tables = files.filter(|path| path.extension() == Some("sst".as_ref()));
-        largest.extend(tables.max_by_key(|path| path.metadata().map_or(0, |found| found.len())));
+/// Returns the ledger's tables in the state and in every snapshot.
+fn ledger_tables(data: &Path) -> Result<Vec<PathBuf>> {
+    let mut tables = Vec::new();
+    for database in fs::read_dir(data.join("state"))?.chain(fs::read_dir(data.join("snapshots"))?) {
+        for file in fs::read_dir(database?.path()).into_iter().flatten() {
+            let path = file?.path();
+            // The small tables have only the position and the membership.
+            if path.extension() == Some("sst".as_ref()) && path.metadata()?.len() > 2_048 {
+                tables.push(path);
+            }
+        }
     }
-    Ok(largest)
+    Ok(tables)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -110,10 +115,9 @@ async fn damaged_state_is_repaired_and_reported_while_a_voter_is_down() -> Resul
     let total = mine_until_purged(&member.process).await?;
     pool.member(3)?.process.kill().await;
     member.process.kill().await;
-    for table in snapshot_tables(&data)? {
+    for table in ledger_tables(&data)? {
         fs::write(table, "damaged")?;
     }
-    fs::write(data.join("state/CURRENT"), "damaged")?;
     ensure_contains(&run_command(&member.process, &["doctor"], &[])?.1, "a recent backup or")?;
     member.process.start(&[]).await?;
     mine_up_to(&member.process, total + 10).await?;
@@ -143,11 +147,16 @@ async fn standalone_node_on_a_damaged_device_keeps_every_share() -> Result<()> {
     mine_up_to(node, total).await?;
     node.kill().await;
 
-    let mut tables = snapshot_tables(&data)?.iter().map(fs::read).collect::<Result<Vec<_>, _>>()?;
-    tables.dedup();
-    tables.iter().try_for_each(|table| disk.flip_beneath_cache(table))?;
-    let cached = fs::read(snapshot_tables(&data)?.pop().context("a table")?)?;
-    ensure!(tables.contains(&cached), "the page cache hides the damage");
+    let mut contents = BTreeSet::new();
+    for table in ledger_tables(&data)? {
+        // A compaction may have been writing it.
+        fs::File::open(&table)?.sync_all()?;
+        contents.insert(fs::read(table)?);
+    }
+    contents.iter().try_for_each(|content| disk.flip_beneath_cache(content))?;
+    for table in ledger_tables(&data)? {
+        ensure!(contents.contains(&fs::read(table)?), "the page cache hides the damage");
+    }
     ensure_contains(&run_command(node, &["doctor"], &[])?.1, "a recent backup or")?;
 
     // The scrub leaves this file when it finds damage.
