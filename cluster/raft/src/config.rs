@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy, StepDownPolicy};
 use raftpool_ledger::{COMMAND_VERSION, Clock};
-use raftpool_store::{Fault, Identity, OnFatal};
+use raftpool_store::{Fault, FreeBytes, Identity, OnFatal};
 
 use crate::error::RaftNodeError;
 use crate::network::Transport;
@@ -50,8 +50,12 @@ pub struct RaftNodeConfig {
     pub sync_stall_limit: Duration,
     /// How often this node compares its ledger's digests with those of its peers.
     pub digest_interval: Duration,
-    /// How often this node reads all of its log and state to find damage.
+    /// The shortest time in which this node reads all of its log and state to find damage. A large
+    /// state takes up to a week.
     pub scrub_interval: Duration,
+    pub free_bytes: FreeBytes,
+    /// Where a node with a damaged state looks for backups.
+    pub backup_directory: Option<PathBuf>,
     /// The newest command version that this node advertises. Tests lower it to simulate an older
     /// binary.
     pub command_version: u32,
@@ -89,6 +93,8 @@ impl RaftNodeConfig {
             sync_stall_limit: Duration::from_secs(30),
             digest_interval: Duration::from_secs(2),
             scrub_interval: SCRUB_INTERVAL,
+            free_bytes: |_| None,
+            backup_directory: None,
             command_version: COMMAND_VERSION,
             finalize_after: None,
             clock: None,
@@ -122,7 +128,6 @@ impl RaftNodeConfig {
             max_payload_entries: 64,
             max_append_entries: Some(1_024),
             api_batch_capacity: Some(1_024),
-            install_snapshot_timeout: 60_000,
             snapshot_policy: SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: self.log_policy.entries_kept,
             replication_lag_threshold: self.log_policy.lag_threshold(),
@@ -238,8 +243,7 @@ impl Default for LogPolicy {
 }
 
 impl LogPolicy {
-    /// Returns the lag beyond which a follower gets a snapshot. It must exceed the maximum log
-    /// length.
+    /// Returns the lag up to which openraft considers a new learner to have caught up.
     fn lag_threshold(&self) -> u64 {
         (self.entries_kept + self.snapshot_entries).saturating_mul(2)
     }

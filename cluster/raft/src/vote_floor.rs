@@ -80,9 +80,10 @@ impl VoteFloor {
 impl RaftNode {
     /// Returns whether this node's log has reached the floor. Below it, the log may end with an old
     /// membership in which this node is the only voter, and would be elected without any request.
+    /// A node without a state never campaigns.
     pub(crate) fn may_campaign(&self) -> bool {
         let last = self.raft.data_metrics().borrow_watched().last_log;
-        self.vote_floor.check(last).is_ok()
+        self.vote_floor.check(last).is_ok() && !self.state.is_stateless()
     }
 
     /// Enables the election timer if this node is willing and allowed to stand.
@@ -117,6 +118,28 @@ impl RaftNode {
             // A file that remains is lifted again after the next start.
             let _ = std::fs::remove_file(directory.join(FILE));
             tracing::info!("this node has recovered the entries that it had lost");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_store::Vote;
+
+    use super::*;
+
+    #[test]
+    fn floor_covers_what_the_leader_has_committed_also_after_a_restart() {
+        let at = |index| LogId::new(Vote::new(2, 1).leader_id, index);
+        for (acknowledged, committed, expected) in [(5, Some(9), 9), (5, Some(3), 5), (5, None, 5)]
+        {
+            let directory = tempfile::tempdir().unwrap();
+            let raised = VoteFloor::open(directory.path()).unwrap();
+            raised.raise(at(acknowledged), committed.map(at)).unwrap();
+            for floor in [raised, VoteFloor::open(directory.path()).unwrap()] {
+                floor.check(Some(at(expected - 1))).unwrap_err();
+                floor.check(Some(at(expected))).unwrap();
+            }
         }
     }
 }

@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use raftpool_base::durable::FailedStep;
 use raftpool_base::error::chain;
 
+use crate::device::is_media_error;
+
 /// A failed store operation.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
@@ -34,6 +36,9 @@ pub enum StoreError {
         /// Newest version that this binary can read.
         supported: u32,
     },
+    /// A file or record is intact, but in a format that this binary does not know.
+    #[error("{what} was written by a newer release: run that release")]
+    TooNew { what: String },
     /// The directory was written by a pre-release binary.
     #[error(
         "{} contains pre-release data (version {found}) whose ledger has no journal and cannot be \
@@ -102,6 +107,14 @@ pub enum StoreError {
         "the node was repaired too often: check the disk, then remove {}/damaged-*", path.display()
     )]
     TooManyRepairs { path: PathBuf },
+    /// A snapshot does not fit.
+    #[error(
+        "the disk of {} has {} MiB free, but a new state needs {} MiB",
+        path.display(),
+        free_bytes >> 20,
+        needed_bytes.div_ceil(1 << 20)
+    )]
+    NoSpace { path: PathBuf, needed_bytes: u64, free_bytes: u64 },
     /// Appending the entries would leave a gap in the log or duplicate an entry.
     #[error("log entry {found} is out of sequence: expected {expected}")]
     NotContiguous { found: u64, expected: u64 },
@@ -215,6 +228,15 @@ pub fn is_damage(error: &(dyn std::error::Error + 'static)) -> bool {
         let kind = error.downcast_ref().map(rocksdb::Error::kind);
         kind == Some(rocksdb::ErrorKind::Corruption)
             || matches!(error.downcast_ref(), Some(StoreError::Damaged { .. }))
+    })
+}
+
+/// Returns whether an error may come from an unreadable file. RocksDB does not report the error's
+/// number, so only reading the files again tells damage from a passing error.
+pub fn is_io_failure(error: &(dyn std::error::Error + 'static)) -> bool {
+    std::iter::successors(Some(error), |error| error.source()).any(|error| {
+        error.downcast_ref().map(rocksdb::Error::kind) == Some(rocksdb::ErrorKind::IOError)
+            || error.downcast_ref().is_some_and(is_media_error)
     })
 }
 

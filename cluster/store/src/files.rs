@@ -77,6 +77,14 @@ pub(crate) fn remove_directory(path: &Path) -> Result<(), StoreError> {
     }
 }
 
+/// Removes a file, if it exists.
+pub(crate) fn remove_file(path: &Path) -> Result<(), StoreError> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
+        result => result.map_err(StoreError::file("remove", path)),
+    }
+}
+
 /// Returns the sorted names in a directory, omitting those that are not valid UTF-8.
 pub(crate) fn names(directory: &Path) -> Result<Vec<String>, StoreError> {
     let failed = |source| StoreError::file("list", directory)(source);
@@ -86,6 +94,19 @@ pub(crate) fn names(directory: &Path) -> Result<Vec<String>, StoreError> {
     }
     names.sort();
     Ok(names)
+}
+
+/// Returns whether RocksDB needs a file with this name, which excludes its diagnostic logs. Names
+/// that contain a path are rejected, because a snapshot's manifest may come from a peer.
+pub(crate) fn is_database_file(name: &str) -> bool {
+    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
+    let is_known = name.ends_with(".sst")
+        || name.ends_with(".log")
+        || name.starts_with("MANIFEST-")
+        || name.starts_with("OPTIONS-")
+        || name == "CURRENT"
+        || name == "IDENTITY";
+    is_plain && is_known
 }
 
 /// Hard-links an immutable file, or copies it if linking fails.

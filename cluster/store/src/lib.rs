@@ -9,12 +9,15 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `header` | The directory's format and identity, and migrations |
+//! | `table_format` | The format of RocksDB's tables, which is pinned |
 //! | `log` | Two threads: one writes entries in order, and the other syncs everything written since its previous sync |
 //! | `state::outcomes` | The outcomes of recent commands, kept in memory for the node that proposed them |
 //! | `state::cache` | The record cache, which only the state writer reads |
-//! | `snapshot` | A RocksDB checkpoint of the state, with a manifest |
+//! | `snapshot` | A RocksDB checkpoint of the state, with a manifest, and its resumable transfer |
 //! | `synced`, `write_ahead` | Tell lost writes from those that were never synced |
+//! | `device` | Reads past the page cache, and tells persistent read errors from passing ones |
 //! | `scrub`, `damage` | Verify a running and a stopped node's files, and set damaged ones aside |
+//! | `replacement` | The snapshot that is to replace a damaged state |
 //! | `backup` | Copies a snapshot out of the data directory, and creates a new cluster from a backup or a surviving node |
 //!
 //! Each backup is a complete directory, in which unchanged files are hard links to the previous
@@ -55,6 +58,10 @@ mod backup;
 
 mod database;
 
+mod table_format;
+
+mod device;
+
 mod synced;
 
 mod write_ahead;
@@ -62,6 +69,8 @@ mod write_ahead;
 mod scrub;
 
 mod damage;
+
+mod replacement;
 
 mod record;
 
@@ -80,21 +89,24 @@ pub use backup::{
     FoundBackup, Progress, SkippedFile, backup_files, bootstrap_new_cluster, expired_backups,
     list_backups, restore_backup, verify_backup, verify_backup_ledger, verify_backup_with,
 };
-pub use damage::Damage;
-pub use error::{StoreError, is_damage};
+pub use damage::{Damage, Need};
+pub use error::{StoreError, is_damage, is_io_failure};
 pub use fail_stop::FailStop;
 pub use header::{FORMAT_VERSION, Identity, stored_identity};
 pub use log::{LogReader, LogStore};
 pub use metrics::{LatencyHistogram, LogStatus, StateStatus};
 pub use offline::OfflineLedger;
-pub use options::{Fault, OnFatal, StoreOptions};
+pub use options::{Fault, FreeBytes, OnFatal, StoreOptions};
 pub use progress::{DiskOperation, DiskProgress};
 pub use record::{
     decode_entry, decode_log_id, decode_vote, encode_entry, encode_log_id, encode_vote,
 };
-pub use scrub::Scrub;
+pub use scrub::{Scrub, ScrubStep};
 pub use skip::{SkippedEntry, skip_entry};
-pub use snapshot::{SnapshotBuilder, SnapshotFiles, SnapshotReceiver};
+pub use snapshot::{
+    HeldFiles, SnapshotBuilder, SnapshotChunk, SnapshotFiles, SnapshotReceiver, SnapshotSender,
+    manifest_position,
+};
 pub use state::{Checkpoint, StateReader, StateStore};
 pub use store::Store;
 pub use types::{

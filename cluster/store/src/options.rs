@@ -1,17 +1,24 @@
 //! Store configuration and fault injection.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::state::Overlay;
 
+use crate::error::StoreError;
 use crate::header::Identity;
+
+/// Free space that even the smallest snapshot must leave.
+const SPARE_BYTES: u64 = 4 << 20;
 
 /// Called once with the reason when the store stops permanently. The process must then exit.
 pub type OnFatal = Arc<dyn Fn(&str) + Send + Sync>;
+
+/// Returns the free space on a directory's file system, or `None` if it is unknown.
+pub type FreeBytes = fn(&Path) -> Option<u64>;
 
 /// Options for opening a store.
 #[derive(Clone)]
@@ -30,6 +37,7 @@ pub struct StoreOptions {
     pub state_cache_bytes: usize,
     /// Number of snapshots kept on disk. At least 1.
     pub snapshots_kept: usize,
+    pub free_bytes: FreeBytes,
     /// Fault injection for tests: failing or stalling disks.
     pub fault: Option<Arc<dyn Fault>>,
 }
@@ -45,7 +53,19 @@ impl StoreOptions {
             memtable_bytes: 32 << 20,
             state_cache_bytes: 64 << 20,
             snapshots_kept: 2,
+            free_bytes: |_| None,
             fault: None,
+        }
+    }
+
+    /// Fails unless a snapshot of this size fits, and leaves room for the log to grow meanwhile.
+    pub(crate) fn check_space(&self, bytes: u64) -> Result<(), StoreError> {
+        let needed_bytes = bytes.saturating_add(bytes / 10).saturating_add(SPARE_BYTES);
+        match (self.free_bytes)(&self.directory) {
+            Some(free_bytes) if free_bytes < needed_bytes => {
+                Err(StoreError::NoSpace { path: self.directory.clone(), needed_bytes, free_bytes })
+            }
+            _ => Ok(()),
         }
     }
 }

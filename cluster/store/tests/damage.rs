@@ -3,15 +3,18 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use futures_util::FutureExt;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftStateMachine};
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_ledger::view::LedgerView;
 use raftpool_store::{
-    BackupRequest, Damage, Store, StoreError, Vote, is_damage, list_backups, skip_entry,
+    BackupRequest, Damage, Need, Store, StoreError, StoreOptions, Vote, is_damage, list_backups,
+    skip_entry,
 };
 use raftpool_testkit::{Random, assert_contains, seed};
 use tempfile::TempDir;
 
+use crate::bad_sectors::{self, Sector, UNREADABLE};
 use crate::common::*;
 
 const SYNCED: u64 = 15;
@@ -225,11 +228,11 @@ async fn damage_to_any_file_outside_the_log_is_repaired_without_a_peer() {
             println!("change {number} at {offset} in {}", name.display());
             change(&copy.path().join(name), offset);
             match Damage::find_at_start(&options(copy.path())).unwrap() {
-                Some(damage) if damage.needs_peer => {
-                    assert!(name.starts_with("raft"), "{damage:?}");
+                Some(damage) if damage.need != Need::Nothing => {
+                    assert!(name.starts_with("raft") && damage.need == Need::Log, "{damage:?}");
                     continue;
                 }
-                Some(damage) => drop(damage.set_aside().unwrap()),
+                Some(damage) => drop(damage.set_aside(&options(copy.path())).unwrap()),
                 None => {}
             }
             let store = open(copy.path());
@@ -316,6 +319,89 @@ async fn read_or_scrub_reports_damage_to_the_next_start() {
     }
 }
 
+/// Returns a running store that has passed a scrub, and a table or write-ahead file of `database`.
+async fn scrubbed_store(data: &Path, database: &str) -> (Store, PathBuf) {
+    let (store, table) = store_with_table(data).await;
+    append_durably(&mut store.log(), (0..50).map(sample_entry).collect()).await;
+    store.scrub().run().unwrap();
+    (store, if database == "raft" { write_ahead_file(data) } else { table })
+}
+
+/// Takes steps until a pass is complete.
+fn scrub_pass(store: &Store) -> Result<(), StoreError> {
+    let mut bytes = 0;
+    loop {
+        let step = store.scrub().step()?;
+        bytes += step.bytes;
+        if bytes >= step.pass_bytes {
+            return Ok(());
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn scrub_and_search_find_read_errors_and_damage_beneath_the_cache() {
+    for sector in [UNREADABLE, Sector::FlippedBeneathCache] {
+        for database in ["state", "raft"] {
+            let directory = tempfile::tempdir().unwrap();
+            let (store, file) = scrubbed_store(directory.path(), database).await;
+            bad_sectors::damage(&file, sector);
+            assert!(is_damage(&scrub_pass(&store).unwrap_err()), "{sector:?} in {database}");
+            assert_contains(
+                store.fail_stop().damage().unwrap(),
+                directory.path().to_str().unwrap(),
+            );
+            store.close().await.unwrap();
+            if database == "raft" {
+                // Closing has moved the log into tables.
+                bad_sectors::damage(&files_of(&directory.path().join("raft"), "sst")[0], sector);
+            }
+            let damage = Damage::find(&options(directory.path())).unwrap().unwrap();
+            assert_eq!(damage.need == Need::Log, database == "raft", "{damage:?}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn passing_read_error_requests_a_scrub_and_is_no_damage() {
+    let directory = tempfile::tempdir().unwrap();
+    let (store, table) = scrubbed_store(directory.path(), "state").await;
+    bad_sectors::damage(&table, UNREADABLE);
+    store.reader().read(&mut |state| LedgerView::new(state).digest().map(drop)).unwrap_err();
+    assert!(store.fail_stop().scrub_requested().now_or_never().is_some());
+    bad_sectors::replace_device();
+    bad_sectors::damage(&table, Sector::Unreadable(2));
+    // It fails if RocksDB meets the error, because RocksDB does not read again.
+    let _ = store.scrub().run();
+    assert_eq!(store.fail_stop().damage(), None);
+    store.close().await.unwrap();
+    for failures in 1..=2 {
+        bad_sectors::replace_device();
+        bad_sectors::damage(&table, Sector::Unreadable(failures));
+        let found = Damage::find_at_start(&options(directory.path()));
+        assert!(!matches!(found, Ok(Some(_))), "{found:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn scrub_continues_its_pass_after_a_restart() {
+    let directory = tempfile::tempdir().unwrap();
+    let (store, _) = store_with_table(directory.path()).await;
+    apply_samples(&store, 50..60).await;
+    let first = store.scrub().step().unwrap();
+    let tables = files_of(snapshot(&store).await.path(), "sst");
+    store.close().await.unwrap();
+    assert!(tables.len() > 2);
+    let mut verified = vec![first.bytes];
+    for _ in 1..tables.len() {
+        let store = open(directory.path());
+        verified.push(store.scrub().step().unwrap().bytes);
+        store.close().await.unwrap();
+    }
+    let sizes = Vec::from_iter(tables.iter().rev().map(|it| it.metadata().unwrap().len()));
+    assert_eq!((verified, first.pass_bytes), (sizes.clone(), sizes.iter().sum()));
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_options_file_costs_only_the_snapshot_that_shares_it() {
     let directory = killed_after_a_restart().await;
@@ -326,9 +412,31 @@ async fn damaged_options_file_costs_only_the_snapshot_that_shares_it() {
     let mut files = files_below(directory.path().join("snapshots")).into_iter();
     rewrite(&files.find(|it| it.to_string_lossy().contains("/OPTIONS-")).unwrap(), Vec::clear);
     let damage = Damage::find(&options(directory.path())).unwrap().unwrap();
-    assert!(!damage.needs_peer, "{damage:?}");
-    damage.set_aside().unwrap();
+    assert_eq!(damage.need, Need::Nothing, "{damage:?}");
+    damage.set_aside(&options(directory.path())).unwrap();
     assert_complete(directory.path()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lost_log_costs_no_intact_state_and_a_lost_state_needs_space() {
+    let directory = killed_after_a_restart().await;
+    let full = StoreOptions { free_bytes: |_| Some(0), ..options(directory.path()) };
+    fs::remove_file(write_ahead_file(directory.path())).unwrap();
+    let log_only = Damage::find_at_start(&full).unwrap().unwrap();
+    assert_eq!(log_only.need, Need::Log);
+    log_only.check_room(&full).unwrap();
+
+    let pointer = directory.path().join("state/CURRENT");
+    rewrite(&pointer, |bytes| bytes[0] ^= 1);
+    let both = Damage::find_at_start(&full).unwrap().unwrap();
+    assert!(matches!(both.check_room(&full), Err(StoreError::NoSpace { .. })));
+    rewrite(&pointer, |bytes| bytes[0] ^= 1);
+
+    let copy = log_only.set_aside(&full).unwrap();
+    assert_eq!(paths_in(&copy), [copy.join("raft")]);
+    let store = open(directory.path());
+    assert_eq!(store.reader().status().applied_index, Some(WRITTEN - 1));
+    store.close().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -348,6 +456,42 @@ async fn snapshot_whose_hashes_certify_damage_is_rejected() {
     }
     assert!(is_damage(&receiver.finish().unwrap_err()));
     assert_eq!(store.fail_stop().damage(), None, "the receiver is not to blame");
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn table_of_a_newer_format_is_no_damage_but_a_flipped_version_is() {
+    let killed = killed_after_a_restart().await;
+    for database in ["state/gen-00000001", "raft"] {
+        for version in [8, 9].into_iter().chain((0..32).step_by(3).map(|bit| 7 ^ (1_u32 << bit))) {
+            let copy = tempfile::tempdir().unwrap();
+            copy_directory(killed.path(), copy.path());
+            rewrite(&files_of(&copy.path().join(database), "sst")[0], |bytes| {
+                let footer = bytes.last_chunk_mut::<53>().unwrap();
+                assert_eq!((footer[0], footer[41]), (4, 7), "0.5.0 reads XXH3 and format 7");
+                footer[41..45].copy_from_slice(&version.to_le_bytes());
+            });
+            let found = Damage::find_at_start(&options(copy.path()));
+            match version {
+                8 | 9 => assert_contains(found.unwrap_err(), "written by a newer release"),
+                _ => assert!(found.unwrap().is_some(), "{version}"),
+            }
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshot_with_a_new_manifest_field_is_received() {
+    let directory = tempfile::tempdir().unwrap();
+    let (store, _) = store_with_table(directory.path()).await;
+    let snapshot = snapshot(&store).await;
+    let manifest = String::from_utf8(snapshot.manifest_bytes().unwrap()).unwrap();
+    let manifest = manifest.replace('{', r#"{"new": 1,"#);
+    let mut receiver = store.state().receive_snapshot(manifest.as_bytes()).unwrap();
+    for (position, (file, _)) in snapshot.files().iter().enumerate() {
+        receiver.write(position, 0, &fs::read(file).unwrap()).unwrap();
+    }
+    assert_eq!(receiver.finish().unwrap().meta(), snapshot.meta());
     store.close().await.unwrap();
 }
 
