@@ -15,6 +15,7 @@ use raftpool_ledger::command::{Difference, ExecutedSpend};
 use crate::audit::finality::{Finality, doubts};
 use crate::audit::history::nonces::NonceRange;
 use crate::audit::{Depth, compare, observe};
+use crate::chain::PoolWallet;
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::settler::await_settlement;
@@ -64,6 +65,8 @@ pub(crate) async fn reconcile(
 ) -> Result<Reconciliation, WaitReason> {
     let snapshot = LedgerSnapshot::current(ctx).await?;
     let wallet = ctx.chain.wallet.as_ref().ok_or(WaitReason::NoWallet)?;
+    // An unsuitable wallet would otherwise fail on its balance, with an error that hides the cause.
+    PoolWallet::new(ctx.chain.clone(), wallet.clone()).check_address().await?;
     let mut report = Reconciliation {
         wallet_atomic: wallet.balance_atomic().await.map_err(WaitReason::wallet("balance"))?,
         owed_atomic: snapshot.owed_atomic(),

@@ -91,16 +91,22 @@ impl PoolWallet {
         Self { chain, wallet }
     }
 
-    /// Fails if the wallet is offline, is not the pool's, or is too far from `topoheight`.
-    pub(crate) async fn check_ready(&self, topoheight: Option<u64>) -> Result<(), WaitReason> {
-        if !self.query("is online", self.wallet.is_online()).await? {
-            return Err(WaitReason::WalletOffline);
-        }
+    /// Fails if the wallet is not the pool's, or cannot sign.
+    pub(crate) async fn check_address(&self) -> Result<(), WaitReason> {
         let found = self.query("address", self.wallet.address()).await?;
         if found != self.chain.pool() {
             let wanted = self.chain.pool().to_owned();
             return Err(WaitReason::WalletAddress { found, wanted });
         }
+        Ok(())
+    }
+
+    /// Fails if the wallet is offline, is not the pool's, or is too far from `topoheight`.
+    pub(crate) async fn check_ready(&self, topoheight: Option<u64>) -> Result<(), WaitReason> {
+        if !self.query("is online", self.wallet.is_online()).await? {
+            return Err(WaitReason::WalletOffline);
+        }
+        self.check_address().await?;
         let Some(mut topoheight) = topoheight else {
             return Ok(());
         };
