@@ -24,8 +24,8 @@ async fn blocks_settle_and_payouts_execute_once_despite_leader_crashes() -> Resu
     fixture.fee_priority = Priority::Normal;
     settle_blocks(&mut fixture).await?;
     pay_each_kind_of_address(&mut fixture).await?;
-    cancel_a_payout_and_pause_for_an_unknown_spend(&mut fixture).await?;
     credit_a_fee_recipient(&mut fixture).await?;
+    cancel_a_payout_and_pause_for_an_unknown_spend(&mut fixture).await?;
     let is_done = async |fixture: &PayoutFixture| Ok(fixture.crash_points.lock().is_empty());
     fixture.wait("a death at every point", is_done).await?;
     assert!(fixture.ledger.view(|view| view.verify()).is_empty());
@@ -110,6 +110,22 @@ async fn pay_each_kind_of_address(fixture: &mut PayoutFixture) -> Result<()> {
     fixture.wait("a sample with the fees", is_sampled).await
 }
 
+async fn credit_a_fee_recipient(fixture: &mut PayoutFixture) -> Result<()> {
+    let recipient = regtest::address(3).to_string();
+    let ledger = fixture.ledger.clone();
+    let fees_atomic = ledger.view(|view| view.pool_fees()).available_atomic;
+    ledger.change_settings(|settings| {
+        settings.fee_recipients_bps.insert(recipient.clone(), 10_000);
+    });
+    let miner = || ledger.view(|view| view.miner(&recipient));
+    let is_credited = async |_: &PayoutFixture| Ok(miner().is_some());
+    fixture.wait("the fees to be credited", is_credited).await?;
+    assert_eq!(miner().unwrap().balance_atomic, fees_atomic);
+    // This keeps the recipient out of the next stage's payout.
+    ledger.hold(&regtest::address(3), true);
+    Ok(())
+}
+
 async fn cancel_a_payout_and_pause_for_an_unknown_spend(fixture: &mut PayoutFixture) -> Result<()> {
     let payee = regtest::address(1);
     let ledger = fixture.ledger.clone();
@@ -141,20 +157,6 @@ async fn cancel_a_payout_and_pause_for_an_unknown_spend(fixture: &mut PayoutFixt
     assert_eq!(ledger.view(|view| view.next_payout_id()), id + 1);
     let miner = ledger.view(|view| view.miner(payee.as_str())).unwrap();
     assert_eq!((miner.balance_atomic, miner.in_flight_atomic), (XMR, 0));
-    Ok(())
-}
-
-async fn credit_a_fee_recipient(fixture: &mut PayoutFixture) -> Result<()> {
-    let recipient = regtest::address(3).to_string();
-    let ledger = fixture.ledger.clone();
-    let fees_atomic = ledger.view(|view| view.pool_fees()).available_atomic;
-    ledger.change_settings(|settings| {
-        settings.fee_recipients_bps.insert(recipient.clone(), 10_000);
-    });
-    let miner = || ledger.view(|view| view.miner(&recipient));
-    let is_credited = async |_: &PayoutFixture| Ok(miner().is_some());
-    fixture.wait("the fees to be credited", is_credited).await?;
-    assert_eq!(miner().unwrap().balance_atomic, fees_atomic);
     Ok(())
 }
 
