@@ -432,6 +432,14 @@ async fn snapshots_pass_between_the_previous_release_and_this_one() -> Result<()
         while from.process.metric("raftpool_raft_snapshot_index").await? <= last + 40.0 {
             miner.submit_and_wait(1).await?;
         }
+        // A snapshot is not enough: the purge that follows it waits for replication in flight.
+        wait::until_ok("the leader has purged the entries that the node lacks", || async {
+            let applied = from.process.metric("raftpool_raft_applied_index").await?;
+            let purged = applied - from.process.metric("raftpool_store_log_entries").await?;
+            ensure!(purged > last + 10.0, "the log is purged up to {purged}");
+            Ok(())
+        })
+        .await?;
         let logged = to.process.log().len();
         to.process.start(&[]).await?;
         pool.wait_for_same_ledger().await?;
