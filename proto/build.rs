@@ -3,6 +3,10 @@
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let sources = ["proto/command.proto", "proto/ledger.proto", "proto/node.proto"];
     let files = protox::compile(sources, ["proto"])?;
+    // Not the whole directory: `peer.proto` belongs to another crate, and must not rebuild the ledger.
+    for file in &files.file {
+        println!("cargo:rerun-if-changed=proto/{}", file.name());
+    }
     prost_build::Config::new()
         .btree_map(["."])
         // Rare and large: unboxed, they would increase the size of every command.
@@ -22,6 +26,5 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             "#[allow(clippy::large_enum_variant)]",
         )
         .compile_fds(files)?;
-    println!("cargo:rerun-if-changed=proto");
     Ok(())
 }
