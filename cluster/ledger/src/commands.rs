@@ -47,6 +47,7 @@ macro_rules! commands {
             $(case $case:literal if $is_case:expr => $case_access:expr, $case_effect:ident;)*
             $(access: $access:expr, $effect:ident;)?
             $(access_of: $nested:expr;)?
+            $(mining_node: $mining_node:expr;)?
             approvals: $approvals:expr;
             credits: $credits:expr;
     )*) => {
@@ -107,6 +108,13 @@ macro_rules! commands {
             }
         }
 
+        #[allow(unused_variables)]
+        pub(super) fn mining_node(body: &Body) -> Option<u64> {
+            match body {
+                $(Body::$kind($it) => first!($($mining_node)?),)*
+            }
+        }
+
         pub(super) fn own_reason(body: &Body) -> Option<&String> {
             match body {
                 $(Body::$kind(_command) => first!($(&_command.$reason)?),)*
@@ -135,8 +143,8 @@ macro_rules! first {
     () => {
         None
     };
-    ($reason:expr) => {
-        Some($reason)
+    ($value:expr) => {
+        Some($value)
     };
 }
 
@@ -147,6 +155,11 @@ mod table;
 /// proposed.
 pub fn version_needed(body: &Body) -> u32 {
     own_version(body).max(inner_body(body).map_or(0, own_version))
+}
+
+/// Returns whether the mining-only node `node_id` may propose a command (guarantee P16).
+pub fn is_allowed_from_mining_node(body: &Body, node_id: u64) -> bool {
+    table::mining_node(body) == Some(node_id)
 }
 
 /// Returns the coin under which a command runs.

@@ -39,6 +39,7 @@
 //! | `archive` | Replaces old months with summaries, and lets views read them from the archive (`docs/internals/pruning.md`) |
 //! | `wallet_move` | Replaces a coin's own address once no payout of the former wallet can execute |
 //! | `node_invitations` | Single-use invitations with which nodes join the cluster |
+//! | `trust` | Audits CA rotations, revocations and restrictions of nodes |
 //!
 //! # Coins
 //!
@@ -104,6 +105,7 @@ pub mod owners;
 mod restore;
 mod rewind;
 pub mod tokens;
+mod trust;
 pub mod version;
 mod wallet_move;
 
@@ -140,7 +142,7 @@ pub use accounts::opening::IMPORTED_MAX;
 pub use apply::{apply, compose};
 pub use blocks::{distribution, weights};
 pub use cluster::{Clock, Cluster};
-pub use commands::{command_name, version_needed};
+pub use commands::{command_name, is_allowed_from_mining_node, version_needed};
 pub use error::{ApplyError, EntryContext};
 pub use outcome::{Outcome, Rejection};
 pub use raftpool_proto::command;

@@ -28,6 +28,9 @@ pub(crate) fn invite(draft: &mut Draft<'_>, command: &InviteNode) -> Result<Outc
     if !(1..=NODE_INVITATION_MS_MAX).contains(&command.lifetime_ms) {
         return Err(invalid("lifetime_ms", "must be positive and at most 24 hours").into());
     }
+    if command.is_mining_only && command.replaces_node_id != 0 {
+        return Err(invalid("invitation", "a mining-only node cannot replace a voter").into());
+    }
     let mut invitations = draft.view().node_invitations()?;
     if invitations.iter().any(|known| known.hash == command.hash) {
         return Ok(Outcome::Done);
@@ -42,6 +45,7 @@ pub(crate) fn invite(draft: &mut Draft<'_>, command: &InviteNode) -> Result<Outc
         created_at_ms: draft.time_ms,
         expires_at_ms: draft.time_ms.saturating_add(command.lifetime_ms),
         replaces_node_id: command.replaces_node_id,
+        is_mining_only: command.is_mining_only,
         ..NodeInvitation::default()
     };
     audit(draft, &command.reason, audit_of(&invitation))?;
@@ -146,5 +150,6 @@ fn audit_of(invitation: &NodeInvitation) -> Change {
         node_id: invitation.node_id,
         address: invitation.address.clone(),
         is_cancelled: invitation.is_cancelled,
+        is_mining_only: invitation.is_mining_only,
     })
 }

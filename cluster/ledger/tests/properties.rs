@@ -101,6 +101,7 @@ const RARE_COMMANDS: &[&str] = &[
     "invite_node",
     "redeem_node_invitation",
     "cancel_node_invitation",
+    "record_trust_change",
     "import_balances",
     "record_wallet_history",
     "impose_ban",

@@ -1,11 +1,12 @@
 //! The command table. A row has a command's message, name and handler, and then its properties,
-//! without any of which it does not compile. In a row, `it` is the command.
+//! without which it does not compile. In a row, `it` is the command.
 //!
 //! | Property | Meaning |
 //! |---|---|
 //! | `rule` | The [`Rule`] that introduced it, then those of later fields, which an older release would drop |
 //! | `scope` | The [`Scope`]: the coin under which it runs |
 //! | `access` | Who may use it ([`Access`](access::Access)), and its [`Effect`] on funds. The first `case` that matches takes precedence, and `access_of` refers to a nested action |
+//! | `mining_node` | Optional: the node that the command names, which may propose it even if it is mining-only. Without it, such a node is denied the command (guarantee P16) |
 //! | `approvals` | How the safeguards against a single operator treat it ([`Approvals`]) |
 //! | `credits` | The addresses that an operator chooses to credit, which the proposing node checks |
 //!
@@ -26,7 +27,7 @@ use crate::error::CommandError;
 use crate::{
     Outcome, Rule, archive, bans, blocks, branding, coin, differences, incentives, miner_settings,
     network, node_invitations, notifications, operators, owners, payouts, price, restore, rewind,
-    sales, settings, shares, strays, sweep, tokens, users, version, wallet_move,
+    sales, settings, shares, strays, sweep, tokens, trust, users, version, wallet_move,
 };
 
 commands! { (draft, settings, it)
@@ -59,12 +60,16 @@ commands! { (draft, settings, it)
     MoveWallet(reason) "move_wallet" => wallet_move::apply(draft, settings, it);
         rule: WalletMove; scope: Coin; access: Node, Routing; approvals: Usual; credits: [];
     InviteNode(reason) "invite_node" => node_invitations::invite(draft, it);
-        rule: NodeInvitations; scope: Pool; access: Node, Control; approvals: Usual; credits: [];
+        rule: NodeInvitations, MiningOnlyNodes if it.is_mining_only; scope: Pool;
+        access: Node, Control;
+        approvals: Usual; credits: [];
     CancelNodeInvitation(reason) "cancel_node_invitation" => node_invitations::cancel(draft, it);
         rule: InvitationCancellation; scope: Pool; access: Node, Control;
         approvals: Usual; credits: [];
     RedeemNodeInvitation "redeem_node_invitation" => node_invitations::redeem(draft, it);
         rule: NodeInvitations; scope: Pool; access: Node, Control; approvals: Usual; credits: [];
+    RecordTrustChange(reason) "record_trust_change" => trust::record(draft, it);
+        rule: TrustAudit; scope: Pool; access: Node, Neutral; approvals: Usual; credits: [];
     SetBranding(reason) "set_branding" => branding::set(draft, it);
         rule: Branding, HeadlineCoin if it.headline_coin != 0; scope: Pool;
         access: Operator(Owner), Neutral;
@@ -75,12 +80,14 @@ commands! { (draft, settings, it)
             LoginReferrals if it.shares.iter().any(shares::has_referral_code),
             JobTerms if it.shares.iter().any(|share| share.rates.is_some());
         scope: Coin; access: Node, Transfer;
+        mining_node: it.batch.map_or(0, |batch| batch.node_id);
         approvals: Usual; credits: [];
     RecordBlock "record_block" => blocks::record(draft, settings, it);
         rule: Initial,
             LoginReferrals if it.share.iter().any(shares::has_referral_code),
             JobTerms if it.share.iter().any(|share| share.rates.is_some());
         scope: Coin; access: Node, Transfer;
+        mining_node: it.node_id;
         approvals: Usual; credits: [];
     // An older release would not record who confirmed a block, or why.
     SettleBlock(reason) "settle_block" => blocks::settle(draft, settings, it);

@@ -144,6 +144,7 @@ fn describe(ledgers: &[MemoryState], body: &Body) -> String {
         ("selects payees", approvals(&settings, body) == Approvals::SelectsPayees),
         ("cancellation", approvals(&settings, body) == Approvals::Cancellation),
         ("credits", !credited_addresses(body).is_empty()),
+        ("mining-only node", table::mining_node(body).is_some()),
     ] {
         if is_set {
             write!(text, ", {flag}").unwrap();

@@ -153,6 +153,8 @@ rules! {
         PeerOutputs "A borrowed Monero wallet lists its outputs regardless of the mempool";
         ReplannedPayouts "A reopened payout that must be signed again is [reduced by the rewards that were reversed](payouts.md#reopened-payouts)";
         MissingFunds "Withdrawals, fee payments and bonuses leave the [funds that are missing](payouts.md#missing-funds)";
+        MiningOnlyNodes "Nodes can be admitted for mining only, or restricted to it";
+        TrustAudit "The audit log records CA rotations, revocations and restrictions of nodes";
     }
 }
 

@@ -256,12 +256,32 @@ pub fn node_invitations() -> Vec<Body> {
             lifetime_ms: 3_600_000,
             replaces_node_id: 3,
             reason: "golden".into(),
+            is_mining_only: false,
         }),
         Body::RedeemNodeInvitation(RedeemNodeInvitation {
             hash: vec![1; 32],
             claim: vec![2; 32],
             node_ids_up_to: 3,
             address: "node-4:5078".into(),
+        }),
+    ]
+}
+
+/// An invitation for a mining-only node, and the audit of a CA rotation.
+pub fn trust_changes() -> Vec<Body> {
+    vec![
+        Body::InviteNode(InviteNode {
+            hash: vec![3; 32],
+            lifetime_ms: 3_600_000,
+            replaces_node_id: 0,
+            reason: "golden".into(),
+            is_mining_only: true,
+        }),
+        Body::RecordTrustChange(RecordTrustChange {
+            kind: record_trust_change::Kind::RotationFinished.into(),
+            node_id: 2,
+            authority_fingerprint: vec![4; 32],
+            reason: "golden".into(),
         }),
     ]
 }

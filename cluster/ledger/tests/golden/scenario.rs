@@ -70,6 +70,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.push(features::cancelled_node_invitation());
     scenario.extend(later_block());
     scenario.extend(features::replanned_payout());
+    scenario.extend(features::trust_changes());
     scenario
 }
 

@@ -10,7 +10,7 @@ use super::fixture::*;
 fn invite(secret: u8, lifetime_ms: u64) -> Body {
     let hash = vec![secret; 32];
     let reason = "test".into();
-    Body::InviteNode(InviteNode { hash, lifetime_ms, replaces_node_id: 0, reason })
+    Body::InviteNode(InviteNode { hash, lifetime_ms, reason, ..InviteNode::default() })
 }
 
 fn redeem(secret: u8, claim: u8, node_ids_up_to: u64) -> Body {
@@ -111,4 +111,25 @@ fn rewinding_the_time_does_not_extend_an_invitation() {
     ledger.apply_ok(Body::RewindTime(RewindTime { time_ms: correct_ms, reason: "test".into() }));
     ledger.advance(HOUR_MS);
     ledger.assert_rejected(redeem(1, 7, 1), rejection("expired"));
+}
+
+#[test]
+fn mining_only_invitation_keeps_its_restriction_and_replaces_no_voter() {
+    let mining_only = |replaces_node_id| {
+        Body::InviteNode(InviteNode {
+            hash: vec![1; 32],
+            lifetime_ms: HOUR_MS,
+            replaces_node_id,
+            reason: "test".into(),
+            is_mining_only: true,
+        })
+    };
+    let mut ledger = TestLedger::new();
+    ledger.assert_rejected(mining_only(3), rejection("a mining-only node cannot replace a voter"));
+    ledger.apply_ok(mining_only(0));
+    ledger.apply_ok(invite(1, HOUR_MS));
+    ledger.apply_ok(redeem(1, 7, 3));
+    let invitations = ledger.view().node_invitations().unwrap();
+    let restrictions = Vec::from_iter(invitations.iter().map(|it| (it.node_id, it.is_mining_only)));
+    assert_eq!(restrictions, [(4, true)]);
 }

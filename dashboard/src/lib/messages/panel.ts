@@ -463,6 +463,7 @@ export const audit = {
     time_rewound: "Ledger time rewound",
     node_invited: "Node invited",
     node_joined: "Node joined",
+    trust_changed: "Trust between nodes changed",
     price_set: "Manual price set",
     price_accepted: "Held price accepted",
     price_cleared: "Manual price cleared",

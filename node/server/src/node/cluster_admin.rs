@@ -173,8 +173,10 @@ impl ClusterAdmin {
             MemberChange::Invite { hash, lifetime_ms, replaces_node_id, reason } => {
                 let (hash, replaces_node_id) =
                     (hex::decode(hash).unwrap_or_default(), replaces_node_id.unwrap_or(0));
-                self.invite(InviteNode { hash, lifetime_ms, replaces_node_id, reason }, author)
-                    .await
+                let is_mining_only = false;
+                let invite =
+                    InviteNode { hash, lifetime_ms, replaces_node_id, reason, is_mining_only };
+                self.invite(invite, author).await
             }
             MemberChange::CancelInvitation { id, reason } => self.cancel(&id, reason, author).await,
             MemberChange::RotateCa => self.rotate_authority(&author).await,

@@ -2,7 +2,7 @@
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::bans::BanTarget;
-use raftpool_ledger::command::MoveFunds;
+use raftpool_ledger::command::{MoveFunds, RecordTrustChange};
 use raftpool_ledger::operators::role_name;
 use raftpool_ledger::price::format_price;
 use raftpool_ledger::view::{self, Audit, Change, LedgerView, UserAction, account_name};
@@ -139,6 +139,7 @@ fn describe(change: &Change) -> Result<(ChangeKind, Option<String>, Amount), Sta
             let kind = if it.node_id == 0 { Kind::NodeInvited } else { Kind::NodeJoined };
             about(kind, &invitation_summary(it))
         }
+        Change::TrustChanged(it) => about(Kind::TrustChanged, &trust_summary(it)),
         Change::TimeRewound(by_ms) => about(Kind::TimeRewound, &format!("by {} s", by_ms / 1_000)),
         Change::UserManaged(it) => about(user_change_kind(it.action()), &user_summary(it)),
 
@@ -241,7 +242,22 @@ fn invitation_summary(invitation: &view::NodeInvitationAudit) -> String {
     let view::NodeInvitationAudit { id, replaces_node_id, node_id, address, .. } = invitation;
     let joined = (*node_id != 0).then(|| format!(", node {node_id} at {address}"));
     let replaces = (*replaces_node_id != 0).then(|| format!(", replaces node {replaces_node_id}"));
-    format!("invitation {id}{}{}", joined.unwrap_or_default(), replaces.unwrap_or_default())
+    let role = if invitation.is_mining_only { ", mining only" } else { "" };
+    format!("invitation {id}{}{}{role}", joined.unwrap_or_default(), replaces.unwrap_or_default())
+}
+
+fn trust_summary(change: &RecordTrustChange) -> String {
+    use raftpool_ledger::command::record_trust_change::Kind;
+    let node = format!("node {}", change.node_id);
+    let authority = hex::encode(&change.authority_fingerprint);
+    match change.kind() {
+        Kind::RotationAllowed => format!("{node} allows a rotation without the CA key"),
+        Kind::RotationStarted => format!("{node} began to rotate to CA {authority}"),
+        Kind::RotationFinished => format!("{node} rotated to CA {authority}"),
+        Kind::CertificatesRevoked => format!("earlier certificates of {node} were revoked"),
+        Kind::NodeRestricted => format!("{node} was restricted to mining"),
+        Kind::Unspecified => node,
+    }
 }
 
 fn move_summary(funds: &MoveFunds) -> String {

@@ -126,6 +126,7 @@ api_enums! {
         TimeRewound = "time_rewound",
         NodeInvited = "node_invited",
         NodeJoined = "node_joined",
+        TrustChanged = "trust_changed",
         GatewayChanged = "gateway_changed",
         PriceSet = "price_set",
         PriceAccepted = "price_accepted",
