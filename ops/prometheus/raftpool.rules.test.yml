@@ -637,6 +637,18 @@ tests:
               runbook: raftpool help PayoutBacklog
   - interval: 1m
     input_series:
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",coin="monero",reconciler="payouts",kind="wallet_limit"}', values: '1x10' }
+    alert_rule_test:
+      - { alertname: PayoutAlarm, eval_time: 6m, exp_alerts: [] }
+      - alertname: WalletLimitReached
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket', coin: 'monero' }
+            exp_annotations:
+              summary: 'monero: the daily limit of a wallet delays payouts'
+              runbook: raftpool help WalletLimitReached
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="network",kind="luck_implausible"}', values: '1x10' }
     alert_rule_test:
       - { alertname: PayoutAlarm, eval_time: 6m, exp_alerts: [] }
@@ -1023,6 +1035,7 @@ tests:
       - { alertname: PayoutStuck, eval_time: 2h, exp_alerts: [] }
       - { alertname: ApprovalWanted, eval_time: 2h, exp_alerts: [] }
       - { alertname: PayoutBacklog, eval_time: 2h, exp_alerts: [] }
+      - { alertname: WalletLimitReached, eval_time: 2h, exp_alerts: [] }
       - { alertname: PayoutsPaused, eval_time: 2h, exp_alerts: [] }
       - { alertname: PayoutAlarm, eval_time: 2h, exp_alerts: [] }
       - { alertname: ReserveLow, eval_time: 2h, exp_alerts: [] }

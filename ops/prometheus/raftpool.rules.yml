@@ -392,8 +392,15 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}balances wait hours for their payout'
           runbook: raftpool help PayoutBacklog
+      - alert: WalletLimitReached
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="wallet_limit"}) == 1'
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the daily limit of a wallet delays payouts'
+          runbook: raftpool help WalletLimitReached
       - alert: PayoutAlarm
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"foreign_miner|daemons_disagree|implausible_reward|daemon_missing|history_pruned|stray_blocks|insolvent|wallet_shortfall|chain_reorganized|foreign_spend|unexplained_nonce|not_backed_up|standstill|backlog|approval_wanted|luck_implausible|reserve_low|reserve_exhausted|abandoned_executed|credits_overdue"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"foreign_miner|daemons_disagree|implausible_reward|daemon_missing|history_pruned|stray_blocks|insolvent|wallet_shortfall|chain_reorganized|foreign_spend|unexplained_nonce|not_backed_up|standstill|backlog|wallet_limit|approval_wanted|luck_implausible|reserve_low|reserve_exhausted|abandoned_executed|credits_overdue"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:

@@ -24,6 +24,7 @@
 //! | `https` | Reloads the API certificate |
 //! | `invitation`, `service` | The invitation and messages of `cluster join`; the paths and control of the systemd service |
 //! | `log_queue`, `open_files` | Keep an unread log and a low file limit from stopping the node |
+//! | `signing_record` | Stores what this node's wallet has signed under its daily limit |
 //! | `files`, `owner` | Write files atomically, and decide which user may write to a data directory |
 //!
 //! The commands are in `node/cli`, and `node/bin` adds the revision, the dashboard and the manual.
@@ -72,6 +73,7 @@ pub mod progress;
 pub mod recovery;
 pub mod service;
 pub mod shutdown;
+pub mod signing_record;
 pub mod simulation;
 pub mod system;
 pub mod verifier;

@@ -40,6 +40,15 @@ impl Clock for SystemClock {
     }
 }
 
+/// A clock that returns the system time. After a start, [`now_ms`] may follow the ledger instead.
+pub(crate) struct HostClock;
+
+impl Clock for HostClock {
+    fn now_ms(&self) -> u64 {
+        wall_ms()
+    }
+}
+
 /// The clock against which peer certificates are validated.
 pub(crate) struct CertificateClock;
 

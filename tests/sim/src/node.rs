@@ -21,6 +21,7 @@ use raftpool_proto::node::{NodeRequest, NodeResponse};
 use raftpool_raft::{CertificateAuthority, PeerService, RaftNode};
 use raftpool_server::coins::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
 use raftpool_server::config::Config;
+use raftpool_server::signing_record::SigningRecordFile;
 use raftpool_server::simulation::{self, ClockGuard, XelisChain};
 use raftpool_stratum::{Availability, StratumConfig, StratumServer};
 use tokio::sync::watch;
@@ -270,9 +271,12 @@ impl Machine {
         let killed = process.killed.clone();
         let transport = Arc::new(ChainTransport { world: world.clone(), node_id, killed });
         let cluster = bugs::wrap_cluster(raft.clone(), transport.clone(), self.site);
+        let directory = &self.config.raw.node.data_directory;
         let deps = ChainDeps {
             config: coin.chain(),
             clock: process.clock.clone(),
+            host_clock: process.clock.clone(),
+            signing_record: Arc::new(SigningRecordFile::new(directory, &coin.kind.coin().name)),
             params: coin.kind.coin().params,
             cluster: cluster.clone(),
             peers: Arc::new(CoinPeers::new(bugs::wrap_peers(world, raft.clone()), CoinId::DEFAULT)),

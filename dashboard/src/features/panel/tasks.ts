@@ -40,6 +40,7 @@ const TARGETS: Record<string, Target> = {
   ReserveLow: { section: "money" },
   SaleUnresolved: PAYOUTS,
   StrayBlocks: { section: "money", tab: "strays" },
+  WalletLimitReached: PAYOUTS,
 };
 
 export function findingTasks({ findings, cluster }: Read<"/health">): Task[] {

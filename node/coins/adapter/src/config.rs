@@ -137,6 +137,10 @@ pub struct WalletSection {
     /// wallet's host. The wallet cannot log in to a proxy. If empty, `daemon.urls` is used.
     #[serde(default, deserialize_with = "forms::urls")]
     pub daemon_urls: Vec<String>,
+    /// Maximum that this wallet signs in any 24 hours, in atomic units, including network fees and
+    /// what other wallets with the same seed have sent. No other node and no setting can raise it.
+    /// If unset, there is no limit.
+    pub daily_limit_atomic: Option<u64>,
 }
 
 impl WalletSection {
@@ -162,6 +166,11 @@ impl WalletSection {
             self.username.is_some() == self.password_file.is_some(),
             "wallet.password_file",
             "must be set together with `username`".into(),
+        )?;
+        require(
+            self.daily_limit_atomic != Some(0),
+            "wallet.daily_limit_atomic",
+            "must be greater than 0; remove the key for no limit".into(),
         )
     }
 

@@ -29,6 +29,7 @@ use std::time::Duration;
 
 use prometheus::Registry;
 use raftpool_alarms::{Alarm, AlarmKind};
+use raftpool_coin_traits::payout::DailyLimit;
 use raftpool_coin_traits::{Addresses, Condition, DaemonState, TemplateInfo};
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
@@ -46,6 +47,7 @@ use config::ChainConfig;
 use finding::Finding;
 
 pub use peers::{CoinPeers, PeerRpc};
+pub use raftpool_coin_traits::payout::SigningRecord;
 pub use raftpool_raft::PeerRpcError;
 
 /// A supported coin. Every `network` argument is a name returned by [`CoinKind::network`].
@@ -195,8 +197,19 @@ pub struct ChainDeps {
     /// The coin's ledger, against which peers' wallet requests are checked.
     pub cluster: Arc<dyn Cluster>,
     pub clock: Arc<dyn Clock>,
+    /// The host's own time. Unlike `clock`, it never follows the ledger or other nodes.
+    pub host_clock: Arc<dyn Clock>,
+    pub signing_record: Arc<dyn SigningRecord>,
     /// Transport to the same coin on the other nodes.
     pub peers: Arc<CoinPeers>,
+}
+
+impl ChainDeps {
+    /// Returns the daily limit of this node's wallet, if it has one.
+    pub fn daily_limit(&self) -> Option<DailyLimit> {
+        let limit_atomic = self.config.wallet.as_ref()?.daily_limit_atomic?;
+        Some(DailyLimit { limit_atomic, clock: self.host_clock.clone() })
+    }
 }
 
 /// The arguments of [`Chain::start_mining`].

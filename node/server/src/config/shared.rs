@@ -347,7 +347,7 @@ mod tests {
         pool = { network = "mainnet", address = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz" }
         node = { id = 1, data_directory = "/srv/first", drain_wait_ms = 7 }
         daemon.urls = ["http://127.0.0.1:8080"]
-        wallet = { url = "http://127.0.0.1:8081", username = "pool", password_file = "keys/rpc" }
+        wallet = { url = "http://127.0.0.1:8081", username = "pool", password_file = "keys/rpc", daily_limit_atomic = 500 }
         stratum.tls = { certificate = "keys/miners.crt", key = "keys/miners.key" }
         public = { pool_name = "Example", node_name = "first", api_url = "https://first.example" }
         accounts.key_file = "keys/accounts"
@@ -378,6 +378,7 @@ mod tests {
         let raw = &member.config.raw;
         assert_eq!((raw.node.id, raw.node.drain_wait_ms), (2, 7));
         assert_eq!(raw.node.data_directory, at("data"));
+        assert_eq!(raw.wallet.as_ref().unwrap().daily_limit_atomic, Some(500));
         let cluster = raw.cluster.as_ref().unwrap();
         assert_eq!((cluster.address.as_str(), cluster.listen.port()), ("second:6000", 6000));
         assert_eq!((cluster.election_timeout_ms, cluster.connect_from), (900, None));

@@ -35,7 +35,8 @@ use super::test_hooks::TestHooks;
 use super::{bootstrap, endpoints};
 use crate::coins::{self, Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps};
 use crate::config::{CoinConfig, Config, NodeSection};
-use crate::system::{SystemClock, now_ms};
+use crate::signing_record::SigningRecordFile;
+use crate::system::{HostClock, SystemClock, now_ms};
 
 /// Interval for checking whether the ledger has added or moved a coin.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -227,9 +228,12 @@ impl Launcher {
         config: CoinConfig,
         params: CoinParams,
     ) -> anyhow::Result<Arc<dyn Chain>> {
+        let record = SigningRecordFile::new(&self.node.data_directory, &coin.kind.coin().name);
         coin.kind.connect(ChainDeps {
             config: config.chain(),
             clock: Arc::new(SystemClock),
+            host_clock: Arc::new(HostClock),
+            signing_record: Arc::new(record),
             params,
             cluster: coin.cluster.clone(),
             peers: Arc::new(CoinPeers::new(self.raft.clone(), coin.id)),

@@ -21,11 +21,13 @@ pub(crate) mod snapshot;
 mod solvency;
 mod stall;
 pub(crate) mod view;
+mod wallet_limit;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use raftpool_coin_traits::payout::Allowance;
 use raftpool_leader::{ControlLoop, leading_term};
 use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
 use raftpool_ledger::text::pluralize;
@@ -74,6 +76,8 @@ struct VolatileState {
     missing_backup: Option<MissingBackup>,
     /// Whether the balances that are still payable have missed a payout in the current step.
     has_missed_payout: bool,
+    /// The earliest time for the next plan, and the wallet's allowance that prevented the last one.
+    limit_retry: Option<(Instant, Allowance)>,
 }
 
 impl VolatileState {
@@ -88,6 +92,7 @@ impl VolatileState {
             acted: None,
             missing_backup: None,
             has_missed_payout: false,
+            limit_retry: None,
         }
     }
 }
@@ -211,6 +216,7 @@ impl PayoutDriver {
         self.lane.open_id = open_id.unwrap_or(0);
         if open_id.is_none() {
             self.alarms.clear(AlarmKind::ForeignSpend);
+            self.alarms.clear(AlarmKind::WalletLimit);
         }
         let is_open = |slot: &NonceInfo| Some(slot.payout_id) == open_id;
         self.lane.slot = self.lane.slot.take().filter(is_open);

@@ -42,6 +42,7 @@
 //! | `decision` | Chooses the next action from the state of slots, executions and the mempool |
 //! | `driver::backup` | Delays a broadcast until a backup contains the transaction |
 //! | `driver::backlog` | Reports the oldest wait in the `queue` of payable balances |
+//! | `driver::wallet_limit` | Waits for the daily limit of the wallet's host |
 //! | `driver::lanes` | Drives several open payouts in turn |
 //! | `driver::eviction` | Makes daemons validate a transaction again when blocks keep leaving it out |
 //! | `driver::abandoned` | Charges the payees when an abandoned payout executes later |

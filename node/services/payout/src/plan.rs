@@ -18,7 +18,7 @@ pub(crate) mod simulation;
 
 use std::mem::take;
 
-use raftpool_coin_traits::payout::{Input, InputRequest, Selection, WalletErrorKind};
+use raftpool_coin_traits::payout::{Allowance, Input, InputRequest, Selection, WalletErrorKind};
 use raftpool_ledger::coin::{CoinParams, Currency};
 use raftpool_ledger::command::{Payee, Settings};
 use raftpool_ledger::settings::pool_pays_network_fee;
@@ -42,6 +42,8 @@ pub(crate) struct PlanLimits {
     pub(crate) left_today_atomic: Option<u64>,
     /// The daily payout limit, or 0 if unlimited.
     pub(crate) daily_limit_atomic: u64,
+    /// What the open payouts may still take from the wallet's own daily limit.
+    pub(crate) unsigned_atomic: u64,
     pub(crate) is_fee_borne_by_pool: bool,
     pub(crate) pool_fees_atomic: u128,
     pub(crate) currency: Currency,
@@ -56,6 +58,7 @@ impl PlanLimits {
             left_today_atomic: (limit > 0)
                 .then(|| limit.saturating_sub(snapshot.taken_today_atomic)),
             daily_limit_atomic: limit,
+            unsigned_atomic: snapshot.unsigned_atomic(),
             is_fee_borne_by_pool: pool_pays_network_fee(settings),
             pool_fees_atomic: snapshot.accounts.pool_fees_atomic(),
             currency: params.currency,
@@ -72,6 +75,8 @@ pub(crate) struct PayoutPlan {
     pub(crate) inputs: Vec<Input>,
     /// Whether payable balances were left out for lack of room or of spendable funds.
     pub(crate) continues_round: bool,
+    /// The wallet's daily limit, if it left out or reduced a balance.
+    pub(crate) reduced_by: Option<Allowance>,
 }
 
 /// Addresses, each with the amount to debit from its balance.
@@ -137,7 +142,12 @@ impl Planner<'_> {
     ) -> Result<PayoutPlan, WaitReason> {
         let mut constraints = Constraints::new(limits, claims);
         constraints.capacity = wallet.capacity(&claims.inputs).await?;
+        constraints.allowance = wallet.allowance(claims.anchor).await?.map(|it| Allowance {
+            left_atomic: it.left_atomic.saturating_sub(limits.unsigned_atomic),
+            ..it
+        });
         let planned = self.converge(&mut constraints, wallet).await;
+        let planned = planned.map(|it| PayoutPlan { reduced_by: constraints.reduced_by(), ..it });
         if self.isolation.suspects().is_empty()
             && planned.as_ref().err().is_none_or(WaitReason::is_idle)
         {
@@ -166,12 +176,17 @@ impl Planner<'_> {
                     continue;
                 }
             };
-            if !self.ctx.chain.has_outputs() {
-                return Ok(planned);
-            }
             let budget_atomic = planned.pool_fee_budget_atomic;
             let debits = planned.payees.iter().map(|payee| payee.debit_atomic);
             let amount_atomic = debits.fold(budget_atomic, u64::saturating_add);
+            if constraints.allowance.is_some_and(|it| it.left_atomic < amount_atomic) {
+                constraints.allowance_budget_atomic = budget_atomic;
+                choice = self.choose(constraints)?;
+                continue;
+            }
+            if !self.ctx.chain.has_outputs() {
+                return Ok(planned);
+            }
             let request =
                 InputRequest { amount_atomic, anchor: claims.anchor, taken: &claims.inputs };
             match wallet.select_inputs(request).await? {
@@ -267,6 +282,7 @@ mod tests {
             payees_max: 1,
             left_today_atomic: None,
             daily_limit_atomic: 0,
+            unsigned_atomic: 0,
             is_fee_borne_by_pool: true,
             currency: CoinParams::DEFAULT.currency,
             pool_fees_atomic,

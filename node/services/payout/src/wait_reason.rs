@@ -4,6 +4,7 @@
 use std::error::Error;
 
 use raftpool_base::error;
+use raftpool_coin_traits::payout::Allowance;
 use raftpool_ledger::Rejection;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::text::duration;
@@ -31,6 +32,12 @@ pub(crate) enum WaitReason {
          limit resets at midnight UTC", .currency.amount(*.left_atomic), .currency.amount(*.limit_atomic)
     )]
     DailyLimit { left_atomic: u64, limit_atomic: u64, currency: Currency },
+    #[error(
+        "only {} of the wallet's daily limit of {} remains, which is too little for the payout: each \
+         transaction counts for 24 hours",
+        .currency.amount(.allowance.left_atomic), .currency.amount(.allowance.limit_atomic)
+    )]
+    WalletLimit { allowance: Allowance, currency: Currency },
     #[error(
         "the pool pays the network fee, but its fee balance of {} does not cover {}: wait for more \
          blocks, or let miners pay the fee (network_fee_payer)",
@@ -197,6 +204,7 @@ impl WaitReason {
                 | Self::FundsLocked
                 | Self::FeesTooHigh { .. }
                 | Self::DailyLimit { .. }
+                | Self::WalletLimit { .. }
                 | Self::PoolFeesTooLow { .. }
                 | Self::AwaitApproval { .. }
                 | Self::AwaitBackup { .. }

@@ -28,4 +28,5 @@ mod states;
 mod strays;
 mod trust;
 mod untrusted;
+mod wallet_limit;
 mod wallet_move;

@@ -9,3 +9,4 @@ mod isolation;
 mod recovery;
 mod restore;
 mod trust;
+mod wallet_limit;

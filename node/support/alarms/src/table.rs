@@ -88,6 +88,8 @@ alerts! {
         PayoutStuck: Warning, Coin, DelaysPayouts, Handwritten;
         PayoutBacklog: Warning, Coin, DelaysPayouts,
             Generated("15m", "balances wait hours for their payout");
+        WalletLimitReached: Warning, Coin, DelaysPayouts,
+            Generated("1m", "the daily limit of a wallet delays payouts");
         PayoutsPaused: Info, Coin, DelaysPayouts, Handwritten;
         PayoutAlarm: Warning, Coin, NoEffect,
             Generated("5m", "a payout alarm needs attention ({kind})");
@@ -176,6 +178,8 @@ kinds! {
         Stalled "standstill" => PayoutStuck;
         /// Payouts do not keep up: a balance has been due for hours beyond the payout interval.
         Backlog "backlog" => PayoutBacklog;
+        /// The daily limit of the wallet's host leaves too little for the balances that are due.
+        WalletLimit "wallet_limit" => WalletLimitReached;
         /// Payees are excluded because the wallet fails on them, or no wallet can pay their
         /// addresses.
         PayeeQuarantined "payee_quarantined" => PayoutAlarm;

@@ -9,6 +9,7 @@
 
 mod chain;
 mod daemon;
+mod limit;
 mod wallet;
 
 use std::sync::Arc;
@@ -17,6 +18,7 @@ pub use chain::{
     Attribution, NonceSource, OutputSource, PayoutChain, Slots, SubmitStatus, SyncStatus,
 };
 pub use daemon::{ChainBlock, ChainInfo, Daemon, DaemonError, Execution, OrderedBlock, Tip};
+pub use limit::{Allowance, DailyLimit, SigningRecord};
 pub use wallet::{
     Capacity, EntryKind, HistoryEntry, InputRequest, Selection, SignedTransaction, SpentTo, Wallet,
     WalletError, WalletErrorKind, WalletSpend,

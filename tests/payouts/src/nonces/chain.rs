@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use raftpool_xelis_chain::{Address, Hash, SubmitTransactionResponse};
 
 use super::fixtures::address;
+use crate::START_MS;
 
 /// Number of heights below the tip that can still change.
 pub const STABILITY: u64 = 24;
@@ -55,7 +56,8 @@ impl Tx {
         Hash(*blake3::hash(&self.encode()).as_bytes())
     }
 
-    fn outgoing(&self) -> u64 {
+    /// Returns what it takes from the account, including the fee.
+    pub fn outgoing(&self) -> u64 {
         self.fee + self.transfers.iter().map(|(_, amount)| amount).sum::<u64>()
     }
 }
@@ -75,6 +77,8 @@ pub struct FakeBlock {
     pub is_old: bool,
     /// The number of the wallet that sent its transactions.
     pub sender: u64,
+    /// The chain's `time_ms` when it was mined.
+    pub mined_at_ms: u64,
 }
 
 /// A block's index in `blocks` is its topoheight, and also its height unless the block overrides
@@ -112,12 +116,14 @@ pub struct FakeChain {
     pub wallet: u64,
     /// Whether a transaction that exceeds the balance is rejected.
     pub checks_funds: bool,
+    /// The time of the wallets' hosts and histories, which the ledger's clock does not affect.
+    pub time_ms: u64,
     counter: u64,
 }
 
 impl FakeChain {
     pub fn new() -> Self {
-        let mut chain = Self::default();
+        let mut chain = Self { time_ms: START_MS, ..Self::default() };
         chain.mine(STABILITY + 1);
         chain
     }
@@ -179,6 +185,7 @@ impl FakeChain {
         self.blocks.push(FakeBlock {
             is_old: false,
             sender: self.wallet,
+            mined_at_ms: self.time_ms,
             hash,
             miner,
             reward,

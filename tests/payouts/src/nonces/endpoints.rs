@@ -265,6 +265,8 @@ pub struct WalletState {
     pub hangs: bool,
     /// An amount added to the fee estimate.
     pub extra_fee: u64,
+    /// The limit in the file of the wallet's host, which a node reads when it starts.
+    pub daily_limit_atomic: Option<u64>,
 }
 
 #[derive(Clone)]
@@ -366,8 +368,10 @@ impl Wallet for FakeWallet {
                     nonce: tx.nonce,
                     fee_atomic: tx.fee,
                     topoheight,
+                    timestamp_ms: Some(block.mined_at_ms),
                     transfers: tx.transfers.iter().map(spent_to).collect(),
                     other_use: None,
+                    other_use_atomic: 0,
                 };
                 block.executed.iter().rev().map(spend)
             });

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use raftpool_coin_traits::payout::PayoutCoin;
-use raftpool_ledger::Cluster;
+use raftpool_coin_traits::payout::{DailyLimit, PayoutCoin};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::{MemoryCluster, change_settings, finalize_version, settle_block};
 use raftpool_ledger::view::{Block, LedgerView, PayoutStatus};
+use raftpool_ledger::{Clock, Cluster};
 use raftpool_payout::PayoutStep;
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_xelis_chain::{Hash, Network, PeersNeeded, Wallet};
-use raftpool_xelis_payout::XelisPayouts;
+use raftpool_xelis_payout::{LimitedWallet, XelisPayouts};
 
 use super::chain::{FOREIGN_SALT, FakeChain, STABILITY, Tx};
 use super::endpoints::{CallHook, CallOutcome, FakeDaemon, FakeWallet, Inspector, WalletState};
@@ -79,11 +79,15 @@ impl Nonces {
     fn xelis_payouts(&self, ledger: &Arc<MemoryCluster>) -> XelisPayouts {
         let daemon = self.daemon(ledger);
         let wallet = |state: &Arc<Mutex<WalletState>>| -> Arc<dyn Wallet> {
-            Arc::new(FakeWallet {
+            let wallet = Arc::new(FakeWallet {
                 chain: self.chain.clone(),
                 state: state.clone(),
                 call_hook: daemon.call_hook.clone(),
-            })
+            });
+            let clock = Arc::new(HostClock(self.chain.clone()));
+            let limit_atomic = state.lock().daily_limit_atomic;
+            let limit = limit_atomic.map(|limit_atomic| DailyLimit { limit_atomic, clock });
+            LimitedWallet::wrap(wallet, limit)
         };
         let peer_wallets: Vec<_> = self.peer_wallets.iter().map(wallet).collect();
         XelisPayouts {
@@ -94,6 +98,14 @@ impl Nonces {
             network: Network::Devnet,
             peers_needed: self.peers_needed,
         }
+    }
+}
+
+struct HostClock(Arc<Mutex<FakeChain>>);
+
+impl Clock for HostClock {
+    fn now_ms(&self) -> u64 {
+        self.0.lock().time_ms
     }
 }
 

@@ -37,6 +37,13 @@ pub struct Tx {
     change: Vec<u64>,
 }
 
+impl Tx {
+    /// Returns what it takes from the wallet, including the fee.
+    pub fn total(&self) -> u64 {
+        self.fee + self.transfers.iter().map(|it| it.1).sum::<u64>()
+    }
+}
+
 #[derive(Clone, Default)]
 pub struct FakeChainState {
     pub height: u64,
@@ -66,6 +73,8 @@ pub struct FakeChainState {
     pub polled: BTreeSet<[u8; 32]>,
     /// The wallet reports a fee that exceeds its estimate by this amount.
     pub surcharge: u64,
+    /// The most that the wallet builds in total, counting each anchor once.
+    pub limit_atomic: Option<u64>,
     /// The number of the pool's current wallet, and of the wallet that owns each output.
     pub wallet: u64,
     owners: BTreeMap<Input, u64>,
@@ -166,6 +175,15 @@ impl FakeChainState {
                 total_fees_atomic: 0,
             }),
         }
+    }
+
+    fn allowance(&self, anchor: Option<Input>) -> Option<Allowance> {
+        let limit_atomic = self.limit_atomic?;
+        let mut totals =
+            BTreeMap::from_iter(self.built.iter().map(|tx| (tx.inputs[0], tx.total())));
+        totals.retain(|other, _| Some(*other) != anchor);
+        let left_atomic = limit_atomic.saturating_sub(totals.values().sum());
+        Some(Allowance { limit_atomic, left_atomic })
     }
 
     fn is_spent(&self, input: &Input) -> bool {
@@ -474,6 +492,13 @@ impl Wallet for FakeChain {
         _: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
         let mut state = self.state.lock();
+        let fee = self.rules.fee_atomic(payout.inputs.len(), payout.payees.len());
+        let total = fee + payout.payees.iter().map(|it| it.transfer_atomic).sum::<u64>();
+        let allowance = state.allowance(payout.inputs.first().copied());
+        if let Some(allowance) = allowance.filter(|it| it.left_atomic < total) {
+            let kind = WalletErrorKind::DailyLimit(allowance);
+            return Box::pin(async move { Err(WalletError { kind, message: "limit".into() }) });
+        }
         let surcharge = state.surcharge;
         let mut inputs = payout.inputs.clone();
         if state.ignores_binding {
@@ -500,6 +525,13 @@ impl Wallet for FakeChain {
             inject_fault(self, false, payees).await?;
             signed.ok_or_else(|| WalletError::other("not enough money"))
         })
+    }
+
+    fn allowance(
+        &self,
+        anchor: Option<Input>,
+    ) -> BoxFuture<'_, Result<Option<Allowance>, WalletError>> {
+        self.with(|state| state.allowance(anchor))
     }
 
     fn select_inputs<'a>(

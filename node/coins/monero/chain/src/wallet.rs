@@ -242,6 +242,16 @@ impl Wallet {
         Ok(incoming)
     }
 
+    /// Returns the wallet's outgoing transactions in the blocks above a height, whichever wallet with
+    /// its keys signed them.
+    pub async fn outgoing_above(&self, height: u64) -> Result<Vec<Transfer>, ChainError> {
+        let params = json!({
+            "account_index": 0, "out": true, "filter_by_height": true, "min_height": height,
+        });
+        let out: Option<Vec<Transfer>> = self.field("get_transfers", params, "out").await?;
+        Ok(out.unwrap_or_default())
+    }
+
     /// Saves the wallet's state to its file.
     pub async fn store(&self) -> Result<(), ChainError> {
         self.command("store", json!({})).await

@@ -9,6 +9,7 @@
 //! | `demand` | Sizes the change to the backlog |
 //! | `local` | Makes this node's wallet spend a payout's inputs |
 //! | `unspent` | Lists that wallet's outputs regardless of the mempool |
+//! | `limit` | Keeps that wallet within its host's daily limit |
 //! | `server` | Lends that wallet to the leader |
 //! | `wallet` | Checks a transaction against its payout |
 //!
@@ -32,6 +33,7 @@ mod demand;
 mod destinations;
 mod errors;
 mod key_images;
+mod limit;
 mod link;
 mod local;
 mod pool;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_coin_traits::payout::{WalletError, WalletErrorKind};
+use raftpool_coin_traits::payout::{Allowance, WalletError, WalletErrorKind};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::view::Payout;
 use raftpool_monero_chain::wallet::{Payee, Priority};
@@ -56,6 +56,9 @@ pub(crate) enum Call {
     /// Returns `Vec<Transfer>`: all transfers in the block at this height. Not supported by release
     /// 0.3.0.
     Transfers(u64),
+    /// Returns `Option<Allowance>`, for a payout with a new anchor or with this one. Not supported up
+    /// to release 0.5.0.
+    Allowance(Option<KeyImage>),
     /// Returns `()`.
     Thaw,
     /// Returns [`BuiltTransaction`].
@@ -134,6 +137,8 @@ enum Kind {
     TooSlow,
     /// Never reported by Monero's wallet, and unknown to earlier releases.
     ShortOfFunds,
+    /// Unknown up to release 0.5.0.
+    DailyLimit(Allowance),
     Unreachable,
     Denied(u16),
     Other,

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use raftpool_coin_traits::payout::WalletError;
+use raftpool_coin_traits::payout::{DailyLimit, SigningRecord, WalletError};
 use raftpool_monero_chain::daemon::KeyImageStatus;
 use raftpool_monero_chain::wallet::{Output, Payee, SignedTransaction, TransferKind, code};
 use raftpool_monero_chain::{ChainError, Daemon, DaemonSet, KeyImage, Wallet};
@@ -15,6 +15,7 @@ use tokio::sync::Mutex;
 
 use crate::errors::{unavailable, wallet_error};
 use crate::key_images::KeyImageCache;
+use crate::limit::{Limiter, Release};
 use crate::link::{BuildOrder, BuiltTransaction, Call};
 use crate::rules::own_transfers_atomic;
 use crate::unspent::UnspentOutputs;
@@ -27,6 +28,16 @@ pub struct LocalWallet {
     key_images: Arc<KeyImageCache>,
     unspent: Arc<Mutex<UnspentOutputs>>,
     build_lock: Arc<Mutex<()>>,
+    limiter: Option<Arc<Limiter>>,
+}
+
+/// What becomes of a transaction.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    /// It may leave this node, and so counts against the daily limit.
+    Payout,
+    /// It is discarded. It must not fail for the limit, or its payee would be blamed.
+    Probe,
 }
 
 impl LocalWallet {
@@ -36,7 +47,15 @@ impl LocalWallet {
         let key_images = Arc::<KeyImageCache>::default();
         let unspent = UnspentOutputs::new(client.clone(), daemons.clone(), key_images.clone());
         let unspent = Arc::new(Mutex::new(unspent));
-        Self { client, daemons, key_images, unspent, build_lock: Arc::default() }
+        Self { client, daemons, key_images, unspent, build_lock: Arc::default(), limiter: None }
+    }
+
+    /// Releases no transaction beyond `limit`, if there is one. Call before cloning.
+    #[must_use]
+    pub fn with_limit(self, limit: Option<DailyLimit>, record: Arc<dyn SigningRecord>) -> Self {
+        let (client, daemons) = (self.client.clone(), self.daemons.clone());
+        let limiter = limit.map(|limit| Arc::new(Limiter { client, daemons, limit, record }));
+        Self { limiter, ..self }
     }
 
     pub(crate) fn key_images(&self) -> Arc<KeyImageCache> {
@@ -72,13 +91,26 @@ impl LocalWallet {
                 json!(all)
             }),
             Call::Transfers(at) => client.transfers(at..=at).await.map(|all| json!(all)),
-            Call::Thaw => return self.build_and_thaw(None).await,
-            Call::Build(order) => return self.build_and_thaw(Some(order)).await,
-            Call::Probe(order) => {
-                return self.build_and_thaw(Some(order)).await.map(|_| Value::Null);
+            Call::Allowance(anchor) => match &self.limiter {
+                Some(limiter) => return limiter.allowance(anchor).await.map(|it| json!(it)),
+                None => Ok(Value::Null),
+            },
+            Call::Thaw => {
+                let thaw =
+                    |wallet: Self| async move { thaw(&wallet.client, BTreeSet::new()).await };
+                self.exclusively(thaw).await?.map(|()| Value::Null)
             }
+            Call::Build(order) => {
+                return self.build_and_thaw(order, Purpose::Payout).await.map(|it| json!(it));
+            }
+            Call::Probe(order) => return self.probe(order).await.map(|_| Value::Null),
         };
         result.map_err(wallet_error)
+    }
+
+    /// Builds a transaction regardless of the daily limit. The caller must discard it.
+    pub(crate) async fn probe(&self, order: BuildOrder) -> Result<BuiltTransaction, WalletError> {
+        self.build_and_thaw(order, Purpose::Probe).await
     }
 
     /// Returns those of these outputs, which the daemons report as unspent, that the wallet still
@@ -109,32 +141,42 @@ impl LocalWallet {
         result.map_err(|error| WalletError::other(error.to_string()))?
     }
 
-    /// Builds the order, if any, and thaws all outputs, holding the build lock. Runs in a spawned
-    /// task so that it completes even if the caller is cancelled.
-    async fn build_and_thaw(&self, order: Option<BuildOrder>) -> Result<Value, WalletError> {
+    /// Holds the build lock during `work`. Runs in a spawned task so that it completes even if the
+    /// caller is cancelled.
+    async fn exclusively<F>(&self, work: impl FnOnce(Self) -> F) -> Result<F::Output, WalletError>
+    where
+        F: Future<Output: Send> + Send + 'static,
+    {
         let lock = self.build_lock.clone().lock_owned().await;
-        let wallet = self.clone();
+        let work = work(self.clone());
         let task = tokio::spawn(async move {
             let _lock = lock;
+            work.await
+        });
+        task.await.map_err(|error| WalletError::other(error.to_string()))
+    }
+
+    async fn build_and_thaw(
+        &self,
+        order: BuildOrder,
+        purpose: Purpose,
+    ) -> Result<BuiltTransaction, WalletError> {
+        let build = |wallet: Self| async move {
             let mut frozen = BTreeSet::new();
-            let Some(order) = order else {
-                let thawed = thaw(&wallet.client, frozen).await;
-                return thawed.map(|()| Value::Null).map_err(wallet_error);
-            };
-            let built = wallet.build(&order, &mut frozen).await;
+            let built = wallet.build(&order, purpose, &mut frozen).await;
             if let Err(error) = thaw(&wallet.client, frozen).await {
                 tracing::warn!(%error, "cannot thaw the wallet's outputs; the next payout will");
             }
-            built.map(|built| json!(built))
-        });
-        let result = task.await;
-        result.map_err(|error| WalletError::other(error.to_string()))?
+            built
+        };
+        self.exclusively(build).await?
     }
 
     /// Adds the outputs that it freezes to `frozen`.
     async fn build(
         &self,
         order: &BuildOrder,
+        purpose: Purpose,
         frozen: &mut BTreeSet<KeyImage>,
     ) -> Result<BuiltTransaction, WalletError> {
         let client = &self.client;
@@ -143,6 +185,9 @@ impl LocalWallet {
         self.release_inputs(order, &outputs).await?;
         freeze_others(client, order, frozen).await.map_err(wallet_error)?;
         let transaction = sign(client, order, &payees, &outputs).await.map_err(wallet_error)?;
+        if let Some(limiter) = self.limiter.as_ref().filter(|_| purpose == Purpose::Payout) {
+            limiter.admit(release_of(order, &transaction)?).await?;
+        }
         Ok(BuiltTransaction {
             id: transaction.id,
             blob: hex::encode(transaction.blob),
@@ -182,6 +227,17 @@ impl LocalWallet {
             )))
         })
     }
+}
+
+/// Only the signed transaction tells the fee, and whether it spends the anchor.
+fn release_of(order: &BuildOrder, transaction: &SignedTransaction) -> Result<Release, WalletError> {
+    let anchor = order.inputs.first().filter(|anchor| transaction.key_images.contains(anchor));
+    let anchor = *anchor.ok_or_else(|| {
+        WalletError::other("the built transaction does not spend the payout's first input")
+    })?;
+    let amounts = order.transfers.iter().map(|(_, amount_atomic)| *amount_atomic);
+    let amount_atomic = amounts.fold(0, u64::saturating_add);
+    Ok(Release { anchor, amount_atomic, fee_atomic: transaction.fee_atomic })
 }
 
 /// Returns those of the outputs that the wallet considers spent.

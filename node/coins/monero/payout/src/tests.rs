@@ -6,6 +6,7 @@ mod fixture;
 mod leader;
 mod ledger;
 mod lending;
+mod limit;
 mod mempool;
 mod real;
 mod restore;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use raftpool_coin_traits::payout::{
-    Capacity, EntryKind, HistoryEntry, Input, InputRequest, Selection, SignedTransaction, Wallet,
-    WalletError, WalletSpend,
+    Allowance, Capacity, EntryKind, HistoryEntry, Input, InputRequest, Selection,
+    SignedTransaction, Wallet, WalletError, WalletSpend,
 };
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::view::Payout;
@@ -52,6 +52,38 @@ impl MoneroWallet {
              upgrade",
             self.link.name()
         )))
+    }
+
+    /// Has `build` sign the payout, and checks the transaction's bytes against it.
+    async fn build_verified<F: Future<Output = Result<BuiltTransaction, WalletError>>>(
+        &self,
+        payout: &Payout,
+        build: impl FnOnce(BuildOrder) -> F,
+    ) -> Result<SignedTransaction, WalletError> {
+        let mut order = BuildOrder::from_payout(payout, self.pool.fee_priority);
+        order.priority = self.pool.order_priority(&self.link, &order).await?;
+        order.demand = self.pool.demand()?;
+        let payees = order.payees(self.pool.network)?;
+        let view_key = self.pool.view_key_from(&self.link).await?;
+        let built = build(order).await?;
+        let invalid = |problem: &str| {
+            let wallet = self.link.name();
+            WalletError::other(format!("{wallet} built an invalid transaction: {problem}"))
+        };
+        let bytes = hex::decode(&built.blob).unwrap_or_default();
+        let key = hex::decode(&built.key).unwrap_or_default();
+        let payment = verify_payment(&bytes, &key, &payees, view_key).map_err(invalid)?;
+        if payment.id != built.id {
+            return Err(invalid("its bytes have another ID"));
+        }
+        Ok(SignedTransaction {
+            tx_hash: payment.id.0,
+            bytes,
+            fee_atomic: payment.fee_atomic,
+            reference_topoheight: built.height,
+            inputs: payment.key_images.iter().map(|it| it.0).collect(),
+            coin_data: key,
+        })
     }
 }
 
@@ -172,45 +204,31 @@ impl Wallet for MoneroWallet {
         payout: &'a Payout,
         _fee_atomic: u64,
     ) -> BoxFuture<'a, Result<SignedTransaction, WalletError>> {
-        Box::pin(async move {
-            let mut order = BuildOrder::from_payout(payout, self.pool.fee_priority);
-            order.priority = self.pool.order_priority(&self.link, &order).await?;
-            order.demand = self.pool.demand()?;
-            let payees = order.payees(self.pool.network)?;
-            let view_key = self.pool.view_key_from(&self.link).await?;
-            let built: BuiltTransaction = self.link.call(Call::Build(order)).await?;
-            let invalid = |problem: &str| {
-                let wallet = self.link.name();
-                WalletError::other(format!("{wallet} built an invalid transaction: {problem}"))
-            };
-            let bytes = hex::decode(&built.blob).unwrap_or_default();
-            let key = hex::decode(&built.key).unwrap_or_default();
-            let payment = verify_payment(&bytes, &key, &payees, view_key).map_err(invalid)?;
-            if payment.id != built.id {
-                return Err(invalid("its bytes have another ID"));
-            }
-            Ok(SignedTransaction {
-                tx_hash: payment.id.0,
-                bytes,
-                fee_atomic: payment.fee_atomic,
-                reference_topoheight: built.height,
-                inputs: payment.key_images.iter().map(|it| it.0).collect(),
-                coin_data: key,
-            })
-        })
+        Box::pin(self.build_verified(payout, |order| self.link.call(Call::Build(order))))
     }
 
-    fn probe<'a>(
-        &'a self,
-        payout: &'a Payout,
-        fee_atomic: u64,
-    ) -> BoxFuture<'a, Result<(), WalletError>> {
+    fn probe<'a>(&'a self, payout: &'a Payout, _: u64) -> BoxFuture<'a, Result<(), WalletError>> {
         Box::pin(async move {
-            if matches!(self.link, WalletLink::Local(_)) {
-                return self.build(payout, fee_atomic).await.map(drop);
+            if let WalletLink::Local(wallet) = &self.link {
+                return self.build_verified(payout, |order| wallet.probe(order)).await.map(drop);
             }
             let order = BuildOrder::from_payout(payout, crate::Priority::Low);
             self.link.call::<()>(Call::Probe(order)).await
+        })
+    }
+
+    fn allowance(
+        &self,
+        anchor: Option<Input>,
+    ) -> BoxFuture<'_, Result<Option<Allowance>, WalletError>> {
+        Box::pin(async move {
+            let allowance = self.link.call(Call::Allowance(anchor.map(KeyImage))).await;
+            let is_peer = matches!(self.link, WalletLink::Peer(..));
+            match allowance {
+                // The peer may run a release without limits, which also follows the mempool.
+                Err(_) if is_peer && !self.pool.do_peers_ignore_mempool()? => Ok(None),
+                allowance => allowance,
+            }
         })
     }
 

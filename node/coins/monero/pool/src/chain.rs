@@ -67,13 +67,15 @@ impl MoneroChain {
         now_ms: fn() -> u64,
         launcher: fn() -> Launcher,
     ) -> anyhow::Result<Self> {
-        let ChainDeps { config, cluster, clock, peers, .. } = deps;
+        let limit = deps.daily_limit();
+        let ChainDeps { config, cluster, clock, peers, signing_record, .. } = deps;
         let (network, own) = (config::network_of(&config)?, config::daemons(&config)?);
         let wallet = config::wallet(&config, config.wallet_password.clone())?;
         let daemons = DaemonSet::new(network, own.clone())
             .with_clock(now_ms)
             .with_stall_timeout(config.daemon.stall_timeout_or(daemon_set::STALL_TIMEOUT));
         let wallet = wallet.map(|client| LocalWallet::new(client, daemons.clone()));
+        let wallet = wallet.map(|wallet| wallet.with_limit(limit, signing_record));
         let interval = Duration::from_millis(config.daemon.template_poll_ms);
         let (mut tasks, polled) = (JoinSet::new(), daemons.clone());
         tasks.spawn(async move { polled.run(interval).await });

@@ -1,6 +1,7 @@
 //! Errors of calls to a daemon or wallet.
 
 use crate::network::Network;
+use crate::wallet::Allowance;
 
 /// JSON-RPC code of an internal failure, which leaves the request's outcome unknown.
 const INTERNAL_ERROR: i64 = -32603;
@@ -119,6 +120,12 @@ pub enum ChainError {
         /// The first difference.
         problem: String,
     },
+    /// The transaction exceeds what the daily limit of the wallet's host leaves.
+    #[error("the transaction exceeds the daily limit of {endpoint}")]
+    DailyLimit { endpoint: String, allowance: Allowance },
+    /// The wallet has a daily limit, and its history does not tell how much of it is used.
+    #[error("cannot apply the daily limit of {endpoint}: {problem}")]
+    UnknownHistory { endpoint: String, problem: String },
 }
 
 impl ChainError {
@@ -141,7 +148,9 @@ impl ChainError {
             | Self::BuiltWrongHash { .. }
             | Self::BuiltWrongNonce { .. }
             | Self::BuiltWrongSource { .. }
-            | Self::BuiltWrongTransfers { .. } => false,
+            | Self::BuiltWrongTransfers { .. }
+            | Self::DailyLimit { .. }
+            | Self::UnknownHistory { .. } => false,
         }
     }
 

@@ -85,7 +85,7 @@ pub use rpc::RpcTransport;
 pub use rpc::endpoint::without_credentials;
 pub use template_feed::TemplateFeed;
 pub use timing::{BLOCK_TIME_MS, STABLE_HEIGHTS};
-pub use wallet::{BuiltTransaction, SpentTransfer, Transfer, Wallet, WalletSpend};
+pub use wallet::{Allowance, BuiltTransaction, SpentTransfer, Transfer, Wallet, WalletSpend};
 pub use wallet_client::WalletClient;
 pub use work::MinerWork;
 

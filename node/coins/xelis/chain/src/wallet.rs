@@ -62,6 +62,12 @@ pub trait Wallet: Send + Sync + 'static {
         fee_atomic: u64,
     ) -> BoxFuture<'a, Result<BuiltTransaction, ChainError>>;
 
+    /// Returns what the daily limit of the wallet's host leaves for the next transaction, or `None`
+    /// if it has no limit.
+    fn allowance(&self) -> BoxFuture<'_, Result<Option<Allowance>, ChainError>> {
+        Box::pin(async { Ok(None) })
+    }
+
     /// Like [`Wallet::build`], but the transaction is discarded where it is built.
     fn probe<'a>(
         &'a self,
@@ -71,6 +77,14 @@ pub trait Wallet: Send + Sync + 'static {
     ) -> BoxFuture<'a, Result<(), ChainError>> {
         Box::pin(async move { self.build(transfers, nonce, fee_atomic).await.map(drop) })
     }
+}
+
+/// The state of the daily limit of a wallet's host.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Allowance {
+    pub limit_atomic: u64,
+    /// The most that the next transaction may send, including its fee.
+    pub left_atomic: u64,
 }
 
 /// One payee of a transaction.
@@ -110,11 +124,23 @@ pub struct WalletSpend {
     pub fee_atomic: u64,
     /// The topoheight of execution, according to the wallet.
     pub topoheight: u64,
+    /// The time of the block that executed it, if the wallet reports one.
+    pub timestamp_ms: Option<u64>,
     /// Transfers of the native asset only.
     pub transfers: Vec<SpentTransfer>,
     /// The wallet's name for the transaction type if it is not a transfer, such as `burn` or
     /// `invoke_contract`.
     pub other_use: Option<String>,
+    /// The native asset that such a transaction burns, deposits or offers as gas.
+    pub other_use_atomic: u64,
+}
+
+impl WalletSpend {
+    /// Returns all of the native asset that left the wallet, including the fee.
+    pub fn total_atomic(&self) -> u64 {
+        let amounts = self.transfers.iter().map(|to| to.amount_atomic);
+        amounts.chain([self.other_use_atomic]).fold(self.fee_atomic, u64::saturating_add)
+    }
 }
 
 /// One transfer in the wallet's history.

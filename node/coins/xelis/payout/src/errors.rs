@@ -6,6 +6,8 @@
 use raftpool_coin_traits::payout::{DaemonError, WalletError, WalletErrorKind};
 use raftpool_xelis_chain::ChainError;
 
+use crate::wallet::convert_allowance;
+
 /// RPC error kinds that are caused by a transaction's recipients.
 const PAYEE_ERROR_KINDS: [&str; 4] = [
     "SENDER_IS_RECEIVER",
@@ -25,8 +27,12 @@ pub(crate) fn wallet_error(error: ChainError) -> WalletError {
         }
         // The proof that the remaining balance is not negative.
         ChainError::Rpc { kind, .. } if kind == "PROOF" => WalletErrorKind::ShortOfFunds,
+        ChainError::DailyLimit { allowance, .. } => {
+            WalletErrorKind::DailyLimit(convert_allowance(allowance))
+        }
         ChainError::TimedOut { .. } | ChainError::ConnectionLost { .. } => WalletErrorKind::TooSlow,
         ChainError::Unreachable { .. }
+        | ChainError::UnknownHistory { .. }
         | ChainError::WrongNetwork { .. }
         | ChainError::NoHealthyDaemon { .. } => WalletErrorKind::Unreachable,
         ChainError::HttpStatus { status, .. } if AUTH_FAILURE_STATUSES.contains(&status) => {

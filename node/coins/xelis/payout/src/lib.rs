@@ -11,6 +11,7 @@ mod chain;
 mod daemon;
 mod errors;
 mod integrated;
+mod limit;
 mod wallet;
 
 use std::sync::Arc;
@@ -20,6 +21,8 @@ use raftpool_xelis_chain::{Address, Network, PayoutDaemon, PeersNeeded, Wallet};
 
 use crate::chain::XelisChain;
 use crate::wallet::XelisWallet;
+
+pub use limit::LimitedWallet;
 
 /// Returns the current wallets of the other nodes. For a node without a wallet, calls to its entry
 /// fail.

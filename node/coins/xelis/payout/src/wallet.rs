@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use raftpool_coin_traits::payout::{
-    Input, SignedTransaction, SpentTo, Wallet, WalletError, WalletErrorKind, WalletSpend,
+    Allowance, Input, SignedTransaction, SpentTo, Wallet, WalletError, WalletErrorKind, WalletSpend,
 };
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::view::Payout;
@@ -88,6 +88,12 @@ impl Wallet for XelisWallet {
         })
     }
 
+    fn allowance(&self, _: Option<Input>) -> BoxFuture<'_, Result<Option<Allowance>, WalletError>> {
+        Box::pin(async move {
+            Ok(self.wallet.allowance().await.map_err(wallet_error)?.map(convert_allowance))
+        })
+    }
+
     fn probe<'a>(
         &'a self,
         payout: &'a Payout,
@@ -121,6 +127,10 @@ impl Wallet for XelisWallet {
             })
         })
     }
+}
+
+pub(crate) fn convert_allowance(allowance: raftpool_xelis_chain::Allowance) -> Allowance {
+    Allowance { limit_atomic: allowance.limit_atomic, left_atomic: allowance.left_atomic }
 }
 
 fn convert_spend(spend: raftpool_xelis_chain::WalletSpend) -> WalletSpend {

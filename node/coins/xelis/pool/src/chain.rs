@@ -23,7 +23,7 @@ use raftpool_xelis_chain::{
     Template, TemplateFeed, Wallet, WalletClient,
 };
 use raftpool_xelis_mining::XelisDeps;
-use raftpool_xelis_payout::XelisPayouts;
+use raftpool_xelis_payout::{LimitedWallet, XelisPayouts};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -63,11 +63,13 @@ impl XelisChain {
         now_ms: fn() -> u64,
         transport: Option<Arc<dyn RpcTransport>>,
     ) -> anyhow::Result<Self> {
-        let ChainDeps { config, params, cluster, clock, peers } = deps;
+        let limit = deps.daily_limit();
+        let ChainDeps { config, params, cluster, clock, peers, .. } = deps;
         let (section, network) = (&config.daemon, network_of(&config)?);
         let pool_address = Address::parse(&config.pool.address, network)
             .with_context(|| config.key("pool.address"))?;
         let wallet = wallet_client(&config, network, transport.clone())?;
+        let wallet = wallet.map(|wallet| LimitedWallet::wrap(wallet, limit));
         let health = HealthSettings {
             peers_needed: peers_needed(&config, network),
             now_ms: Some(now_ms),

@@ -4,6 +4,9 @@
 //! [`WalletServer`] is the serving side. It signs only the open payout in its own ledger, and only
 //! for the leader, so a node gains no control over a wallet beyond that which the ledger already
 //! gives it. The leader may also probe any address, but does not receive that transaction.
+//!
+//! A fee estimate for no transfers asks for the wallet's allowance under its host's daily limit. The
+//! response is `done` without a limit, and otherwise the rejection that a build beyond it would get.
 
 mod failure;
 mod peer;

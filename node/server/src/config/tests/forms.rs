@@ -107,6 +107,8 @@ fn urls_addresses_and_paths_are_normalized_or_rejected() {
         with(&format!("[wallet]\nurl = \"{url}\"\nusername = \"u\"\npassword_file = \"p\""))
     };
     check_error(&wallet("ftp://a:1"), &[], "wallet.url: ");
+    let no_limit = [("RAFTPOOL__WALLET__DAILY_LIMIT_ATOMIC", "0")];
+    check_error(&wallet("a:1"), &no_limit, "wallet.daily_limit_atomic: must be greater than 0");
 
     for (line, expected) in [
         ("listen = \"0.0.0.0:5077\"", 1),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use raftpool_coin_traits::payout::{
-    Capacity, Input, InputRequest, Selection, SignedTransaction, Wallet, WalletError,
+    Allowance, Capacity, Input, InputRequest, Selection, SignedTransaction, Wallet, WalletError,
     WalletErrorKind, WalletSpend,
 };
 use raftpool_ledger::command::Payee;
@@ -45,6 +45,8 @@ pub(crate) enum BuildError {
     Failed(WalletError),
     /// The required network fee exceeds the budget.
     OverBudget(String),
+    /// The transaction exceeds what the daily limit of the wallet's host leaves.
+    OverLimit(Allowance),
     /// The wallet is unreachable or not ready.
     Unreachable(WaitReason),
 }
@@ -150,6 +152,10 @@ impl PoolWallet {
     }
 
     fn build_error(&self, error: WalletError) -> BuildError {
+        // Such a wallet works, and another one must not be used to get around its limit.
+        if let WalletErrorKind::DailyLimit(allowance) = error.kind {
+            return BuildError::OverLimit(allowance);
+        }
         self.demote();
         match error.kind {
             WalletErrorKind::Unreachable => {
@@ -249,6 +255,15 @@ impl PoolWallet {
 
     pub(crate) async fn capacity(&self, taken: &BTreeSet<Input>) -> Result<Capacity, WaitReason> {
         self.query("outputs", self.wallet.capacity(taken)).await
+    }
+
+    /// Has the wallet's long timeout, which a busy day's history may need.
+    pub(crate) async fn allowance(
+        &self,
+        anchor: Option<Input>,
+    ) -> Result<Option<Allowance>, WaitReason> {
+        let allowance = self.wallet.allowance(anchor).await;
+        allowance.inspect_err(|_| self.demote()).map_err(WaitReason::wallet("daily limit"))
     }
 
     pub(crate) async fn select_inputs(

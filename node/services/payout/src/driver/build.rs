@@ -114,7 +114,11 @@ impl PayoutDriver {
             Err(BuildError::OverBudget(reason)) => {
                 return self.handle_over_budget(payout, term, reason).await;
             }
+            Err(BuildError::OverLimit(allowance)) => {
+                return self.handle_over_limit(payout, term, allowance).await;
+            }
         };
+        self.alarms.clear(AlarmKind::WalletLimit);
         self.state.isolation.record_built(&payout.payees);
         self.clear_build_alarm();
         let tx_hash = hex::encode(built.tx_hash);

@@ -33,7 +33,8 @@ impl PayoutDriver {
         if wait_ms > 0 {
             return Err(WaitReason::NotDue(wait_ms));
         }
-        self.check_candidates(&PlanLimits::new(settings, snapshot, self.ctx.chain.coin.params()))
+        self.check_candidates(&PlanLimits::new(settings, snapshot, self.ctx.chain.coin.params()))?;
+        self.check_limit_retry()
     }
 
     pub(super) async fn reserve(
@@ -105,11 +106,13 @@ impl PayoutDriver {
         let found = self.planner().candidates(rules).map(drop);
         if found.is_err() {
             self.alarms.clear(AlarmKind::PoolFeesTooLow);
+            self.update_limit_alarm(None);
         }
         found
     }
 
-    /// Plans a payout, and raises an alarm if the pool cannot cover the network fee.
+    /// Plans a payout, and raises an alarm if the pool cannot cover the network fee, or the wallet's
+    /// daily limit holds balances back.
     async fn plan_payout(
         &mut self,
         snapshot: &LedgerSnapshot,
@@ -118,6 +121,14 @@ impl PayoutDriver {
     ) -> Result<PayoutPlan, WaitReason> {
         let attempts = Claims::attempts(snapshot, &self.state.defunct);
         let planned = self.planner().plan(rules, wallet, &attempts).await;
+        match &planned {
+            Ok(plan) => self.update_limit_alarm(plan.reduced_by),
+            Err(WaitReason::WalletLimit { allowance, .. }) => self.await_allowance(*allowance),
+            Err(WaitReason::NothingPayable | WaitReason::FeesTooHigh { .. }) => {
+                self.update_limit_alarm(None);
+            }
+            Err(_) => {}
+        }
         match &planned {
             Err(reason @ WaitReason::PoolFeesTooLow { .. }) => {
                 let kind = AlarmKind::PoolFeesTooLow;

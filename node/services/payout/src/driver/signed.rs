@@ -272,9 +272,12 @@ impl PayoutDriver {
 
     /// Clears the build and send alarms once one of the variants is pending or executed.
     fn clear_send_alarms(&self) {
-        for kind in
-            [AlarmKind::NonceContested, AlarmKind::VariantsExhausted, AlarmKind::BuildFailing]
-        {
+        for kind in [
+            AlarmKind::NonceContested,
+            AlarmKind::VariantsExhausted,
+            AlarmKind::BuildFailing,
+            AlarmKind::WalletLimit,
+        ] {
             self.alarms.clear(kind);
         }
     }

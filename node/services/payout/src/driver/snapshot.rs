@@ -128,6 +128,18 @@ impl LedgerSnapshot {
             || (self.open.is_empty() && state == "none")
     }
 
+    /// Returns what the open payouts may take from the wallet beyond what it has signed for them.
+    pub(crate) fn unsigned_atomic(&self) -> u64 {
+        let unsigned_atomic = |payout: &Payout| match payout.variants.last() {
+            Some(variant) => payout.fee_budget_atomic().saturating_sub(variant.fee_atomic),
+            None => {
+                let transfers = payout.payees.iter().map(|payee| payee.transfer_atomic);
+                transfers.fold(payout.fee_budget_atomic(), u64::saturating_add)
+            }
+        };
+        self.open.iter().map(unsigned_atomic).fold(0, u64::saturating_add)
+    }
+
     /// Returns the total that the pool owes its miners.
     pub(crate) fn owed_atomic(&self) -> u128 {
         self.accounts.owed_atomic()

@@ -3,14 +3,14 @@
 //! A balance that cannot be paid now is passed over and keeps its place. While there are suspects,
 //! a payout takes half of them instead.
 //!
-//! A balance that exceeds the remaining daily limit or the spendable funds is paid in part if that
+//! A balance that exceeds a remaining daily limit or the spendable funds is paid in part if that
 //! part reaches both the pool's and the miner's threshold. A miner's threshold that no payout could
 //! ever reach is lowered, so that the balance is paid in instalments.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use raftpool_coin_traits::payout::Capacity;
+use raftpool_coin_traits::payout::{Allowance, Capacity};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 
@@ -35,6 +35,12 @@ pub(super) struct Constraints<'a> {
     pub(super) claims: &'a Claims,
     pub(super) capacity: Capacity,
     pub(super) shortage: Option<Shortage>,
+    /// What the wallet's own daily limit leaves for this payout.
+    pub(super) allowance: Option<Allowance>,
+    /// The part of the allowance that the pool's fee budget takes.
+    pub(super) allowance_budget_atomic: u64,
+    /// Whether the latest choice left out or reduced a balance because of its amount.
+    is_reduced: bool,
     /// The addresses that were passed over because of the fee.
     pub(super) unaffordable: BTreeSet<String>,
     /// The latest estimate that a candidate could not afford.
@@ -87,6 +93,8 @@ impl Planner<'_> {
             || candidates.len() < eligible
             || !claims.payees.is_empty()
             || constraints.shortage.is_some();
+        let total_atomic = candidates.iter().map(|(_, it)| *it).fold(0, u64::saturating_add);
+        constraints.is_reduced |= total_atomic > constraints.left_atomic();
         let candidates = fit_within_limit(candidates, constraints.left_atomic(), |address| {
             constraints.part_minimum_atomic(self.ctx, address)
         })?;
@@ -126,7 +134,8 @@ impl Planner<'_> {
                 break;
             }
         }
-        if found.is_empty() { Err(constraints.wait_reason(over_limit > 0)) } else { Ok(found) }
+        constraints.is_reduced = over_limit > 0;
+        if found.is_empty() { Err(constraints.wait_reason()) } else { Ok(found) }
     }
 
     /// Returns the older half of the payable suspects, or `None` if there are none.
@@ -166,6 +175,9 @@ impl<'a> Constraints<'a> {
             claims,
             capacity: Capacity::default(),
             shortage: None,
+            allowance: None,
+            allowance_budget_atomic: 0,
+            is_reduced: false,
             unaffordable: BTreeSet::new(),
             fee_atomic: 0,
             shared_minimum_atomic: 0,
@@ -191,6 +203,11 @@ impl<'a> Constraints<'a> {
         }
     }
 
+    /// Returns the wallet's allowance if that is what reduced the latest choice.
+    pub(super) fn reduced_by(&self) -> Option<Allowance> {
+        self.allowance.filter(|_| self.is_reduced && self.allowed_atomic() == self.left_atomic())
+    }
+
     fn payees_max(&self) -> usize {
         self.capacity.payees_max.unwrap_or(usize::MAX).clamp(1, self.limits.payees_max)
     }
@@ -203,7 +220,17 @@ impl<'a> Constraints<'a> {
     /// Returns the most that the payout may debit.
     fn left_atomic(&self) -> u64 {
         let spendable_atomic = self.shortage.map_or(u64::MAX, |it| it.spendable_atomic);
-        self.after_budget(spendable_atomic).min(self.limits.left_today_atomic.unwrap_or(u64::MAX))
+        self.after_budget(spendable_atomic).min(self.left_today_atomic())
+    }
+
+    /// Returns the most that both the ledger's and the wallet's daily limit let the payout debit.
+    fn left_today_atomic(&self) -> u64 {
+        self.allowed_atomic().min(self.limits.left_today_atomic.unwrap_or(u64::MAX))
+    }
+
+    fn allowed_atomic(&self) -> u64 {
+        let budget_atomic = self.allowance_budget_atomic;
+        self.allowance.map_or(u64::MAX, |it| it.left_atomic.saturating_sub(budget_atomic))
     }
 
     fn after_budget(&self, funds_atomic: u64) -> u64 {
@@ -225,7 +252,7 @@ impl<'a> Constraints<'a> {
         let needed_atomic = self.part_minimum_atomic(ctx, address)?.min(balance_atomic);
         Ok(if needed_atomic <= self.left_atomic() {
             None
-        } else if self.limits.left_today_atomic.is_some_and(|left| left < needed_atomic) {
+        } else if self.left_today_atomic() < needed_atomic {
             Some(Blocker::DailyLimit)
         } else if needed_atomic <= self.after_budget(self.capacity.spendable_soon_atomic) {
             Some(Blocker::FundsUnlocking)
@@ -253,15 +280,21 @@ impl<'a> Constraints<'a> {
             // The largest outputs are seldom all spendable at once.
             own_atomic = max_atomic / 2;
         }
+        if let Some(allowance) = self.allowance {
+            // This limit never resets, so all of it is seldom available at once.
+            own_atomic = own_atomic.min(allowance.limit_atomic / 2);
+        }
         let for_fee = u64::try_from(self.fee_minimum_atomic(ctx, address)).unwrap_or(u64::MAX);
         Ok(min_partial_amount(self.limits, own_atomic).max(for_fee))
     }
 
-    fn wait_reason(&self, is_any_over_limit: bool) -> WaitReason {
+    fn wait_reason(&self) -> WaitReason {
         let PlanLimits { currency, daily_limit_atomic: limit_atomic, .. } = *self.limits;
         if self.shortage.is_some() {
             WaitReason::FundsLocked
-        } else if is_any_over_limit {
+        } else if let Some(allowance) = self.reduced_by() {
+            WaitReason::WalletLimit { allowance, currency }
+        } else if self.is_reduced {
             WaitReason::DailyLimit { left_atomic: self.left_atomic(), limit_atomic, currency }
         } else if self.unaffordable.is_empty() {
             WaitReason::NothingPayable
@@ -352,6 +385,7 @@ mod tests {
             payees_max: 1,
             left_today_atomic: Some(1),
             daily_limit_atomic: 1_000,
+            unsigned_atomic: 0,
             is_fee_borne_by_pool: false,
             currency: CoinParams::DEFAULT.currency,
             pool_fees_atomic: 0,

@@ -168,7 +168,7 @@ struct ExclusionClassifier<'a> {
     isolation: &'a PayeeIsolation,
     disabled_gateways: &'a [Provider],
     now_ms: u64,
-    /// Whether the daily limit leaves no room for another payee.
+    /// Whether a daily limit leaves no room for another payee.
     is_day_full: bool,
 }
 
@@ -186,6 +186,7 @@ impl<'a> ExclusionClassifier<'a> {
         let is_day_full = limits.left_today_atomic.is_some_and(|left| {
             u128::from(left).saturating_sub(taken) < u128::from(limits.threshold_atomic)
         });
+        let is_day_full = is_day_full || planned.reduced_by.is_some();
         Self {
             coin: &*ctx.chain.coin,
             limits,

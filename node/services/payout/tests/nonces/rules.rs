@@ -72,7 +72,7 @@ pub(super) fn set_threshold(fixture: &PayoutFixture, number: u64, payout_thresho
 }
 
 /// Steps and mines until the driver has been idle for a while.
-async fn run_until_idle(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>) {
+pub(super) async fn run_until_idle(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>) {
     let mut idle_steps = 0;
     while idle_steps < 60 {
         if driver.step().await.acted() {

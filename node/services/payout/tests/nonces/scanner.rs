@@ -83,6 +83,7 @@ async fn new_pool_starts_scanning_one_day_back() {
         let block = |number: u64| FakeBlock {
             deposit: 0,
             sender: 0,
+            mined_at_ms: 0,
             is_old: false,
             hash: Hash::of(&number.to_le_bytes()),
             miner: "somebody".into(),

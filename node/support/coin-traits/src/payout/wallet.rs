@@ -6,7 +6,7 @@ use std::fmt;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::view::Payout;
 
-use super::Input;
+use super::{Allowance, Input};
 
 /// A wallet on this node or on another node.
 pub trait Wallet: Send + Sync + 'static {
@@ -97,6 +97,17 @@ pub trait Wallet: Send + Sync + 'static {
         Box::pin(async move { self.build(payout, fee_atomic).await.map(drop) })
     }
 
+    /// Returns what the daily limit of the wallet's host leaves for a payout, or `None` if it has no
+    /// limit. If the payout takes over an `anchor`, what was signed for that anchor does not count.
+    ///
+    /// This only guides the planning: [`Self::build`] enforces the limit.
+    fn allowance(
+        &self,
+        _anchor: Option<Input>,
+    ) -> BoxFuture<'_, Result<Option<Allowance>, WalletError>> {
+        Box::pin(async { Ok(None) })
+    }
+
     /// Returns how the wallet's outputs limit the next payout. `taken` belong to other payouts.
     fn capacity<'a>(
         &'a self,
@@ -141,6 +152,8 @@ pub enum WalletErrorKind {
     TooSlow,
     /// The spendable balance may be too low, although the reported one is not.
     ShortOfFunds,
+    /// The transaction exceeds what the daily limit of the wallet's host leaves.
+    DailyLimit(Allowance),
     Unreachable,
     /// The wallet rejected this node's credentials with the given HTTP status.
     Denied(u16),

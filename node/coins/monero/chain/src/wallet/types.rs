@@ -106,6 +106,9 @@ pub struct Transfer {
     #[serde(rename = "type")]
     pub kind: TransferKind,
     pub height: u64,
+    /// The time of its block, in seconds. Nodes up to release 0.5.0 do not pass it on.
+    #[serde(rename = "timestamp")]
+    pub timestamp_seconds: Option<u64>,
     /// The amount received, or the amount sent excluding change and fee.
     #[serde(rename = "amount")]
     pub amount_atomic: u64,

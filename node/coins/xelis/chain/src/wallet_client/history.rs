@@ -97,6 +97,8 @@ struct HistoryEntry {
 struct RawEntry {
     hash: Hash,
     topoheight: u64,
+    /// In milliseconds.
+    timestamp: Option<u64>,
     /// Includes one field that is named after the entry's type.
     #[serde(flatten)]
     rest: BTreeMap<String, Value>,
@@ -121,9 +123,9 @@ struct OutgoingTransfer {
 
 impl HistoryEntry {
     fn read(entry: RawEntry) -> Result<Self, String> {
-        let RawEntry { hash, topoheight, mut rest } = entry;
+        let RawEntry { hash, topoheight, timestamp, mut rest } = entry;
         let spend = match rest.remove("outgoing") {
-            Some(outgoing) => Some(parse_outgoing(hash, topoheight, &outgoing)?),
+            Some(outgoing) => Some(parse_outgoing(hash, topoheight, timestamp, &outgoing)?),
             // Only entries with a nonce were sent by the wallet. Incoming entries may be returned
             // despite the filter.
             None => rest.into_iter().find_map(|(name, content)| {
@@ -132,8 +134,10 @@ impl HistoryEntry {
                     nonce: content["nonce"].as_u64()?,
                     fee_atomic: content["fee"].as_u64()?,
                     topoheight,
+                    timestamp_ms: timestamp,
                     transfers: Vec::new(),
                     other_use: Some(name),
+                    other_use_atomic: other_use_atomic(&content),
                 })
             }),
         };
@@ -141,7 +145,21 @@ impl HistoryEntry {
     }
 }
 
-fn parse_outgoing(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<WalletSpend, String> {
+/// Returns the native asset in a burn, in a contract call, or in the call of a deployment.
+fn other_use_atomic(content: &Value) -> u64 {
+    let native = NATIVE_ASSET.to_string();
+    let call = content.get("invoke").unwrap_or(content);
+    let burned = content.get("amount").filter(|_| content["asset"] == native);
+    let amounts = [burned, call["deposits"].get(&native), call.get("max_gas")];
+    amounts.into_iter().flatten().filter_map(Value::as_u64).fold(0, u64::saturating_add)
+}
+
+fn parse_outgoing(
+    hash: Hash,
+    topoheight: u64,
+    timestamp_ms: Option<u64>,
+    outgoing: &Value,
+) -> Result<WalletSpend, String> {
     let Outgoing { transfers, fee, nonce } =
         Outgoing::deserialize(outgoing).map_err(|error| format!("{hash}: {error}"))?;
     let native = transfers.into_iter();
@@ -151,6 +169,7 @@ fn parse_outgoing(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<Walle
         nonce,
         fee_atomic: fee,
         topoheight,
+        timestamp_ms,
         transfers: native
             .map(|transfer| SpentTransfer {
                 address: transfer.destination,
@@ -161,6 +180,7 @@ fn parse_outgoing(hash: Hash, topoheight: u64, outgoing: &Value) -> Result<Walle
             })
             .collect(),
         other_use: None,
+        other_use_atomic: 0,
     })
 }
 
@@ -169,6 +189,25 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn every_kind_of_spend_has_its_time_and_its_native_total() {
+        let (native, other) = (NATIVE_ASSET.to_string(), Hash([1; 32]).to_string());
+        let call = json!({"deposits": {&native: 20, &other: 4_000}, "max_gas": 300});
+        for (kind, mut content, total_atomic) in [
+            ("burn", json!({"asset": native, "amount": 20}), 21),
+            ("burn", json!({"asset": other, "amount": 20}), 1),
+            ("invoke_contract", call.clone(), 321),
+            ("deploy_contract", json!({"invoke": call}), 321),
+            ("deploy_contract", json!({"invoke": null}), 1),
+        ] {
+            (content["fee"], content["nonce"]) = (json!(1), json!(0));
+            let entry = json!({"hash": other, "topoheight": 1, "timestamp": 7, kind: content});
+            let entry = HistoryEntry::read(serde_json::from_value(entry).unwrap());
+            let spend = entry.unwrap().spend.unwrap();
+            assert_eq!((spend.total_atomic(), spend.timestamp_ms), (total_atomic, Some(7)));
+        }
+    }
 
     #[test]
     fn undecryptable_data_is_not_treated_as_a_plain_transfer() {
@@ -181,7 +220,7 @@ mod tests {
             json!({"destination": "a", "asset": NATIVE_ASSET, "amount": 1, "extra_data": extra_data})
         });
         let outgoing = json!({"transfers": transfers, "fee": 1, "nonce": 0});
-        let spend = parse_outgoing(Hash([0; 32]), 1, &outgoing).unwrap();
+        let spend = parse_outgoing(Hash([0; 32]), 1, None, &outgoing).unwrap();
         let data = Vec::from_iter(spend.transfers.into_iter().map(|it| it.data));
         assert_eq!(data, [None, Some(json!(7)), Some(Value::Null)]);
     }

@@ -86,6 +86,7 @@ async fn recorded_history_yields_nonce_fee_and_amount() -> anyhow::Result<()> {
     assert_eq!(summary(&spends[0]), (1, 125_000, 1_000_000));
     assert_eq!(summary(&spends[1]), (0, 230_000, 100_000_000));
     assert_eq!(spends[0].topoheight, 46);
+    assert!(spends[0].timestamp_ms > Some(1_700_000_000_000), "{spends:?}");
     Ok(())
 }
 

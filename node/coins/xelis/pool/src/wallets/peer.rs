@@ -14,7 +14,7 @@ use raftpool_proto::node::{
     WalletTransfers,
 };
 use raftpool_xelis_chain::{
-    BoxFuture, BuiltTransaction, ChainError, Hash, Transfer, Wallet, WalletSpend,
+    Allowance, BoxFuture, BuiltTransaction, ChainError, Hash, Transfer, Wallet, WalletSpend,
 };
 use raftpool_xelis_payout::PeerWallets;
 
@@ -153,6 +153,19 @@ impl Wallet for PeerWallet {
         let transfers = write_transfers(transfers);
         let call = Call::EstimateFee(WalletTransfers { transfers });
         self.call("estimate_fees", call, number)
+    }
+
+    fn allowance(&self) -> BoxFuture<'_, Result<Option<Allowance>, ChainError>> {
+        let call = Call::EstimateFee(WalletTransfers::default());
+        let response = self.call("list_transactions", call, |_| Some(()));
+        Box::pin(async move {
+            match response.await {
+                Err(ChainError::DailyLimit { allowance, .. }) => Ok(Some(allowance)),
+                // Releases up to 0.5.0 have no limit, and pass the estimate on to their wallet.
+                Ok(()) | Err(ChainError::Rpc { .. } | ChainError::OtherNode { .. }) => Ok(None),
+                Err(error) => Err(error),
+            }
+        })
     }
 
     fn clear_transaction_cache(&self) -> BoxFuture<'_, Result<(), ChainError>> {

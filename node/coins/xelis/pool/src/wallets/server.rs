@@ -61,6 +61,12 @@ impl WalletServer {
                 begun.map(|()| Reply::Done(Nothing {}))
             }
             Call::Balance(_) => wallet.balance_atomic().await.map(Reply::Number),
+            Call::EstimateFee(query) if query.transfers.is_empty() => {
+                wallet.allowance().await.map(|allowance| match allowance {
+                    Some(allowance) => Reply::Rejected(failure::encode_allowance(allowance)),
+                    None => Reply::Done(Nothing {}),
+                })
+            }
             Call::EstimateFee(query) => {
                 let transfers = self.transfers(&query.transfers)?;
                 let estimate = wallet.estimate_fee_atomic(&transfers).await;

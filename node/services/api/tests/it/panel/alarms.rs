@@ -77,6 +77,7 @@ const KINDS: &str = "
     unexplained_nonce        ForeignSpend            Critical  coin  delayed
     variants_exhausted       PayoutAlarm             Warning   coin  -
     wallet_address           PayoutAlarm             Warning   coin  -
+    wallet_limit             WalletLimitReached      Warning   coin  delayed
     wallet_shortfall         LedgerMismatch          Critical  coin  delayed
     wallet_unusable          PayoutAlarm             Warning   coin  -
     wrong_network            PayoutAlarm             Warning   coin  -
