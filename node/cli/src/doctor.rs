@@ -15,6 +15,7 @@ mod node;
 mod price;
 mod service;
 mod storage;
+mod wallet_limit;
 
 use std::path::Path;
 
@@ -49,6 +50,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
         findings.extend(price::examine(&coin).await);
     }
     findings.extend(identity::examine(config, &client, node.is_running).await);
+    findings.extend(wallet_limit::examine(config, &client, node.is_running).await);
     // The sort is stable, so findings of equal severity stay in startup order.
     findings.sort_by_key(|finding| finding.severity);
     Ok(findings)
