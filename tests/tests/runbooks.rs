@@ -15,6 +15,7 @@ mod mismatch;
 mod restore;
 mod sales;
 mod theft;
+mod wallet_limit;
 
 use std::collections::BTreeMap;
 

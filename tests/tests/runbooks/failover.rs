@@ -18,7 +18,11 @@ use serde_json::json;
 use super::{check_paid_exactly, follow_runbook, start};
 
 /// Restarts a node without the given configuration sections, and makes it the leader.
-async fn lead_without(pool: &ClusterPool, node_id: u64, sections: &[&str]) -> Result<()> {
+pub(super) async fn lead_without(
+    pool: &ClusterPool,
+    node_id: u64,
+    sections: &[&str],
+) -> Result<()> {
     let node = &pool.member(node_id)?.process;
     node.stop().await;
     let mut is_kept = true;
