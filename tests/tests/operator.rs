@@ -1,5 +1,6 @@
 //! Operator CLI commands against running and stopped nodes.
 
+mod links;
 mod settings;
 
 use std::collections::BTreeMap;
@@ -272,10 +273,16 @@ async fn reading_a_stopped_nodes_ledger_modifies_no_file() -> Result<()> {
 /// A non-root user ID, which need not have a name.
 const UNPRIVILEGED_UID: u32 = 54_321;
 
-/// Runs a command that drops privileges to [`UNPRIVILEGED_UID`], and returns its output. A
-/// development build may link libraries under root's home directory, so that user gets a readable
-/// copy of them.
+/// Runs a command that drops privileges to [`UNPRIVILEGED_UID`], and returns its output.
 fn run_for_unprivileged_user(pool: &Pool, command: [&str; 2], options: &[&str]) -> Result<String> {
+    let output = for_unprivileged_user(pool, command, options)?.output()?;
+    ensure!(output.status.success(), "{command:?}: {output:?}");
+    Ok(String::from_utf8(output.stdout)?)
+}
+
+/// A development build may link libraries under root's home directory, so the user gets a readable
+/// copy of them.
+fn for_unprivileged_user(pool: &Pool, command: [&str; 2], options: &[&str]) -> Result<Command> {
     let libraries = pool.directory().join("libraries");
     if let Some(source) = option_env!("ROCKSDB_LIB_DIR")
         && !libraries.exists()
@@ -284,15 +291,10 @@ fn run_for_unprivileged_user(pool: &Pool, command: [&str; 2], options: &[&str]) 
         let status = copy.args(["-a", source]).arg(&libraries).status()?;
         ensure!(status.success(), "cannot copy {source}");
     }
-    let output = Command::new(executable()?)
-        .args(command)
-        .arg(pool.config_file())
-        .args(options)
-        .env("LD_LIBRARY_PATH", libraries)
-        .stdin(Stdio::null())
-        .output()?;
-    ensure!(output.status.success(), "{command:?}: {output:?}");
-    Ok(String::from_utf8(output.stdout)?)
+    let mut process = Command::new(executable()?);
+    process.args(command).arg(pool.config_file()).args(options);
+    process.env("LD_LIBRARY_PATH", libraries).stdin(Stdio::null());
+    Ok(process)
 }
 
 /// Requires root, the only user that can create files for another user.

@@ -1,15 +1,17 @@
 //! Atomic file writes and file permissions.
 
-use std::fs::{self, File, OpenOptions, Permissions};
+use std::fs::{self, File, Permissions};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::OnceLock;
 
 use raftpool_base::durable;
-use rustix::fs::Mode;
+use rustix::fs::{Mode, OFlags};
 use rustix::process::umask;
 use tempfile::NamedTempFile;
+
+use crate::owner::Place;
 
 /// Mode of a file that only its owner can access.
 pub const PRIVATE: u32 = 0o600;
@@ -38,10 +40,10 @@ fn default_mode() -> u32 {
 }
 
 /// A file that is created or replaced atomically by [`AtomicFile::finish`]. Dropping it earlier
-/// changes nothing.
+/// changes nothing. Under root, it is never written where another user's link points.
 pub enum AtomicFile {
     /// A temporary file in the target's directory.
-    Staged { file: BufWriter<NamedTempFile>, target: PathBuf, may_replace: bool },
+    Staged { file: BufWriter<NamedTempFile>, target: Place, may_replace: bool },
     /// A terminal, pipe or device, which cannot be replaced and is written directly.
     Direct(BufWriter<File>),
 }
@@ -50,39 +52,44 @@ impl AtomicFile {
     /// Starts a file that may replace an existing one, preserving its mode and owner. Symlinks are
     /// followed, not replaced.
     pub fn replacing(path: &Path) -> io::Result<Self> {
-        let metadata = match fs::metadata(path) {
+        let target = Place::file(path)?;
+        let metadata = match target.open(OFlags::PATH).and_then(|file| file.metadata()) {
             Ok(metadata) => metadata,
             Err(error) if error.kind() == ErrorKind::NotFound => {
-                return Self::staged(path.to_owned(), default_mode(), true);
+                return Self::staged(target, default_mode(), true);
             }
             Err(error) => return Err(error),
         };
         if !metadata.is_file() {
-            let opened = OpenOptions::new().write(true).open(path)?;
-            return Ok(Self::Direct(BufWriter::new(opened)));
+            return Ok(Self::Direct(BufWriter::new(target.open(OFlags::WRONLY)?)));
         }
-        let pending = Self::staged(fs::canonicalize(path)?, metadata.mode() & 0o777, true)?;
-        if let Self::Staged { file, .. } = &pending {
-            // Only root can change a file's owner, and only root needs to.
-            let _ = fchown(file.get_ref().as_file(), Some(metadata.uid()), Some(metadata.gid()));
-        }
+        let pending = Self::staged(target, metadata.mode() & 0o777, true)?;
+        // Only root can change a file's owner, and only root needs to.
+        let _ = fchown(pending.as_file(), Some(metadata.uid()), Some(metadata.gid()));
         Ok(pending)
     }
 
     /// Starts an owner-only file that may replace an existing one.
     pub fn private(path: &Path) -> io::Result<Self> {
-        Self::staged(path.to_owned(), PRIVATE, true)
+        Self::staged(Place::entry(path)?, PRIVATE, true)
     }
 
     /// Starts a new file. Both this call and [`AtomicFile::finish`] fail if `path` exists.
     pub fn new(path: &Path, mode: u32) -> io::Result<Self> {
         match fs::symlink_metadata(path) {
             Ok(_) => Err(ErrorKind::AlreadyExists.into()),
-            Err(_) => Self::staged(path.to_owned(), mode, false),
+            Err(_) => Self::staged(Place::entry(path)?, mode, false),
         }
     }
 
-    fn staged(target: PathBuf, mode: u32, may_replace: bool) -> io::Result<Self> {
+    pub(crate) fn as_file(&self) -> &File {
+        match self {
+            Self::Staged { file, .. } => file.get_ref().as_file(),
+            Self::Direct(file) => file.get_ref(),
+        }
+    }
+
+    fn staged(target: Place, mode: u32, may_replace: bool) -> io::Result<Self> {
         let file =
             tempfile::Builder::new().prefix(".raftpool-").tempfile_in(durable::parent(&target))?;
         file.as_file().set_permissions(Permissions::from_mode(mode))?;
@@ -97,9 +104,9 @@ impl AtomicFile {
                 let file = file.into_inner().map_err(io::IntoInnerError::into_error)?;
                 file.as_file().sync_all()?;
                 if may_replace {
-                    file.persist(&target)?
+                    file.persist(&*target)?
                 } else {
-                    file.persist_noclobber(&target)?
+                    file.persist_noclobber(&*target)?
                 };
                 Ok(durable::sync_parent_if_readable(&target)?)
             }
@@ -139,7 +146,7 @@ pub fn write_new(path: &Path, content: &[u8]) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::symlink;
+    use std::os::unix::fs::{lchown, symlink};
 
     use super::*;
 
@@ -176,6 +183,31 @@ mod tests {
         assert_eq!(fs::read_to_string(&path).unwrap(), "new");
         assert_eq!(fs::metadata(&path).unwrap().mode() & 0o777, 0o640);
         assert_eq!(names(directory.path()), ["a", "b"]);
+    }
+
+    #[test]
+    fn root_keeps_writing_to_a_directory_that_its_user_swaps_for_a_link() {
+        if !rustix::process::geteuid().is_root() {
+            return;
+        }
+        let root = tempfile::tempdir().unwrap();
+        let at = |name: &str| root.path().join(name);
+        let give = |name| lchown(at(name), Some(54_321), Some(54_321)).unwrap();
+        for name in ["user", "user/out", "private"] {
+            fs::create_dir(at(name)).unwrap();
+        }
+        give("user");
+        let directory = Place::directory(&at("user/out")).unwrap();
+        let pending = AtomicFile::replacing(&at("user/out/a")).unwrap();
+        fs::rename(at("user/out"), at("user/moved")).unwrap();
+        symlink(at("private"), at("user/out")).unwrap();
+        give("user/out");
+
+        pending.finish().unwrap();
+        write(&directory.join("b"), b"").unwrap();
+        assert!(write(&at("user/out/c"), b"").is_err());
+        assert_eq!(names(&at("user/moved")), ["a", "b"]);
+        assert_eq!(names(&at("private")), [""; 0]);
     }
 
     #[test]

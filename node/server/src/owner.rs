@@ -3,22 +3,32 @@
 //!
 //! Files that root leaves there lock the node's user out of the ledger, immediately or at the next
 //! snapshot. Read-only commands need no check, because they create no files.
+//!
+//! That user may be compromised, so root writes nothing where its links point. Root either becomes
+//! the user first, or writes to a [`Place`].
 
-use std::fs::{self, Permissions};
-use std::io::Write;
-use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+mod place;
+
+use std::fs::{self, File, Permissions};
+use std::io::{self, Read, Write};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, ensure};
-use rustix::fs::{Access, access};
+use anyhow::{Context, bail, ensure};
+use rustix::fs::{Access, OFlags, access};
 use rustix::process::geteuid;
 
-use crate::files::AtomicFile;
+pub use self::place::Place;
+use self::place::Walk;
+pub(crate) use self::place::ensure_unused;
+use crate::files::{AtomicFile, PRIVATE};
 
 /// Path to this binary that works even if another user cannot traverse its real path.
 const CURRENT_EXE: &str = "/proc/self/exe";
+/// The file that marks a data directory.
+const HEADER: &str = "FORMAT";
 
 /// The data directory belongs to another user.
 #[derive(Debug, thiserror::Error)]
@@ -47,9 +57,14 @@ struct Owner {
 
 impl Owner {
     /// Returns the owner of the ledger in `directory`. Falls back to the directory itself, and then
-    /// to its nearest existing ancestor.
+    /// to its nearest existing ancestor. For root, a link that another user has planted on the way
+    /// makes that user the owner.
     fn of(directory: &Path) -> anyhow::Result<Self> {
-        let header = directory.join("FORMAT");
+        let header = directory.join(HEADER);
+        if geteuid().is_root() {
+            let (path, found) = walk_to(&header)?.last;
+            return Ok(Self { user: found.uid(), group: found.gid(), path });
+        }
         let mut candidates = std::iter::once(header.as_path()).chain(directory.ancestors());
         let found = candidates.find_map(|path| {
             // The last ancestor of a relative path is empty, and means the current directory.
@@ -85,19 +100,17 @@ impl Owner {
     }
 
     /// Returns a command that runs this binary as this user, who can then read what root can.
+    /// Returns `None` if root lacks the capability, as it usually does in a container.
     fn with_root_read_access(&self) -> Option<Command> {
-        let keeping = |capability: &str| {
+        let reader = || {
             let mut command = self.setpriv();
-            command.args(["--inh-caps", capability, "--ambient-caps", capability]);
+            command.args(["--inh-caps", "+dac_read_search", "--ambient-caps", "+dac_read_search"]);
             // Otherwise access(2), with which RocksDB finds its files, ignores the capability.
             command.args(["--securebits", "+no_setuid_fixup"]);
             command
         };
-        // In a container, root usually has only the second.
-        let capability = ["+dac_read_search", "+dac_override"].into_iter().find(|capability| {
-            keeping(capability).arg("true").output().is_ok_and(|output| output.status.success())
-        })?;
-        let mut command = keeping(capability);
+        reader().arg("true").output().ok().filter(|output| output.status.success())?;
+        let mut command = reader();
         command.arg(std::env::current_exe().ok()?);
         Some(command)
     }
@@ -120,11 +133,47 @@ pub fn ensure_owner(directory: &Path) -> anyhow::Result<()> {
 /// user. Returns only if this process may continue, or on error.
 ///
 /// # Errors
-/// Fails like [`ensure_owner`], or if root cannot switch to the user.
+/// Fails like [`ensure_owner`], if root cannot switch to the user, or if root would create a ledger
+/// in a place that another user can redirect.
 pub(crate) fn become_owner(directory: &Path, access: ReadAccess) -> anyhow::Result<()> {
+    leave_root(directory, access)?;
+    if geteuid().is_root() {
+        let Walk { directory: parent, last: (path, last), exposed, .. } =
+            walk_to(&directory.join(HEADER))?;
+        // No other user can forge this evidence that the node itself runs as root.
+        let is_own_ledger =
+            path.ends_with(HEADER) && last.uid() == 0 && parent.metadata()?.uid() == 0;
+        if let Some(exposed) = exposed.filter(|_| !is_own_ledger) {
+            bail!(
+                "cannot write to {} as root, because another user may change {}: create the data \
+                 directory for the node's user",
+                directory.display(),
+                exposed.display()
+            );
+        }
+    }
+    ensure_owner(directory)
+}
+
+/// Re-executes a command of root as the owner of `data_directory`, who can then still read what root
+/// can. Returns if the process is not root's, or if root is the owner.
+pub fn leave_root_to_read(data_directory: &Path) -> anyhow::Result<()> {
+    leave_root(data_directory, ReadAccess::Root)
+}
+
+/// Returns whether this process can write below `directory` without a [`Place`]: it is not root's,
+/// or no other user can interfere there.
+pub fn is_safe_to_write_in(directory: &Path) -> bool {
+    !geteuid().is_root() || Place::is_fixed(&directory.join(HEADER))
+}
+
+fn leave_root(directory: &Path, access: ReadAccess) -> anyhow::Result<()> {
+    if !geteuid().is_root() {
+        return Ok(());
+    }
     let owner = Owner::of(directory)?;
-    if !geteuid().is_root() || owner.user == 0 {
-        return ensure_owner(directory);
+    if owner.user == 0 {
+        return Ok(());
     }
     let mut arguments = std::env::args_os();
     let name = arguments.next().unwrap_or_else(|| "raftpool".into());
@@ -143,6 +192,10 @@ pub(crate) fn become_owner(directory: &Path, access: ReadAccess) -> anyhow::Resu
     // `exec` returns only on failure.
     let error = command.args(arguments).exec();
     Err(anyhow::Error::new(error).context(not_owner))
+}
+
+fn walk_to(path: &Path) -> anyhow::Result<Walk> {
+    Walk::along(path).with_context(|| format!("cannot inspect {}", path.display()))
 }
 
 /// The user that the node runs as, for commands that root runs on its behalf.
@@ -193,14 +246,8 @@ impl NodeUser {
     }
 
     /// Creates a directory that only this user and root can read, and its parents, unless it exists.
-    pub fn create_directory(&self, path: &Path) -> anyhow::Result<()> {
-        if path.is_dir() {
-            return Ok(());
-        }
-        if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
-            self.create_directory(parent)?;
-        }
-        let created = fs::create_dir(path).and_then(|()| self.grant(path, 0o700, 0o050));
+    pub fn create_directory(&self, path: &Path) -> anyhow::Result<Place> {
+        let created = Place::create_directory_with(path, 0o700, |it| self.grant(it, 0o750));
         created.with_context(|| format!("cannot create {}", path.display()))
     }
 
@@ -208,27 +255,30 @@ impl NodeUser {
     pub fn write(&self, path: &Path, content: &[u8]) -> anyhow::Result<()> {
         let written = AtomicFile::private(path).and_then(|mut file| {
             file.write_all(content)?;
-            file.finish()?;
-            self.grant(path, crate::files::PRIVATE, 0o040)
+            self.grant(file.as_file(), PRIVATE | 0o040)?;
+            file.finish()
         });
         written.with_context(|| format!("cannot write {}", path.display()))
     }
 
     /// Writes a configuration file, and keeps an existing one as `FILE.old`.
     pub fn replace_config(&self, path: &Path, text: &str) -> anyhow::Result<()> {
-        if let Ok(existing) = fs::read(path) {
+        let mut existing = Vec::new();
+        let opened = Place::file(path).and_then(|file| file.open(OFlags::RDONLY));
+        if opened.and_then(|mut file| file.read_to_end(&mut existing)).is_ok() {
             self.write(&path.with_added_extension("old"), &existing)?;
         }
         self.write(path, text.as_bytes())
     }
 
-    /// Root stays the owner, so that a compromised node cannot change its own configuration.
-    fn grant(&self, path: &Path, mode: u32, group_mode: u32) -> std::io::Result<()> {
+    /// Shares a private file with the user's group. Root stays the owner, so that a compromised node
+    /// cannot change its own configuration.
+    fn grant(&self, file: &File, mode: u32) -> io::Result<()> {
         let Some(owner) = &self.0 else {
-            return fs::set_permissions(path, Permissions::from_mode(mode));
+            return Ok(());
         };
-        chown(path, None, Some(owner.group))?;
-        fs::set_permissions(path, Permissions::from_mode(mode | group_mode))
+        fchown(file, None, Some(owner.group))?;
+        file.set_permissions(Permissions::from_mode(mode))
     }
 }
 

@@ -17,6 +17,7 @@ use raftpool_object_storage::StorageError;
 use raftpool_server::backup::{attachments, list_remote, missing_archive_files};
 use raftpool_server::config::{BackupSection, Config, environment};
 use raftpool_server::formatting::{duration, error_chain, pluralize};
+use raftpool_server::owner::{is_safe_to_write_in, leave_root_to_read};
 use raftpool_server::progress::Progress;
 use raftpool_server::recovery::{
     bootstrap, identity_mismatch, identity_of, new_identity, print_next_steps, restore_as_owner,
@@ -207,6 +208,10 @@ fn describe(info: &BackupInfo) -> String {
 }
 
 async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
+    // A backup that is given by its path needs no configuration.
+    if let Ok(config) = load(&args.backup.node.config) {
+        leave_root_to_read(&config.raw.node.data_directory)?;
+    }
     let source = Source::find(&args.backup, args.full).await?;
     let damage = Vec::from_iter(source.damage.iter().map(error_chain));
     ensure!(damage.is_empty(), "{}", damage.join("; "));
@@ -220,7 +225,11 @@ async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
         Ok((Verified::read(&view)?, pruned_segments(&view)?))
     });
     drop(progress);
-    let (info, skipped, (verified, segments)) = verified.inspect_err(|_| recorded.discard())?;
+    let (info, skipped, (verified, segments)) = verified.inspect_err(|_| {
+        if is_safe_to_write_in(raftpool_base::durable::parent(&source.path)) {
+            recorded.discard();
+        }
+    })?;
     println!("{}", describe(&info));
     println!("digest {}", info.digest);
     for violation in &verified.violations {

@@ -7,8 +7,12 @@ use raftpool_raft::certificates::{
 };
 use raftpool_server::config::Config;
 use raftpool_server::finding::{Finding, error_chain};
-use raftpool_server::owner::{NodeUser, Permission};
+use raftpool_server::owner::{NodeUser, Permission, Place};
 use raftpool_server::service;
+
+/// Replaces the advice to run a command on a path that another user can redirect.
+pub(super) const CHECK_FOR_LINKS: &str = "give the node's user access, but first check the path for \
+    links: another user may change one of its directories";
 
 pub(super) fn examine(config: &Config) -> Vec<Finding> {
     check(config).unwrap_or_else(|error| {
@@ -26,10 +30,14 @@ fn check(config: &Config) -> anyhow::Result<Vec<Finding>> {
             service::secret_behind(&path).is_some() || matches!(path.try_exists(), Ok(false));
         if !is_exempt && !user.can(Permission::Read, &path)? {
             let shown = path.display();
-            let advice = format!(
-                "run `chgrp {} {shown} && chmod g+r {shown}`, and check its directories",
-                user.group()
-            );
+            let advice = if Place::is_fixed(&path) {
+                format!(
+                    "run `chgrp {} {shown} && chmod g+r {shown}`, and check its directories",
+                    user.group()
+                )
+            } else {
+                CHECK_FOR_LINKS.to_owned()
+            };
             findings.push(Finding::problem(&key, format!("{name} cannot read {shown}"), &advice));
         }
     }

@@ -11,6 +11,7 @@ use raftpool_server::disk::{Level, Space};
 use raftpool_server::finding::{Finding, error_chain};
 use raftpool_server::formatting::pluralize;
 use raftpool_server::open_files::OpenFiles;
+use raftpool_server::owner::Place;
 use tokio::net::{TcpListener, UdpSocket};
 
 /// Number and size of the benchmark's writes. Each is about the size of a share batch.
@@ -120,6 +121,7 @@ fn check_disk_speed(directory: &Path) -> Finding {
 }
 
 fn sync_times(directory: &Path) -> std::io::Result<Vec<Duration>> {
+    let directory = Place::directory(directory)?;
     let path = directory.join(format!(".raftpool-doctor-{}", std::process::id()));
     let file = OpenOptions::new().write(true).create_new(true).open(&path)?;
     let times = measure(file);

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use raftpool_server::config::Config;
 use raftpool_server::finding::{Finding, error_chain};
-use raftpool_server::owner::{NodeUser, Permission};
+use raftpool_server::owner::{NodeUser, Permission, Place};
 use raftpool_server::service::{self, Sandbox};
 
 use super::host::nearest_existing;
@@ -77,6 +77,8 @@ fn check_directories(config: &Config, sandbox: &Sandbox) -> anyhow::Result<Vec<F
         let shown = path.display();
         let advice = if is_temporary || path.starts_with("/home") || path.starts_with("/root") {
             "choose a directory outside the home and temporary directories".to_owned()
+        } else if !Place::is_fixed(&path) {
+            super::files::CHECK_FOR_LINKS.to_owned()
         } else {
             format!(
                 "mount its file system, run `install -d -o raftpool -g raftpool -m 0700 '{shown}'`, \

@@ -5,6 +5,7 @@ use std::time::Duration;
 use raftpool_object_storage::{Storage, StorageError};
 use raftpool_server::config::{Config, ConfigError};
 use raftpool_server::finding::{Finding, error_chain};
+use raftpool_server::owner::Place;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -43,7 +44,15 @@ async fn probe(
              `virtual_hosted` or `object_lock`"
         }
     };
-    Some(match tokio::time::timeout(TIMEOUT, storage.probe(name, needs_delete)).await {
+    let place = match storage.local_directory().map(Place::directory).transpose() {
+        Ok(place) => place,
+        Err(error) => {
+            return Some(Finding::problem(section, format!("{storage}: {error}"), advice));
+        }
+    };
+    let pinned = place.as_deref().map(Storage::directory);
+    let probed = pinned.as_ref().unwrap_or(&storage).probe(name, needs_delete);
+    Some(match tokio::time::timeout(TIMEOUT, probed).await {
         Ok(Ok(())) => Finding::fine(section, format!("{storage} is writable")),
         Ok(Err(error @ StorageError::Denied { .. })) => {
             Finding::problem(section, error_chain(error), advice)

@@ -1,7 +1,8 @@
 //! The directories to which a node writes, and their creation for the service's user.
 
-use std::fs;
-use std::os::unix::fs::MetadataExt;
+use std::fs::{self, Permissions};
+use std::io;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
 use std::path::{Component, Path, PathBuf};
 use std::process::Command;
 
@@ -10,6 +11,7 @@ use anyhow::Context;
 use super::{STATE_DIRECTORY, output_of};
 use crate::config::Config;
 use crate::formatting::error_chain;
+use crate::owner::{Place, ensure_unused};
 
 /// A joining node receives its paths from another host, which must not gain a directory from which
 /// the system reads programs or settings.
@@ -66,10 +68,22 @@ pub fn create_directory(path: &Path) -> anyhow::Result<()> {
     }
     let state = fs::metadata(STATE_DIRECTORY);
     let state = state.with_context(|| format!("cannot inspect {STATE_DIRECTORY}"))?;
-    let mut install = Command::new("install");
-    install.args(["--directory", "--mode=0700"]);
-    install.args([format!("--owner={}", state.uid()), format!("--group={}", state.gid())]);
-    output_of(install.arg(path)).map(drop)
+    hand_over(path, state.uid(), state.gid())
+        .with_context(|| format!("cannot create {}", path.display()))
+}
+
+/// A running node can change the path at any time, so what counts is the directory that was opened.
+fn hand_over(path: &Path, user: u32, group: u32) -> io::Result<()> {
+    // The user must be able to pass through new parents, whatever the umask.
+    let open_to_all = |it: &fs::File| it.set_permissions(Permissions::from_mode(0o755));
+    let place = Place::create_directory_with(path, 0o700, open_to_all)?;
+    let directory = fs::File::open(&*place)?;
+    if directory.metadata()?.uid() != 0 {
+        return Err(io::Error::other("it belongs to another user"));
+    }
+    ensure_unused(&directory)?;
+    directory.set_permissions(Permissions::from_mode(0o700))?;
+    fchown(&directory, Some(user), Some(group))
 }
 
 /// Returns whether `path` is missing, or is root's and empty, in a place that is meant for data and
@@ -97,7 +111,36 @@ fn awaits_mount(path: &Path) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::{lchown, symlink};
+
     use super::*;
+
+    const USER: u32 = 54_321;
+
+    #[test]
+    fn path_that_was_swapped_after_the_check_is_not_given_to_the_node() {
+        if !rustix::process::geteuid().is_root() {
+            return;
+        }
+        let root = tempfile::tempdir().unwrap();
+        let at = |name: &str| root.path().join(name);
+        for name in ["node", "private", "node/full", "node/full/content"] {
+            fs::create_dir(at(name)).unwrap();
+        }
+        symlink(at("private"), at("node/link")).unwrap();
+        for name in ["node", "node/link"] {
+            lchown(at(name), Some(USER), Some(USER)).unwrap();
+        }
+        for name in ["node/link", "node/link/backups", "node/full"] {
+            assert!(hand_over(&at(name), USER, USER).is_err(), "{name}");
+        }
+        let access = |name| fs::metadata(at(name)).map(|it| (it.uid(), it.mode() & 0o777)).unwrap();
+        assert_eq!((access("private").0, access("node/full").0), (0, 0));
+        assert_eq!(fs::read_dir(at("private")).unwrap().count(), 0);
+
+        hand_over(&at("node/new/backups"), USER, USER).unwrap();
+        assert_eq!((access("node/new"), access("node/new/backups")), ((0, 0o755), (USER, 0o700)));
+    }
 
     #[test]
     fn system_directories_are_never_given_to_the_node() {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, ensure};
 use raftpool_server::backup::{download, list_remote, remote_checks};
 use raftpool_server::config::Config;
+use raftpool_server::owner::is_safe_to_write_in;
 use raftpool_server::system::now_ms;
 use raftpool_store::{Checks, StoreError};
 use tempfile::TempDir;
@@ -65,7 +66,7 @@ impl Source {
             Ok(downloaded) => downloaded.corrupt_files.iter().any(is_damage),
             Err(error) => is_damage(error),
         };
-        if has_damage {
+        if has_damage && is_safe_to_write_in(directory) {
             recorded.discard();
         }
         let downloaded = downloaded?;
@@ -89,7 +90,8 @@ fn create_download_dir(directory: &Path) -> anyhow::Result<TempDir> {
             .tempdir_in(parent)
     };
     let existing = directory.ancestors().find(|ancestor| ancestor.is_dir());
-    let created = create(existing.unwrap_or(Path::new(".")));
-    let created = created.or_else(|_| create(&std::env::temp_dir()));
+    let volume = Some(existing.unwrap_or(Path::new("."))).filter(|it| is_safe_to_write_in(it));
+    let created = volume.and_then(|volume| create(volume).ok());
+    let created = created.map_or_else(|| create(&std::env::temp_dir()), Ok);
     created.context("cannot create a directory for the download")
 }

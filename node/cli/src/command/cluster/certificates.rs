@@ -8,6 +8,7 @@ use raftpool_api::dto::cluster::MemberChange;
 use raftpool_raft::{CertificateAuthority, CertificateOptions};
 use raftpool_server::config::{Config, environment};
 use raftpool_server::formatting::pluralize;
+use raftpool_server::owner::Place;
 use raftpool_server::system::now_ms;
 use raftpool_store::stored_identity;
 
@@ -79,7 +80,8 @@ fn create_authority(directory: &Path, node: Option<&Path>) -> anyhow::Result<()>
             stored.cluster_id
         }
     };
-    let authority = CertificateAuthority::create(directory, cluster_id, now_ms())?;
+    let authority =
+        CertificateAuthority::create(&create_directory(directory)?, cluster_id, now_ms())?;
     println!(
         "created the CA of cluster {} in {}; keep ca.key secret",
         hex::encode(authority.cluster_id()),
@@ -88,12 +90,17 @@ fn create_authority(directory: &Path, node: Option<&Path>) -> anyhow::Result<()>
     Ok(())
 }
 
+fn create_directory(path: &Path) -> anyhow::Result<Place> {
+    Place::create_directory(path).with_context(|| format!("cannot create {}", path.display()))
+}
+
 pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<()> {
     let authority = CertificateAuthority::load(&args.ca)?;
     let terms = CertificateOptions { dns_names: args.dns.clone(), days: args.days };
-    authority.issue_with(&args.out, args.node.into(), &terms, now_ms())?;
+    let out = create_directory(&args.out)?;
+    authority.issue_with(&out, args.node.into(), &terms, now_ms())?;
     if args.with_ca {
-        authority.share_key(&args.out)?;
+        authority.share_key(&out)?;
     }
     println!(
         "wrote the certificate and key for node {} of cluster {} to {}; valid for {}",

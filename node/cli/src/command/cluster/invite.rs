@@ -132,18 +132,18 @@ fn create_certificates(
     identity: Identity,
 ) -> anyhow::Result<CertificateAuthority> {
     let directory = config.file.with_file_name(CERTIFICATES_DIRECTORY);
-    NodeUser::of(&config.raw.node.data_directory)?.create_directory(&directory)?;
+    let place = NodeUser::of(&config.raw.node.data_directory)?.create_directory(&directory)?;
     let authority = if directory.join(AUTHORITY_KEY).exists() {
         CertificateAuthority::load(&directory)?
     } else {
-        CertificateAuthority::create(&directory, identity.cluster_id, now_ms())?
+        CertificateAuthority::create(&place, identity.cluster_id, now_ms())?
     };
     ensure!(
         authority.cluster_id() == identity.cluster_id,
         "{} contains the CA of another cluster: move its files away",
         directory.display()
     );
-    authority.issue(&directory, identity.node_id, &[], now_ms())?;
+    authority.issue(&place, identity.node_id, &[], now_ms())?;
     Ok(authority)
 }
 

@@ -16,7 +16,7 @@ use raftpool_raft::{Enrollment, EnrollmentError, Inviter, send_greetings};
 use raftpool_server::config::{CERTIFICATES_DIRECTORY, Config, HostConfig, environment};
 use raftpool_server::finding::{Severity, format_findings};
 use raftpool_server::invitation::{Admission, Invitation, JoinError, JoinRequest, JoinResponse};
-use raftpool_server::owner::ensure_owner;
+use raftpool_server::owner::{NodeUser, Place, ensure_owner};
 use raftpool_server::service;
 use raftpool_store::stored_identity;
 use tokio::net::TcpListener;
@@ -183,8 +183,8 @@ async fn enroll(args: &JoinArgs, invitation: &Invitation) -> anyhow::Result<Conf
     let store = || {
         let config = if args.keep_config {
             let Admission { certificate, authority, authority_key, .. } = &admission;
-            raftpool_server::owner::NodeUser::of(&host.data_directory())?
-                .create_directory(&certificates)?;
+            let user = NodeUser::of(&host.data_directory())?;
+            let certificates = user.create_directory(&certificates)?;
             key.install(&certificates, certificate, authority, authority_key.as_deref())?;
             Config::load_without_secrets(&args.config, environment()?)?
         } else {
@@ -257,7 +257,8 @@ fn check_host(args: &JoinArgs, data_directory: &Path, certificates: &Path) -> an
         ensure_owner(data_directory)?;
     }
     let check_writable = |directory: &Path| {
-        let created = tempfile::tempfile_in(directory).map(drop);
+        let created =
+            Place::directory(directory).and_then(|it| tempfile::tempfile_in(&*it).map(drop));
         created.with_context(|| format!("cannot write to {}", directory.display()))
     };
     if !args.keep_config {
@@ -310,7 +311,7 @@ fn install(
     let member = admission.config.for_host(host, admission.node_id, &admission.peers)?;
     let user = host.prepare()?;
     let certificates = args.config.with_file_name(CERTIFICATES_DIRECTORY);
-    user.create_directory(&certificates)?;
+    let certificates = user.create_directory(&certificates)?;
     let authority_key = admission.authority_key.as_deref();
     key.install(&certificates, &admission.certificate, &admission.authority, authority_key)?;
     member.write_files(&user)?;
