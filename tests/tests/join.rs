@@ -1,6 +1,7 @@
 //! Joining and leaving a cluster, with real processes.
 
 mod advice;
+mod certificates;
 mod rotation;
 
 use std::path::Path;

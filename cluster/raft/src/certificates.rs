@@ -4,9 +4,14 @@
 //! which reloads the files when they are replaced. A node certificate names both the node and the
 //! cluster (`node-2.<cluster id>.raftpool.internal`), so its holder cannot impersonate another
 //! node.
+//!
+//! A renewed certificate also names the start of its *lineage*, the certificate that was issued and
+//! from which it descends. Revocations compare that time, so renewing a certificate cannot escape one.
 
 mod authority;
 
+mod proof;
+mod source;
 mod store;
 mod tls;
 mod trust;
@@ -21,6 +26,7 @@ pub use error::CertificateError;
 pub use name::PeerName;
 pub(crate) use name::{PeerCertificate, extra_names};
 pub(crate) use pinned::pinned_client_config;
+pub(crate) use proof::{AuthorityKey, Claim};
 pub use store::{CertificateStore, certified_name};
 pub(crate) use trust::Trust;
 

@@ -130,4 +130,5 @@ pub use network::{InvalidAddress, PeerAddress, PeerRpcError, ResolvePeerError, r
 pub use node::RaftNode;
 pub use peer_rpc::{NodeStatus, PeerService};
 pub use raftpool_store::{Identity, LatencyHistogram, LogStatus, StateStatus, stored_identity};
+pub use rotation::{CONSENT_LIFETIME, Rotation};
 pub use status::{PeerStatus, ProposalCounts, RaftStatus, Role};

@@ -114,8 +114,8 @@ impl RaftNode {
         self.change(Change::Transfer(transfer)).await
     }
 
-    /// Revokes all of a member's certificates that are older than its current one. Every node then
-    /// rejects them, on both incoming and outgoing calls.
+    /// Revokes all of a member's certificates that are older than its current one, and those that
+    /// were renewed from them. Every node then rejects them, on both incoming and outgoing calls.
     ///
     /// Certificates of removed nodes are rejected without revocation.
     pub async fn revoke(&self, node_id: u64) -> Result<(), ChangeError> {

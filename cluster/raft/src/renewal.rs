@@ -2,7 +2,7 @@
 //!
 //! A member that holds the cluster's CA signs new certificates for all members. Each node generates
 //! its own private key, which never leaves the node. Revocations are stored in the membership, so
-//! that nodes that were offline learn of them too.
+//! that nodes that were offline learn of them too. They apply to lineages, which a renewal continues.
 
 use std::collections::BTreeMap;
 use std::sync::Weak;
@@ -18,7 +18,7 @@ use crate::certificates::{CertificateAuthority, CertificateStore, NodeKey};
 use crate::leader::{ChangeError, rejected};
 use crate::network::{PeerClient, Purpose, peer};
 use crate::node::RaftNode;
-use crate::rotation::Pending;
+use crate::rotation::{Consent, Pending};
 
 /// Interval between checks of the certificate's age.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -31,6 +31,7 @@ const RENEW_TIMEOUT: Duration = Duration::from_secs(3);
 pub(crate) struct Renewal {
     /// The rotation whose steps this node accepts. It is locked while certificate files are written.
     pub(crate) rotation: Mutex<Option<Pending>>,
+    pub(crate) consent: Mutex<Option<Consent>>,
     /// Error of the latest renewal attempt, if it failed.
     problem: Mutex<Option<String>>,
     /// Why this node cannot use the CA that it holds.
@@ -68,6 +69,11 @@ impl RaftNode {
     /// is due.
     pub fn authority_problem(&self) -> Option<String> {
         self.renewal.authority_problem.lock().clone()
+    }
+
+    /// Returns why this node ignores the certificate that an operator has provisioned.
+    pub fn ignored_certificate(&self) -> Option<String> {
+        self.certificates.as_ref()?.ignored_problem()
     }
 
     /// Loads the cluster's CA, or returns `None` if this node does not hold it.
@@ -109,7 +115,8 @@ impl RaftNode {
         let public_key = key.public_key();
         let own_id = self.config.identity.node_id;
         let names = certificates.dns_names();
-        let certificate = match self.sign_certificate(own_id, &public_key, names) {
+        let lineage_from_ms = certificates.lineage_from_ms();
+        let certificate = match self.sign_certificate(own_id, &public_key, names, lineage_from_ms) {
             Ok(certificate) => certificate,
             Err(reason) => self.request_certificate(public_key, reason).await?,
         };
@@ -156,20 +163,25 @@ impl RaftNode {
         Err(problem)
     }
 
-    /// Signs a certificate for a member if this node holds the CA. `dns_names` are the additional
-    /// names of the member's previous certificate.
+    /// Signs a certificate for a member if this node holds the CA. `dns_names` and
+    /// `lineage_from_ms` are those of the member's previous certificate.
     pub(crate) fn sign_certificate(
         &self,
         node_id: u64,
         public_key: &[u8],
         dns_names: Vec<String>,
+        lineage_from_ms: u64,
     ) -> Result<String, String> {
         let (Some(authority), Some(clock)) = (self.authority()?, &self.config.clock) else {
             return Err(
                 "no member holds the certificate authority (`cluster issue --with-ca`)".to_owned()
             );
         };
-        let signed = authority.renew(node_id, public_key, dns_names, clock.now_ms());
+        // Release 0.5.0 does not report its lineage, so a revocation would lock it out.
+        let finalized = self.finalized_version().map_err(|error| error.to_string())?;
+        let lineage = (finalized.version >= Rule::TrustAudit.version()).then_some(lineage_from_ms);
+        let signed =
+            authority.renew_in_lineage(node_id, public_key, dns_names, lineage, clock.now_ms());
         let certificate = signed.map_err(|error| crate::error::chain(&error))?;
         tracing::info!(for_node = node_id, "signed a certificate");
         Ok(certificate)
@@ -189,7 +201,7 @@ impl RaftNode {
         Ok(())
     }
 
-    /// Revokes all certificates of a member that are older than its current one.
+    /// Revokes all certificates of a member whose lineage is older than its current certificate.
     pub(crate) async fn revoke_here(&self, node_id: u64) -> Result<(), ChangeError> {
         let stored = self.stored_membership();
         let Some(node) = stored.membership().get_node(&node_id) else {
@@ -199,14 +211,24 @@ impl RaftNode {
         };
         // Older binaries would drop revocations when writing the membership.
         self.require_rule(Rule::CertificateRevocation)?;
-        let certificates_from_ms = if node_id == self.config.identity.node_id {
-            self.status_message().certificate_from_ms
+        let status = if node_id == self.config.identity.node_id {
+            self.status_message()
         } else {
             let address = self.registry.dial_address(node_id, &node.peer_address);
             let status = self.query_status((node_id, &address)).await;
-            let status = status.map_err(|error| ChangeError::Rejected(error.to_string()))?;
-            status.certificate_from_ms
+            status.map_err(|error| ChangeError::Rejected(error.to_string()))?
         };
+        if !status.certificate_problem.is_empty() {
+            let problem = status.certificate_problem;
+            return rejected(format!("node {node_id} has not loaded a new certificate: {problem}"));
+        }
+        if status.is_certificate_renewed {
+            return rejected(format!(
+                "the certificate of node {node_id} was renewed from earlier ones, which would stay \
+                 valid: install a new one with `raftpool cluster issue`, and repeat this command"
+            ));
+        }
+        let certificates_from_ms = status.certificate_from_ms;
         if certificates_from_ms <= node.certificates_from_ms {
             return Ok(());
         }

@@ -5,11 +5,18 @@
 //! so they trust each other at every moment, and a rotation may stop anywhere. The next one starts
 //! over with another CA, and retires all earlier ones.
 //!
+//! A member takes the first step only if the coordinator proves that it has the key of a CA that the
+//! member trusts, or if operators have given their [`consent`]. The new key is stored in the second
+//! step, when every member trusts it and none has dropped the old one. Wherever a rotation stops,
+//! every member therefore accepts the key that a node holds, and the rotation can be repeated.
+//!
 //! A member follows only the rotation that reached it last, and every step visits the members in
 //! the same order. Of two concurrent rotations, one therefore fails before it can split the cluster.
 //!
 //! Certificates and the key are only ever sent to the members' addresses. They cannot be requested,
 //! because a holder of the old key can pose as any caller.
+
+mod consent;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,26 +24,34 @@ use std::time::Duration;
 
 use raftpool_ledger::{Cluster, Rule};
 
-use crate::certificates::{CertificateAuthority, NodeKey, Trust};
+use crate::Identity;
+use crate::certificates::{
+    AuthorityKey, CertificateAuthority, CertificateStore, Claim, NodeKey, Trust,
+};
 use crate::error::chain;
 use crate::leader::{ChangeError, rejected};
-use crate::network::peer::rotate_authority_request::Step;
+use crate::network::peer::rotate_authority_request::{Authorization, Step};
 use crate::network::peer::{RotateAuthorityRequest, RotateAuthorityResponse};
 use crate::network::{PeerClient, Purpose};
 use crate::node::RaftNode;
+
+pub use consent::CONSENT_LIFETIME;
+pub(crate) use consent::Consent;
 
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The rotation that a member follows.
 pub(crate) struct Pending {
+    coordinator: u64,
     authority: String,
     key: NodeKey,
 }
 
 /// A rotation that this node coordinates.
-pub(crate) struct Rotation {
+pub struct Rotation {
     node: Arc<RaftNode>,
     authority: CertificateAuthority,
+    authorization: Authorization,
     node_ids: Vec<u64>,
     /// The responses to the first step, in the order of `node_ids`.
     responses: Vec<RotateAuthorityResponse>,
@@ -46,53 +61,51 @@ pub(crate) struct Rotation {
 }
 
 impl RaftNode {
-    /// Checks that this node can rotate the CA now.
+    /// Prepares a rotation, and changes nothing yet. `offline_key` is the current CA's key as PEM,
+    /// for a node that does not hold it.
     ///
     /// # Errors
     ///
-    /// Fails unless it is a voter, the upgrade is finalized and every member responds.
-    pub async fn check_rotation(&self) -> Result<(), ChangeError> {
-        if self.certificates.is_none() {
-            return rejected("this node is standalone and has no CA");
-        }
+    /// Fails unless this node is a voter, every member responds, the upgrade is finalized, and the
+    /// node has the key or the operators' consent.
+    pub async fn prepare_rotation(
+        self: &Arc<Self>,
+        offline_key: Option<&str>,
+    ) -> Result<Rotation, ChangeError> {
         self.check_coordinator(self.config.identity.node_id).or_else(rejected)?;
-        // Older binaries ignore a rotated CA, so no member may run or return to one.
-        self.require_rule(Rule::CaRotation)?;
-        for (member, status) in self.member_statuses().await {
+        let statuses = self.member_statuses().await;
+        let voters = statuses.iter().filter(|(member, _)| member.is_voter).count();
+        for (member, status) in statuses {
             if let Err(reason) = status {
                 let id = member.node_id;
+                let (force, then) = if member.is_voter && voters == 3 {
+                    (" --force", ", and add a third voter with `raftpool cluster invite CONFIG`")
+                } else {
+                    ("", "")
+                };
                 return rejected(format!(
                     "a new CA would lock out node {id}: {reason}; start that node, or run \
-                     `raftpool cluster remove CONFIG {id}`"
+                     `raftpool cluster remove CONFIG {id}{force}`; then repeat this command{then}"
                 ));
             }
         }
-        Ok(())
+        // Older binaries check no authorization, and cannot apply the rotation's audit entries.
+        self.require_rule(Rule::TrustAudit)?;
+        Rotation::new(self.clone(), offline_key).await.or_else(rejected)
     }
 
-    /// Replaces the CA and every member's certificate, after [`Self::check_rotation`]. This node and
-    /// those that held the old CA's key hold the new one.
-    ///
-    /// Returns the node IDs and addresses that took part. The operator must check them, because a
-    /// holder of the old key can add or move a member.
+    /// Checks that a node may coordinate a rotation. It obtains the new key, which a learner may not
+    /// be meant to have.
     ///
     /// # Errors
     ///
-    /// Fails if a member does not take a step. The cluster keeps working, and may trust both CAs.
-    pub async fn rotate_authority(
-        self: &Arc<Self>,
-    ) -> Result<BTreeSet<(u64, String)>, ChangeError> {
-        let unfinished = |reason| {
-            ChangeError::Rejected(format!(
-                "cannot finish the rotation: {reason}; the old CA may still be trusted, so repeat \
-                 this command"
-            ))
-        };
-        let mut rotation = Rotation::new(self.clone()).await.map_err(unfinished)?;
-        while !rotation.is_done() {
-            rotation.advance().await.map_err(unfinished)?;
+    /// Fails unless the node is a voter of a cluster with a CA.
+    pub fn check_coordinator(&self, node_id: u64) -> Result<(), String> {
+        self.certificate_store()?;
+        if self.raft.voter_ids().any(|voter| voter == node_id) {
+            return Ok(());
         }
-        Ok(rotation.recipients)
+        Err(format!("node {node_id} is not a voter: rotate the CA on a voter"))
     }
 
     /// Takes one step of a rotation on this node.
@@ -102,30 +115,64 @@ impl RaftNode {
         request: RotateAuthorityRequest,
     ) -> Result<RotateAuthorityResponse, String> {
         self.check_coordinator(coordinator)?;
-        let taken = tokio::task::spawn_blocking(move || self.take_step(request)).await;
+        if matches!(request.step, Some(Step::Trust(_))) {
+            self.check_authorization(coordinator, &request).await.inspect_err(|reason| {
+                tracing::warn!(by_node = coordinator, reason, "CA rotation rejected");
+            })?;
+        }
+        let taken = tokio::task::spawn_blocking(move || self.take_step(coordinator, request)).await;
         taken.map_err(|error| error.to_string())?.map_err(|error| chain(&*error))
+    }
+
+    async fn check_authorization(
+        &self,
+        coordinator: u64,
+        request: &RotateAuthorityRequest,
+    ) -> Result<(), String> {
+        match &request.authorization {
+            Some(Authorization::Proof(proof)) => {
+                if self.is_key_proven(coordinator, &request.authority, proof) {
+                    return Ok(());
+                }
+                Err(format!("node {coordinator} has not proven that it has the current CA key"))
+            }
+            Some(Authorization::ByConsent(_)) => {
+                let own_id = self.config.identity.node_id;
+                self.check_consent(&[own_id], coordinator, &request.authority).await
+            }
+            None => Err(format!(
+                "node {coordinator} sent no proof of the CA key: upgrade every node, run `raftpool \
+                 cluster finalize CONFIG`, and then rotate the CA"
+            )),
+        }
     }
 
     fn take_step(
         &self,
+        coordinator: u64,
         request: RotateAuthorityRequest,
     ) -> Result<RotateAuthorityResponse, Box<dyn std::error::Error + Send + Sync>> {
-        let RotateAuthorityRequest { authority, step } = request;
-        let certificates = self.certificates.as_ref().ok_or("this node is standalone")?;
+        let RotateAuthorityRequest { authority, step, key: authority_key, .. } = request;
+        let certificates = self.certificate_store()?;
         let data_directory = &self.config.data_directory;
         let mut response = RotateAuthorityResponse::default();
         let mut pending = self.renewal.rotation.lock();
-        let followed = pending.as_ref().filter(|pending| pending.authority == authority);
+        let followed = pending
+            .as_ref()
+            .filter(|it| it.coordinator == coordinator && it.authority == authority);
         let followed = followed.ok_or("the node has restarted or follows another rotation");
         match step.ok_or("unknown step")? {
             Step::Trust(_) => {
                 let key = NodeKey::generate()?;
                 response.public_key = key.public_key().into();
                 response.dns_names = certificates.dns_names();
-                response.has_authority_key = certificates.has_authority_key()
-                    || self.config.peers.as_ref().is_some_and(|peers| peers.authority.is_some());
+                if let Some(held) = self.authority_key() {
+                    let claim = Claim { holder: self.config.identity, new_authority: &authority };
+                    response.proof = held.prove(&claim)?.into();
+                }
+                self.use_consent(coordinator, &authority);
                 certificates.current().trust.store_with(data_directory, &authority)?;
-                *pending = Some(Pending { authority, key });
+                *pending = Some(Pending { coordinator, authority, key });
             }
             Step::Present(certificate) => {
                 let key = followed?.key.pem();
@@ -133,13 +180,15 @@ impl RaftNode {
                 let from_ms =
                     from_ms.ok_or("the new certificate is not valid: check the clocks")?;
                 self.registry.check_certificate(self.config.identity.node_id, from_ms)?;
+                let authority_key = Some(authority_key.as_str()).filter(|key| !key.is_empty());
+                Trust::store_key(data_directory, authority_key)?;
                 certificates.save_renewed(&certificate, &key)?;
             }
-            Step::Retire(key) => {
-                let key = Some(key.as_str()).filter(|key| !key.is_empty());
-                Trust::store_only(data_directory, &followed?.authority, key)?;
+            Step::Retire(_) => {
+                Trust::store_only(data_directory, &followed?.authority)?;
                 *pending = None;
-                tracing::info!("the cluster's CA was rotated");
+                *self.renewal.consent.lock() = None;
+                tracing::info!(by_node = coordinator, "the cluster's CA was rotated");
             }
         }
         certificates.reload()?;
@@ -147,12 +196,18 @@ impl RaftNode {
         Ok(response)
     }
 
-    /// The coordinator obtains the new key, which a learner may not be meant to have.
-    fn check_coordinator(&self, node_id: u64) -> Result<(), String> {
-        if self.raft.voter_ids().any(|voter| voter == node_id) {
-            return Ok(());
-        }
-        Err(format!("node {node_id} is not a voter: rotate the CA on a voter"))
+    fn is_key_proven(&self, node_id: u64, new_authority: &str, proof: &[u8]) -> bool {
+        let claim = Claim { holder: Identity { node_id, ..self.config.identity }, new_authority };
+        self.certificates.as_ref().is_some_and(|it| claim.is_proven(proof, &it.current().trust))
+    }
+
+    fn authority_key(&self) -> Option<AuthorityKey> {
+        let configured = self.config.peers.as_ref()?.authority.as_deref();
+        self.certificates.as_ref()?.authority_key(configured)
+    }
+
+    fn certificate_store(&self) -> Result<&CertificateStore, &'static str> {
+        self.certificates.as_deref().ok_or("this node is standalone and has no CA")
     }
 
     fn clock_ms(&self) -> Result<u64, &'static str> {
@@ -169,17 +224,70 @@ impl RaftNode {
 impl Rotation {
     const STEPS: usize = 3;
 
-    pub(crate) async fn new(node: Arc<RaftNode>) -> Result<Self, String> {
-        let cluster_id = node.config.identity.cluster_id;
-        let authority = CertificateAuthority::generate(cluster_id, node.clock_ms()?);
+    pub(crate) async fn new(
+        node: Arc<RaftNode>,
+        offline_key: Option<&str>,
+    ) -> Result<Self, String> {
+        let holder = node.config.identity;
+        let authority = CertificateAuthority::generate(holder.cluster_id, node.clock_ms()?);
+        let authority = authority.map_err(|error| chain(&error))?;
+        let new_authority = authority.certificate_pem();
+        let node_ids = node.confirmed_members().await?;
+        // The node's own key comes first, because an interrupted rotation may have retired the other.
+        let key = match (node.authority_key(), offline_key) {
+            (None, Some(pem)) => {
+                let material = node.certificate_store()?.current();
+                let key = AuthorityKey::parse_trusted(pem, &material.trust);
+                Some(key.ok_or("the key in `--ca` does not belong to the cluster's current CA")?)
+            }
+            (key, _) => key,
+        };
+        let authorization = if let Some(key) = key {
+            let proof = key.prove(&Claim { holder, new_authority });
+            Authorization::Proof(proof.map_err(|error| chain(&error))?.into())
+        } else {
+            node.check_consent(&node_ids, holder.node_id, new_authority).await?;
+            Authorization::ByConsent(true)
+        };
         Ok(Self {
-            authority: authority.map_err(|error| chain(&error))?,
-            node_ids: node.confirmed_members().await?,
+            authority,
+            authorization,
+            node_ids,
             responses: Vec::new(),
             calls: 0,
             recipients: BTreeSet::new(),
             node,
         })
+    }
+
+    /// Returns the fingerprint of the new CA.
+    pub fn fingerprint(&self) -> [u8; 32] {
+        self.authority.fingerprint()
+    }
+
+    /// Returns whether the rotation rests on the operators' consent instead of the CA key.
+    pub fn is_by_consent(&self) -> bool {
+        matches!(self.authorization, Authorization::ByConsent(_))
+    }
+
+    /// Replaces the CA and every member's certificate.
+    ///
+    /// Returns the node IDs and addresses that took part. The operator must check them, because a
+    /// holder of the old key can add or move a member.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a member does not take a step. The cluster keeps working, and may trust both CAs.
+    pub async fn run(mut self) -> Result<BTreeSet<(u64, String)>, ChangeError> {
+        while !self.is_done() {
+            self.advance().await.or_else(|reason| {
+                rejected(format!(
+                    "cannot finish the rotation: {reason}; the old CA may still be trusted, so \
+                     repeat this command"
+                ))
+            })?;
+        }
+        Ok(self.recipients)
     }
 
     pub(crate) fn is_done(&self) -> bool {
@@ -193,32 +301,46 @@ impl Rotation {
         if position == 0 && self.node.confirmed_members().await? != self.node_ids {
             return Err("the membership has changed".to_owned());
         }
+        let authority = self.authority.certificate_pem().to_owned();
+        let mut request = RotateAuthorityRequest { authority, ..RotateAuthorityRequest::default() };
         match self.calls / self.node_ids.len() {
             0 => {
-                let response = self.call(node_id, Step::Trust(true)).await?;
+                request.step = Some(Step::Trust(true));
+                request.authorization = Some(self.authorization.clone());
+                let response = self.call(node_id, request).await?;
                 self.responses.push(response);
             }
             1 => {
-                let RotateAuthorityResponse { public_key, dns_names, .. } =
+                let RotateAuthorityResponse { public_key, dns_names, proof, .. } =
                     &self.responses[position];
                 let now_ms = self.node.clock_ms()?;
                 let signed = self.authority.renew(node_id, public_key, dns_names.clone(), now_ms);
-                self.call(node_id, Step::Present(signed.map_err(|error| chain(&error))?)).await?;
+                request.step = Some(Step::Present(signed.map_err(|error| chain(&error))?));
+                if self.receives_key(node_id, proof) {
+                    self.authority.key_pem().clone_into(&mut request.key);
+                }
+                self.call(node_id, request).await?;
             }
             _ => {
-                let is_holder = self.responses[position].has_authority_key
-                    || node_id == self.node.config.identity.node_id;
-                let key = if is_holder { self.authority.key_pem() } else { "" };
-                self.call(node_id, Step::Retire(key.to_owned())).await?;
+                request.step = Some(Step::Retire(String::new()));
+                self.call(node_id, request).await?;
             }
         }
         self.calls += 1;
         Ok(())
     }
 
-    async fn call(&mut self, node_id: u64, step: Step) -> Result<RotateAuthorityResponse, String> {
-        let authority = self.authority.certificate_pem().to_owned();
-        let request = RotateAuthorityRequest { authority, step: Some(step) };
+    /// Decides who receives the new key: the coordinator, and the members that prove the old one.
+    fn receives_key(&self, node_id: u64, proof: &[u8]) -> bool {
+        node_id == self.node.config.identity.node_id
+            || self.node.is_key_proven(node_id, self.authority.certificate_pem(), proof)
+    }
+
+    async fn call(
+        &mut self,
+        node_id: u64,
+        request: RotateAuthorityRequest,
+    ) -> Result<RotateAuthorityResponse, String> {
         let address = self.node.registry.dial_address(node_id, "");
         self.recipients.insert((node_id, address.clone()));
         if node_id == self.node.config.identity.node_id {

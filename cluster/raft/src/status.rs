@@ -196,6 +196,7 @@ impl RaftNode {
         // If the membership changed in between, omit its index so that peers draw no conclusions
         // from the member list.
         let is_unchanged = self.members_index() == members_index;
+        let certificates = self.certificates.as_ref();
         peer::StatusResponse {
             node_id: self.config.identity.node_id,
             command_format: COMMAND_FORMAT,
@@ -218,10 +219,13 @@ impl RaftNode {
             links: Some(self.links()),
             instance: self.config.instance,
             uptime_ms: u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX),
-            certificate_from_ms: self
-                .certificates
-                .as_ref()
-                .map_or(0, |certificates| certificates.node_from_ms()),
+            certificate_from_ms: certificates.map_or(0, |it| it.lineage_from_ms()),
+            is_certificate_renewed: certificates
+                .is_some_and(|it| it.lineage_from_ms() != it.node_from_ms()),
+            certificate_problem: certificates
+                .and_then(|it| it.reload_problem().or_else(|| it.ignored_problem()))
+                .unwrap_or_default(),
+            rotation_consent: self.consent_message(),
         }
     }
 

@@ -13,7 +13,9 @@ use rcgen::{
 use time::{Duration, OffsetDateTime};
 
 use super::error::CertificateError;
-use super::name::PeerName;
+use super::name::{PeerName, is_reserved, lineage_name};
+use super::proof::AuthorityKey;
+use super::store::parse_all;
 use super::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY, NODE_CERTIFICATE, NODE_KEY};
 
 /// Certificates are backdated by this much to allow for clock skew.
@@ -144,7 +146,7 @@ impl CertificateAuthority {
     ///
     /// # Errors
     ///
-    /// Fails if the files cannot be read or do not belong to a cluster CA.
+    /// Fails if the files cannot be read or do not belong to the same cluster CA.
     pub fn load(directory: &Path) -> Result<Self, CertificateError> {
         let path = directory.join(AUTHORITY_CERTIFICATE);
         let certificate =
@@ -152,12 +154,18 @@ impl CertificateAuthority {
         let key_path = directory.join(AUTHORITY_KEY);
         let key =
             fs::read_to_string(&key_path).map_err(CertificateError::file("read", &key_path))?;
-        let pair = KeyPair::from_pem(&key).map_err(CertificateError::generate("the CA key"))?;
+        let pair = KeyPair::from_pem(&key);
+        let pair =
+            AuthorityKey(pair.map_err(|error| CertificateError::unusable(&key_path, error))?);
         let cluster_id = cluster_of(&certificate).ok_or_else(|| CertificateError::Unusable {
             path: path.clone(),
             problem: "not a cluster CA certificate".to_owned(),
         })?;
-        let issuer = Issuer::from_ca_cert_pem(&certificate, pair)
+        if !pair.belongs_to(&parse_all(&path, certificate.as_bytes())?) {
+            let problem = "not the key of the CA in `ca.pem`: replace or delete it";
+            return Err(CertificateError::unusable(key_path, problem));
+        }
+        let issuer = Issuer::from_ca_cert_pem(&certificate, pair.0)
             .map_err(CertificateError::generate("the CA"))?;
         Ok(Self { cluster_id, certificate, key, issuer })
     }
@@ -212,7 +220,7 @@ impl CertificateAuthority {
         now_ms: u64,
     ) -> Result<(), CertificateError> {
         let key = NodeKey::generate()?;
-        let created = self.sign(node_id, &key.0, options, now_ms)?;
+        let created = self.sign(node_id, &key.0, options, None, now_ms)?;
         key.install(directory, &created, &self.certificate, None)
     }
 
@@ -221,7 +229,8 @@ impl CertificateAuthority {
         write(&directory.join(AUTHORITY_KEY), self.key.as_bytes(), 0o600)
     }
 
-    /// Signs a certificate for a key that the node generated itself, and returns it as PEM.
+    /// Signs a certificate for a key that the node generated itself, and returns it as PEM. It
+    /// starts a new lineage.
     ///
     /// `public_key` is DER-encoded, and `dns_names` are the additional names of the node's previous
     /// certificate.
@@ -236,10 +245,22 @@ impl CertificateAuthority {
         dns_names: Vec<String>,
         now_ms: u64,
     ) -> Result<String, CertificateError> {
+        self.renew_in_lineage(node_id, public_key, dns_names, None, now_ms)
+    }
+
+    /// Like [`renew`](Self::renew), but continues the lineage that began at `lineage_from_ms`.
+    pub(crate) fn renew_in_lineage(
+        &self,
+        node_id: u64,
+        public_key: &[u8],
+        dns_names: Vec<String>,
+        lineage_from_ms: Option<u64>,
+        now_ms: u64,
+    ) -> Result<String, CertificateError> {
         let options = CertificateOptions { dns_names, ..CertificateOptions::default() };
         let key = SubjectPublicKeyInfo::from_der(public_key);
         let key = key.map_err(CertificateError::generate("the node certificate"))?;
-        self.sign(node_id, &key, &options, now_ms)
+        self.sign(node_id, &key, &options, lineage_from_ms, now_ms)
     }
 
     fn sign(
@@ -247,13 +268,13 @@ impl CertificateAuthority {
         node_id: u64,
         key: &impl PublicKeyData,
         options: &CertificateOptions,
+        lineage_from_ms: Option<u64>,
         now_ms: u64,
     ) -> Result<String, CertificateError> {
         let name = PeerName { cluster_id: self.cluster_id, node_id }.to_string();
-        let mut names = vec![name.clone(), PeerName::any_node(self.cluster_id)];
-        let extra = options.dns_names.iter().filter(|other| !names.contains(other));
-        let extra: Vec<_> = extra.cloned().collect();
-        names.extend(extra);
+        let mut names = vec![name, PeerName::any_node(self.cluster_id)];
+        names.extend(lineage_from_ms.map(lineage_name));
+        names.extend(options.dns_names.iter().filter(|name| !is_reserved(name)).cloned());
         let mut params = CertificateParams::new(names)
             .map_err(CertificateError::generate("the node certificate"))?;
         params.distinguished_name = common_name(format!("raftpool node {node_id}"));
@@ -387,5 +408,27 @@ mod tests {
             assert_eq!(mode & 0o777, 0o600, "{}", key.display());
         }
         assert!(!node.join(AUTHORITY_KEY).exists());
+
+        CertificateAuthority::generate([3; 16], NOW_MS).unwrap().share_key(path).unwrap();
+        let mixed = CertificateAuthority::load(path).err().unwrap();
+        assert!(mixed.to_string().contains("ca.key: not the key of the CA"), "{mixed}");
+    }
+
+    #[test]
+    fn node_cannot_choose_a_name_in_the_clusters_domain() {
+        let authority = CertificateAuthority::generate([3; 16], NOW_MS).unwrap();
+        let other = PeerName { cluster_id: [3; 16], node_id: 2 }.to_string();
+        let names = vec![
+            other.to_uppercase(),
+            other.replace("node-2", "*"),
+            lineage_name(u64::MAX),
+            "pool.example".to_owned(),
+        ];
+        let key = NodeKey::generate().unwrap().public_key();
+        let signed = authority.renew(7, &key, names, NOW_MS).unwrap();
+        let (_, pem) = x509_parser::pem::parse_x509_pem(signed.as_bytes()).unwrap();
+        let certificate = pem.parse_x509().unwrap();
+        let names = certificate.subject_alternative_name().unwrap().unwrap();
+        assert_eq!(names.value.general_names.len(), 3, "its own, any node's and pool.example");
     }
 }

@@ -21,7 +21,7 @@ pub enum CertificateError {
     AuthorityExists { path: PathBuf },
     /// Some members may already reject the old CA, and a holder of its key must not obtain a
     /// certificate from the new one, so neither may sign.
-    #[error("a CA rotation is unfinished: run `raftpool cluster ca rotate`")]
+    #[error("a CA rotation is unfinished: run `raftpool cluster ca rotate CONFIG`")]
     Rotating,
     /// A key or certificate could not be generated.
     #[error("cannot generate {what}")]
@@ -33,6 +33,10 @@ pub enum CertificateError {
     /// A file has invalid contents.
     #[error("{}: {problem}", path.display())]
     Unusable { path: PathBuf, problem: String },
+    /// A file that a rotation has stored is unusable. The provisioned files cannot stand in for it,
+    /// because the other members reject them.
+    #[error("{problem}; {remedy}")]
+    Damaged { problem: String, remedy: String },
     /// The certificate belongs to another node or cluster.
     #[error(
         "{} is for node {found_node} of cluster {found_cluster}, but this is node {node} of \

@@ -8,6 +8,7 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 const DOMAIN: &str = "raftpool.internal";
+const LINEAGE_PREFIX: &str = "since-";
 
 /// The node and cluster that a certificate identifies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -53,7 +54,7 @@ impl PeerName {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct PeerCertificate {
     pub(crate) name: PeerName,
-    /// Start of validity, in milliseconds since the Unix epoch.
+    /// Start of the certificate's lineage, in milliseconds since the Unix epoch.
     pub(crate) from_ms: u64,
 }
 
@@ -64,7 +65,7 @@ impl PeerCertificate {
         let (_, certificate) = X509Certificate::from_der(certificates?.first()?).ok()?;
         Some(Self {
             name: PeerName::from_certificate(&certificate)?,
-            from_ms: valid_from_ms(&certificate),
+            from_ms: lineage_from_ms(&certificate),
         })
     }
 }
@@ -81,7 +82,7 @@ pub(crate) fn extra_names(certificate: &CertificateDer<'_>) -> Vec<String> {
     let mut extra = Vec::new();
     for name in &names.value.general_names {
         match name {
-            GeneralName::DNSName(name) if !name.ends_with(DOMAIN) => {
+            GeneralName::DNSName(name) if !is_reserved(name) => {
                 extra.push((*name).to_owned());
             }
             GeneralName::IPAddress(bytes) => extra.extend(address_text(bytes)),
@@ -103,6 +104,31 @@ fn address_text(bytes: &[u8]) -> Option<String> {
 pub(super) fn valid_from_ms(certificate: &X509Certificate<'_>) -> u64 {
     let seconds = certificate.validity().not_before.timestamp();
     u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000)
+}
+
+/// Returns whether only the CA may choose this name. TLS ignores case and accepts wildcards, so any
+/// name in the domain could pass for another node's.
+pub(super) fn is_reserved(name: &str) -> bool {
+    name.trim_end_matches('.').to_ascii_lowercase().ends_with(DOMAIN)
+}
+
+/// Returns the name with which a renewed certificate records the start of its lineage.
+pub(super) fn lineage_name(from_ms: u64) -> String {
+    format!("{LINEAGE_PREFIX}{from_ms}.{DOMAIN}")
+}
+
+/// Returns the start of a certificate's lineage, which is its own start unless it was renewed.
+pub(super) fn lineage_from_ms(certificate: &X509Certificate<'_>) -> u64 {
+    let names = certificate.subject_alternative_name().ok().flatten();
+    let names = names.iter().flat_map(|names| &names.value.general_names);
+    let recorded = names.filter_map(|name| match name {
+        GeneralName::DNSName(name) => {
+            let time = name.strip_prefix(LINEAGE_PREFIX)?.strip_suffix(DOMAIN)?;
+            time.strip_suffix('.')?.parse::<u64>().ok()
+        }
+        _ => None,
+    });
+    recorded.min().unwrap_or_else(|| valid_from_ms(certificate))
 }
 
 impl fmt::Display for PeerName {

@@ -1,30 +1,28 @@
 //! Loads a node's certificates, and reloads them when the files change.
 
-use std::fs;
-use std::hash::{DefaultHasher, Hasher};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fs, io};
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use parking_lot::Mutex;
 use raftpool_base::pem::normalize_pem;
 use raftpool_ledger::Clock;
 use tokio::sync::Notify;
+use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use tokio_rustls::rustls::{ClientConfig, ServerConfig};
+use tokio_rustls::rustls::{self, ClientConfig, ServerConfig};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::error::CertificateError;
-use super::name::{PeerCertificate, PeerName, extra_names, valid_from_ms};
+use super::name::{PeerCertificate, PeerName, extra_names, lineage_from_ms, valid_from_ms};
 use super::pinned::enrollment_server_config;
+use super::proof::AuthorityKey;
+use super::source::{Credentials, Fingerprint, Source};
 use super::tls::tls_configs;
-use super::trust::{ROTATED, Trust};
-use super::{
-    AUTHORITY_CERTIFICATE, AUTHORITY_KEY, CertificateAuthority, NODE_CERTIFICATE, NODE_KEY,
-    RENEWED, authority,
-};
+use super::trust::Trust;
+use super::{CertificateAuthority, NODE_CERTIFICATE, RENEWED, authority};
 use crate::Identity;
 use crate::monitor::every;
 
@@ -44,15 +42,6 @@ pub struct CertificateStore {
     reloaded: Notify,
 }
 
-/// The locations of the certificate files.
-struct Source {
-    /// The directory that operators provision.
-    directory: PathBuf,
-    /// Has the renewed certificate and the rotated CA, if any.
-    data_directory: Option<PathBuf>,
-    clock: Option<Arc<dyn Clock>>,
-}
-
 /// One loaded set of certificates.
 pub(crate) struct Material {
     /// Incremented on every reload.
@@ -63,17 +52,13 @@ pub(crate) struct Material {
     pub(crate) client: Arc<ClientConfig>,
     pub(crate) trust: Trust,
     node_from_ms: u64,
+    lineage_from_ms: u64,
     node_expires_at_ms: u64,
     authority_expires_at_ms: u64,
     dns_names: Vec<String>,
+    ignored_problem: Option<String>,
     fingerprint: Fingerprint,
 }
-
-/// Hashes of the files' contents.
-///
-/// Modification time and size cannot detect a replacement: a renewed certificate has the same
-/// length as the old one, and timestamps can be coarse or fixed by the deployment tool.
-type Fingerprint = Vec<Option<u64>>;
 
 /// Returns the name in the node certificate in `directory`.
 ///
@@ -132,6 +117,16 @@ impl CertificateStore {
         self.reload_problem.load().as_deref().cloned()
     }
 
+    /// Describes a certificate that was provisioned after a rotation, but that no trusted CA signed.
+    pub fn ignored_problem(&self) -> Option<String> {
+        self.current.load().ignored_problem.clone()
+    }
+
+    /// Returns whether a rotation has replaced `authority`.
+    pub fn has_retired(&self, authority: &CertificateAuthority) -> bool {
+        self.current.load().trust.has_retired(authority.fingerprint())
+    }
+
     /// Loads the CA that signs certificates, or returns `None` if this node does not hold its key.
     /// `configured` is the directory in which the operator keeps it.
     ///
@@ -154,12 +149,15 @@ impl CertificateStore {
         directory.as_deref().map(CertificateAuthority::load).transpose()
     }
 
-    /// Returns whether the node's own directories have the key of this CA or an earlier one.
-    pub(crate) fn has_authority_key(&self) -> bool {
-        self.source.rotated_authority().or(self.source.provisioned_authority()).is_some()
+    /// Returns the newest key that this node has of a trusted CA, also during a rotation.
+    pub(crate) fn authority_key(&self, configured: Option<&Path>) -> Option<AuthorityKey> {
+        let trust = &self.current().trust;
+        let rotated = self.source.rotated_authority();
+        let directories = [rotated.as_deref(), configured, Some(self.source.directory.as_path())];
+        directories.into_iter().flatten().find_map(|it| AuthorityKey::read_trusted(it, trust))
     }
 
-    /// Returns the start of a PEM certificate's validity, if it is trusted and valid at `now_ms`.
+    /// Returns the start of a PEM certificate's lineage, if it is trusted and valid at `now_ms`.
     pub(crate) fn verify(&self, certificate: &str, now_ms: u64) -> Option<u64> {
         let chain = [CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?];
         self.current().trust.issuer_at(&chain, now_ms)?;
@@ -206,6 +204,11 @@ impl CertificateStore {
     /// Returns the start of the node certificate's validity, in milliseconds since the Unix epoch.
     pub fn node_from_ms(&self) -> u64 {
         self.current.load().node_from_ms
+    }
+
+    /// Returns the start of the node certificate's lineage, in milliseconds since the Unix epoch.
+    pub(crate) fn lineage_from_ms(&self) -> u64 {
+        self.current.load().lineage_from_ms
     }
 
     /// Returns the node certificate's additional names, which are for use by other programs.
@@ -277,6 +280,23 @@ impl CertificateStore {
 }
 
 impl Material {
+    /// Adds the file and a remedy to the error of a handshake with a peer that has another CA.
+    /// Neither node can tell which of them is out of date.
+    pub(crate) fn explain_handshake(&self, error: io::Error) -> io::Error {
+        use rustls::CertificateError::{BadSignature, UnknownIssuer};
+        match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
+            Some(rustls::Error::InvalidCertificate(BadSignature | UnknownIssuer)) => {
+                io::Error::other(format!(
+                    "its certificate is not signed by a CA in {}; if either node has missed a CA \
+                     rotation, as after a rollback of its disk, run `raftpool cluster issue` for \
+                     that node with the current CA (see `raftpool help CertificateFaulty`)",
+                    self.trust.path.display()
+                ))
+            }
+            _ => error,
+        }
+    }
+
     fn read(
         source: &Source,
         identity: Identity,
@@ -285,25 +305,11 @@ impl Material {
         // Hash the files before reading them, so that the next poll detects a change in between.
         let fingerprint = source.fingerprint();
         let directory = &source.directory;
-        let read = |name: &str| {
-            let path = directory.join(name);
-            let bytes = fs::read(&path).map_err(CertificateError::file("read", &path))?;
-            Ok::<_, CertificateError>((path, bytes))
-        };
-        let (certificate_path, certificates) = read(NODE_CERTIFICATE)?;
-        let (key_path, key) = read(NODE_KEY)?;
-        let trust = Trust::read(directory, source.data_directory.as_deref())?;
-
-        let mut chain = parse_all(&certificate_path, &certificates)?;
+        let trust = source.trust(identity)?;
+        let (credentials, ignored_problem) = source.credentials(identity, &trust)?;
+        let Credentials { path, chain, key: private_key, .. } = credentials;
         let trusted = trust.authorities.clone();
-        let provisioned = x509(&certificate_path, &chain[0])?;
-        check_name(&certificate_path, &provisioned, identity)?;
-        let mut private_key = PrivateKeyDer::from_pem_slice(&key)
-            .map_err(|error| CertificateError::unusable(key_path, error))?;
-        if let Some(renewed) = source.renewed(identity, &chain, &trust) {
-            (chain, private_key) = renewed;
-        }
-        let node = x509(&certificate_path, &chain[0])?;
+        let node = x509(&path, &chain[0])?;
         let mut authority_expires_at_ms = u64::MAX;
         for authority in &trusted {
             let expires = expires_at_ms(&x509(&trust.path, authority)?);
@@ -322,15 +328,17 @@ impl Material {
             client: Arc::new(client),
             trust,
             node_from_ms: valid_from_ms(&node),
+            lineage_from_ms: lineage_from_ms(&node),
             node_expires_at_ms,
             authority_expires_at_ms,
             dns_names: extra_names(&chain[0]),
+            ignored_problem,
             fingerprint,
         })
     }
 }
 
-fn check_name(
+pub(super) fn check_name(
     path: &Path,
     certificate: &X509Certificate<'_>,
     identity: Identity,
@@ -367,7 +375,10 @@ pub(super) fn parse_all(
     }
 }
 
-fn x509<'a>(path: &Path, der: &'a [u8]) -> Result<X509Certificate<'a>, CertificateError> {
+pub(super) fn x509<'a>(
+    path: &Path,
+    der: &'a [u8],
+) -> Result<X509Certificate<'a>, CertificateError> {
     let parsed = X509Certificate::from_der(der);
     let (_, certificate) = parsed.map_err(|error| CertificateError::unusable(path, error))?;
     Ok(certificate)
@@ -378,61 +389,12 @@ fn expires_at_ms(certificate: &X509Certificate<'_>) -> u64 {
     u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000)
 }
 
-impl Source {
-    fn fingerprint(&self) -> Fingerprint {
-        let provisioned = [NODE_CERTIFICATE, NODE_KEY, AUTHORITY_CERTIFICATE];
-        let mut paths = Vec::from(provisioned.map(|name| self.directory.join(name)));
-        if let Some(data_directory) = &self.data_directory {
-            paths.push(data_directory.join(RENEWED));
-            paths.extend(Trust::files(data_directory));
-        }
-        let hash = |path| {
-            let mut hasher = DefaultHasher::new();
-            hasher.write(&fs::read(path).ok()?);
-            Some(hasher.finish())
-        };
-        paths.into_iter().map(hash).collect()
-    }
-
-    fn provisioned_authority(&self) -> Option<PathBuf> {
-        self.directory.join(AUTHORITY_KEY).exists().then(|| self.directory.clone())
-    }
-
-    fn rotated_authority(&self) -> Option<PathBuf> {
-        let directory = self.data_directory.as_ref()?.join(ROTATED);
-        directory.join(AUTHORITY_KEY).exists().then_some(directory)
-    }
-
-    /// Returns the renewed certificate and its key if it is newer than the provisioned one and
-    /// signed by a trusted CA. After a rotation, the one from the newer CA counts as newer.
-    fn renewed(
-        &self,
-        identity: Identity,
-        provisioned: &[CertificateDer<'_>],
-        trust: &Trust,
-    ) -> Option<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)> {
-        let path = &self.data_directory.as_ref()?.join(RENEWED);
-        let pem = fs::read(path).ok()?;
-        let chain = parse_all(path, &pem).ok()?;
-        let key = PrivateKeyDer::from_pem_slice(&pem).ok()?;
-        let certificate = x509(path, &chain[0]).ok()?;
-        check_name(path, &certificate, identity).ok()?;
-        let issuer = Some(trust.issuer_of(&chain)?);
-        let provisioned_issuer = trust.issuer_of(provisioned);
-        let is_newer = if trust.is_rotated() && issuer != provisioned_issuer {
-            issuer > provisioned_issuer
-        } else {
-            valid_from_ms(&certificate) > valid_from_ms(&x509(path, &provisioned[0]).ok()?)
-        };
-        is_newer.then_some((chain, key))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use raftpool_base::time::DAY_MS;
 
     use super::*;
+    use crate::certificates::{AUTHORITY_CERTIFICATE, NODE_KEY};
 
     const NOW_MS: u64 = 1_800_000_000_000;
     const IDENTITY: Identity = Identity { cluster_id: [3; 16], node_id: 7 };
@@ -448,7 +410,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path();
         let missing = CertificateStore::open(path, IDENTITY).err().unwrap();
-        assert!(missing.to_string().contains("node.pem"), "{missing}");
+        assert!(missing.to_string().contains("ca.pem"), "{missing}");
         issue(path, [3; 16], 8);
         let other = CertificateStore::open(path, IDENTITY).err().unwrap();
         assert!(other.to_string().contains("is for node 8"), "{other}");

@@ -15,22 +15,24 @@ use tokio_rustls::rustls::RootCertStore;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::{CertificateDer, UnixTime};
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
+use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::authority::{create_directory, remove, write};
 use super::error::CertificateError;
-use super::name::PeerCertificate;
+use super::name::valid_from_ms;
 use super::pinned::fingerprint;
 use super::store::parse_all;
 use super::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY};
 
 /// The directory of the rotated CA, in the data directory.
 pub(super) const ROTATED: &str = "ca";
-/// The fingerprints of all CAs that rotations have seen, one per line.
+/// The fingerprints of all CAs that rotations have seen, one per line, and then their checksum.
 const HISTORY: &str = "history";
+const CHECKSUM_PREFIX: &str = "crc32c ";
 
 pub(crate) struct Trust {
     /// The file in effect.
-    pub(super) path: PathBuf,
+    pub(crate) path: PathBuf,
     pub(crate) pem: String,
     /// After a rotation, the oldest is first.
     pub(super) authorities: Vec<CertificateDer<'static>>,
@@ -39,26 +41,29 @@ pub(crate) struct Trust {
 }
 
 impl Trust {
-    pub(super) fn read(
-        provisioned: &Path,
-        data_directory: Option<&Path>,
-    ) -> Result<Self, CertificateError> {
-        let provisioned = Self::read_directory(provisioned)?;
-        let Some(rotated) = data_directory.map(|data| data.join(ROTATED)) else {
-            return Ok(provisioned);
+    /// Returns the rotated CAs if they override these provisioned ones, and otherwise these.
+    pub(super) fn or_rotated(self, data_directory: &Path) -> Result<Self, CertificateError> {
+        let directory = data_directory.join(ROTATED);
+        let path = directory.join(HISTORY);
+        let history = match fs::read(&path) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(self),
+            bytes => bytes.map_err(CertificateError::file("read", &path))?,
         };
-        let path = rotated.join(HISTORY);
-        let history = match fs::read_to_string(&path) {
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(provisioned),
-            history => history.map_err(CertificateError::file("read", path))?,
-        };
-        if !provisioned.authorities.iter().any(|it| history.contains(&history_line(it))) {
-            return Ok(provisioned);
+        let history = parse_history(&history);
+        let history = history.ok_or_else(|| CertificateError::unusable(&path, "is damaged"))?;
+        let is_seen = |authority: &CertificateDer<'_>| history.contains(&history_line(authority));
+        if !self.authorities.iter().any(is_seen) {
+            return Ok(self);
         }
-        Ok(Self { history, ..Self::read_directory(&rotated)? })
+        let rotated = Self::read(&directory)?;
+        if !rotated.authorities.iter().all(is_seen) {
+            let problem = format!("is damaged, or does not match {}", path.display());
+            return Err(CertificateError::unusable(rotated.path, problem));
+        }
+        Ok(Self { history, ..rotated })
     }
 
-    fn read_directory(directory: &Path) -> Result<Self, CertificateError> {
+    pub(super) fn read(directory: &Path) -> Result<Self, CertificateError> {
         let path = directory.join(AUTHORITY_CERTIFICATE);
         let bytes = fs::read(&path).map_err(CertificateError::file("read", &path))?;
         Ok(Self {
@@ -77,10 +82,16 @@ impl Trust {
         self.is_rotated() && self.authorities.len() > 1
     }
 
+    /// Returns whether a rotation has replaced the CA with this fingerprint.
+    pub(super) fn has_retired(&self, authority: [u8; 32]) -> bool {
+        self.history.contains(&hex::encode(authority))
+            && !self.authorities.iter().any(|trusted| fingerprint(trusted) == authority)
+    }
+
     /// Returns the position of the CA that signed a node's certificate, even if it has expired.
     pub(super) fn issuer_of(&self, chain: &[CertificateDer<'_>]) -> Option<usize> {
-        let from_ms = PeerCertificate::from_chain(Some(chain))?.from_ms;
-        self.issuer_at(chain, from_ms)
+        let (_, certificate) = X509Certificate::from_der(chain.first()?).ok()?;
+        self.issuer_at(chain, valid_from_ms(&certificate))
     }
 
     /// Returns the position of the CA that signed a certificate, if that is valid at `time_ms`.
@@ -112,27 +123,37 @@ impl Trust {
         create_directory(&directory)?;
         durable::sync_parent_if_readable(&directory)
             .map_err(|step| CertificateError::file(step.action, &step.path)(step.source))?;
-        write(&path, pem.as_bytes(), 0o644)?;
-        // Last, because it puts the directory into effect.
-        write(&directory.join(HISTORY), history.as_bytes(), 0o644)
+        history.push_str(&checksum_line(&history));
+        let mut files = [(path, pem), (directory.join(HISTORY), history)];
+        // The history puts the directory into effect, and must from then on list all of its CAs.
+        if self.is_rotated() {
+            files.reverse();
+        }
+        files.iter().try_for_each(|(path, text)| write(path, text.as_bytes(), 0o644))
+    }
+
+    /// Stores the key of a CA that [`store_with`](Self::store_with) has added, or removes the key.
+    pub(crate) fn store_key(
+        data_directory: &Path,
+        key: Option<&str>,
+    ) -> Result<(), CertificateError> {
+        let path = data_directory.join(ROTATED).join(AUTHORITY_KEY);
+        match key {
+            Some(key) => write(&path, key.as_bytes(), 0o600),
+            None => remove(&path),
+        }
     }
 
     /// Stores only `authority`, which [`store_with`](Self::store_with) has added.
     pub(crate) fn store_only(
         data_directory: &Path,
         authority: &str,
-        key: Option<&str>,
     ) -> Result<(), CertificateError> {
-        let directory = data_directory.join(ROTATED);
-        match key {
-            Some(key) => write(&directory.join(AUTHORITY_KEY), key.as_bytes(), 0o600)?,
-            None => remove(&directory.join(AUTHORITY_KEY))?,
-        }
-        // Last, because it ends the rotation, after which the key is used.
-        write(&directory.join(AUTHORITY_CERTIFICATE), authority.as_bytes(), 0o644)
+        let path = data_directory.join(ROTATED).join(AUTHORITY_CERTIFICATE);
+        write(&path, authority.as_bytes(), 0o644)
     }
 
-    /// Returns the files in the data directory on which [`read`](Self::read) depends.
+    /// Returns the files in the data directory on which [`or_rotated`](Self::or_rotated) depends.
     pub(super) fn files(data_directory: &Path) -> [PathBuf; 2] {
         [AUTHORITY_CERTIFICATE, HISTORY].map(|name| data_directory.join(ROTATED).join(name))
     }
@@ -140,4 +161,19 @@ impl Trust {
 
 fn history_line(authority: &CertificateDer<'_>) -> String {
     format!("{}\n", hex::encode(fingerprint(authority)))
+}
+
+fn checksum_line(history: &str) -> String {
+    format!("{CHECKSUM_PREFIX}{:08x}\n", crc32c::crc32c(history.as_bytes()))
+}
+
+/// Returns the lines of fingerprints, unless they are damaged. Release 0.5.0 wrote no checksum.
+fn parse_history(bytes: &[u8]) -> Option<String> {
+    let text = str::from_utf8(bytes).ok()?;
+    let (history, checksum) = text.split_at(text.find(CHECKSUM_PREFIX).unwrap_or(text.len()));
+    let is_fingerprint = |line: &str| hex::decode(line).is_ok_and(|bytes| bytes.len() == 32);
+    let is_intact = history.ends_with('\n')
+        && history.lines().all(is_fingerprint)
+        && (checksum.is_empty() || checksum == checksum_line(history));
+    is_intact.then(|| history.to_owned())
 }

@@ -340,7 +340,8 @@ impl Channels {
                 } else {
                     material.client.clone()
                 });
-                let stream = tls.connect(server, stream).await?;
+                let stream = tls.connect(server, stream).await;
+                let stream = stream.map_err(|error| material.explain_handshake(error))?;
                 let chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
                 let certificate = PeerCertificate::from_chain(Some(&chain));
                 let certificate = certificate.ok_or("its certificate does not identify a node")?;

@@ -24,7 +24,7 @@ pub(crate) struct Caller {
     pub(crate) node_id: u64,
     /// Whether the request names a specific target node.
     pub(crate) has_target: bool,
-    /// Start of the validity of the caller's certificate.
+    /// Start of the lineage of the caller's certificate.
     pub(crate) certificate_from_ms: u64,
     /// The caller's process instance, or 0 if it sent none.
     pub(crate) instance: u64,

@@ -294,7 +294,8 @@ impl Peer for Service {
                 let names = request.extensions().get::<PeerInfo>();
                 let names = names.map_or_else(Vec::new, |guest| guest.dns_names.to_vec());
                 let key = &request.get_ref().public_key;
-                match node.sign_certificate(caller.node_id, key, names) {
+                match node.sign_certificate(caller.node_id, key, names, caller.certificate_from_ms)
+                {
                     Ok(certificate) => Renewed::Certificate(certificate),
                     Err(reason) => Renewed::Refused(reason),
                 }

@@ -113,8 +113,9 @@ pub(crate) enum ClusterCommand {
     /// Revoke a node's certificates that are older than its current one
     ///
     /// Use this when a member's disk, backup or key may be compromised: issue a new certificate,
-    /// install it, wait a few seconds, and then revoke the older ones. Certificates of a removed
-    /// node are rejected automatically from the moment it is removed.
+    /// install it, wait a few seconds, and then revoke the older ones. This also revokes those
+    /// that were renewed from them. Certificates of a removed node are rejected automatically from
+    /// the moment it is removed.
     Revoke(RevokeArgs),
     /// Enable the new version's features after every node is upgraded
     ///

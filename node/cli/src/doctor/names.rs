@@ -74,10 +74,11 @@ fn node_certificate_expiry(directory: &Path, data: &Path, node_id: u64) -> Resul
         let name = certified_name(directory)?;
         let identity = Identity { cluster_id: name.cluster_id, node_id };
         // Fails if the certificate was issued to another node, and names that node.
-        let store = CertificateStore::open_renewed(directory, data, identity, None)?;
-        Ok(store.node_expires_at_ms().min(store.authority_expires_at_ms()))
+        CertificateStore::open_renewed(directory, data, identity, None)
     };
-    read().map_err(error_chain)
+    let store = read().map_err(error_chain)?;
+    let expires_at_ms = store.node_expires_at_ms().min(store.authority_expires_at_ms());
+    store.ignored_problem().map_or(Ok(expires_at_ms), Err)
 }
 
 fn check_expiry(key: &str, expires_at_ms: Result<u64, String>) -> Finding {

@@ -1,6 +1,7 @@
 //! Cluster administration: collects status reports, handles peer requests and changes the
 //! membership.
 
+mod certificates;
 mod connections;
 mod describe;
 mod invitations;
@@ -179,7 +180,8 @@ impl ClusterAdmin {
                 self.invite(invite, author).await
             }
             MemberChange::CancelInvitation { id, reason } => self.cancel(&id, reason, author).await,
-            MemberChange::RotateCa => self.rotate_authority(&author).await,
+            MemberChange::RotateCa { ca_key } => self.rotate_authority(ca_key, &author).await,
+            MemberChange::AllowRotation { node_id } => self.allow_rotation(node_id, &author).await,
             MemberChange::JoinStatus => self.join_status().await,
             MemberChange::Promote { node_ids, is_forced } => {
                 self.wait_for_catch_up(&node_ids).await;
@@ -198,13 +200,7 @@ impl ClusterAdmin {
                 self.raft.transfer(node_id).await?;
                 done(format!("node {node_id} is the leader"))
             }
-            MemberChange::Revoke { node_id } => {
-                self.raft.revoke(node_id).await?;
-                done(format!(
-                    "certificates of node {node_id} that are older than its current one are now \
-                     rejected"
-                ))
-            }
+            MemberChange::Revoke { node_id } => self.revoke(node_id, &author).await,
             MemberChange::Finalize { is_check, reason } => {
                 self.finalize(is_check, &author, &reason).await
             }
@@ -223,22 +219,6 @@ impl ClusterAdmin {
         self.raft.remove(node_id, is_forced).await?;
         let outcome = if was_member { "was removed" } else { "is not a member" };
         Ok(MemberChangeStatus::Done(format!("node {node_id} {outcome}")))
-    }
-
-    async fn rotate_authority(&self, author: &str) -> Result<MemberChangeStatus, ChangeError> {
-        self.require_quorum().await?;
-        self.raft.check_rotation().await?;
-        // Before, so that no node joins meanwhile, and after, because until then a holder of the old
-        // key can create invitations.
-        self.cancel_all(author).await?;
-        let recipients = self.raft.rotate_authority().await?;
-        self.cancel_all(author).await?;
-        let lines = recipients.iter().map(|(id, address)| format!("\n- node {id} at {address}"));
-        Ok(MemberChangeStatus::Done(format!(
-            "rotated the CA: the old CA's certificates and invitations are now rejected\n\
-             These nodes received the new CA; if one is not yours, remove it and rotate again:{}",
-            lines.collect::<String>()
-        )))
     }
 
     /// Catches up with the leader, or explains why that is impossible.

@@ -193,7 +193,7 @@ impl Reporter {
             (AlarmKind::DryRunFailed, status.failed_dry_run),
             (AlarmKind::NotificationsFailing, channels.and_then(|it| it.failing(now_ms))),
             (AlarmKind::CertificateExpired, expired),
-            (AlarmKind::CertificateReload, reload),
+            (AlarmKind::CertificateReload, reload.or_else(|| self.raft.ignored_certificate())),
             (AlarmKind::CaKey, self.raft.authority_problem()),
             (AlarmKind::Stopped, status.stopped),
             (AlarmKind::Damaged, status.damage),

@@ -129,7 +129,7 @@ impl TestCluster {
 pub struct TestClient(pub Channels);
 
 impl TestClient {
-    fn new(directory: &Path, id: u64) -> Self {
+    pub fn new(directory: &Path, id: u64) -> Self {
         let store = Arc::new(CertificateStore::open(directory, identity(id)).unwrap());
         let registry = Arc::default();
         let dialer = Dialer::new(None).unwrap();

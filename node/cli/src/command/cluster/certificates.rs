@@ -1,11 +1,13 @@
 //! `raftpool cluster ca` and `raftpool cluster issue`
 
+use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::{Args, Subcommand};
-use raftpool_api::dto::cluster::MemberChange;
-use raftpool_raft::{CertificateAuthority, CertificateOptions};
+use raftpool_api::dto::cluster::{MemberChange, PrivateKey};
+use raftpool_raft::certificates::{AUTHORITY_KEY, CertificateStore};
+use raftpool_raft::{CertificateAuthority, CertificateOptions, Identity, PeerName, certified_name};
 use raftpool_server::config::{Config, environment};
 use raftpool_server::formatting::pluralize;
 use raftpool_server::owner::Place;
@@ -32,11 +34,29 @@ pub(crate) enum AuthorityCommand {
     },
     /// Replace the CA and every node's certificate while the cluster runs
     ///
-    /// Run this on a voter, while every member is running. Afterwards, the old CA's key, its
-    /// certificates and all earlier invitations are useless. The new CA is stored in `ca` in each
-    /// node's data directory. This node and those that had the old key receive the new one. If the
-    /// command is interrupted, the cluster keeps working; repeat it on any voter.
-    Rotate(NodeArgs),
+    /// Run this on a voter, while every member is running. The voter needs the CA key or, if that
+    /// is lost, the consent of `allow-rotation`. Afterwards, the old CA's key, its certificates and
+    /// all earlier invitations are useless. The new CA is stored in `ca` in each node's data
+    /// directory. This node and those that had the old key receive the new one. If the command is
+    /// interrupted, the cluster keeps working; repeat it.
+    Rotate {
+        #[command(flatten)]
+        node: NodeArgs,
+        /// Directory with the current ca.key, if this node does not hold it
+        #[arg(long, value_name = "DIRECTORY")]
+        ca: Option<PathBuf>,
+    },
+    /// Allow another voter to rotate the CA once without its key
+    ///
+    /// Use this if the CA key is lost. The voter that rotates and those on which you run this must
+    /// be a majority of the voters. The consent is recorded in the audit log, and expires after ten
+    /// minutes or when this node restarts.
+    AllowRotation {
+        #[command(flatten)]
+        receiver: NodeArgs,
+        /// ID of the voter on which you will run `raftpool cluster ca rotate`
+        node: u32,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -65,8 +85,28 @@ pub(crate) struct IssueArgs {
 pub(super) async fn execute(command: &AuthorityCommand) -> anyhow::Result<()> {
     match command {
         AuthorityCommand::Init { directory, node } => create_authority(directory, node.as_deref()),
-        AuthorityCommand::Rotate(args) => change(&args.config, MemberChange::RotateCa).await,
+        AuthorityCommand::Rotate { node, ca } => rotate(&node.config, ca.as_deref()).await,
+        AuthorityCommand::AllowRotation { receiver, node } => {
+            change(&receiver.config, MemberChange::AllowRotation { node_id: (*node).into() }).await
+        }
     }
+}
+
+async fn rotate(config_file: &Path, authority: Option<&Path>) -> anyhow::Result<()> {
+    let read = |directory: &Path| {
+        let path = directory.join(AUTHORITY_KEY);
+        fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))
+    };
+    let ca_key = authority.map(read).transpose()?.map(PrivateKey);
+    change(config_file, MemberChange::RotateCa { ca_key }).await?;
+    if let Some(directory) = authority {
+        println!(
+            "The CA in {} is now useless. To keep the new key off this node, copy `ca` from its \
+             data directory, and delete {AUTHORITY_KEY} there.",
+            directory.display()
+        );
+    }
+    Ok(())
 }
 
 fn create_authority(directory: &Path, node: Option<&Path>) -> anyhow::Result<()> {
@@ -96,6 +136,13 @@ fn create_directory(path: &Path) -> anyhow::Result<Place> {
 
 pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<()> {
     let authority = CertificateAuthority::load(&args.ca)?;
+    let mut nodes = [&args.out, &args.ca].into_iter().filter_map(|it| node_provisioned_from(it));
+    ensure!(
+        !nodes.any(|node| node.has_retired(&authority)),
+        "the CA in {} was replaced by a rotation: use `ca` in the data directory of a member that \
+         has the current CA's key",
+        args.ca.display()
+    );
     let terms = CertificateOptions { dns_names: args.dns.clone(), days: args.days };
     let out = create_directory(&args.out)?;
     authority.issue_with(&out, args.node.into(), &terms, now_ms())?;
@@ -110,4 +157,22 @@ pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<()> {
         pluralize(args.days, "day")
     );
     Ok(())
+}
+
+/// Loads the certificates of the node whose `cluster.certificates` is `directory`, if its
+/// configuration file is beside that directory. Any other node reports a retired CA itself.
+fn node_provisioned_from(directory: &Path) -> Option<CertificateStore> {
+    let directory = directory.canonicalize().ok()?;
+    let PeerName { cluster_id, node_id } = certified_name(&directory).ok()?;
+    let files = fs::read_dir(directory.parent()?).ok()?.flatten().map(|entry| entry.path());
+    let is_config = |file: &PathBuf| file.extension().is_some_and(|it| it == "toml");
+    files.filter(is_config).find_map(|file| {
+        let config = Config::load_without_secrets(&file, environment().ok()?).ok()?;
+        if config.raw.cluster.as_ref()?.certificates.canonicalize().ok()? != directory {
+            return None;
+        }
+        let data = &config.raw.node.data_directory;
+        CertificateStore::open_renewed(&directory, data, Identity { cluster_id, node_id }, None)
+            .ok()
+    })
 }

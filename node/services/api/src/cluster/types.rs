@@ -356,7 +356,16 @@ pub enum MemberChange {
         reason: String,
     },
     /// Replaces the CA and every member's certificate, and cancels all invitations.
-    RotateCa,
+    RotateCa {
+        /// The current CA's key, for a node that does not hold it. It is not stored.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        ca_key: Option<PrivateKey>,
+    },
+    /// Gives the receiving node's consent to one rotation without the CA key.
+    AllowRotation {
+        /// The voter that may coordinate it.
+        node_id: u64,
+    },
     /// Reports how far the receiving node has joined, and changes nothing.
     JoinStatus,
     /// Promotes learners to voters.
@@ -412,7 +421,8 @@ impl MemberChange {
             Self::Add { .. } => "add",
             Self::Invite { .. } => "invite",
             Self::CancelInvitation { .. } => "cancel-invitation",
-            Self::RotateCa => "rotate-ca",
+            Self::RotateCa { .. } => "rotate-ca",
+            Self::AllowRotation { .. } => "allow-rotation",
             Self::JoinStatus => "join-status",
             Self::Promote { .. } => "promote",
             Self::Replace { .. } => "replace",
@@ -422,6 +432,16 @@ impl MemberChange {
             Self::Finalize { .. } => "finalize",
             Self::SetTime { .. } => "set-time",
         }
+    }
+}
+
+/// A private key as PEM. Changes are logged, so its `Debug` output omits it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PrivateKey(pub String);
+
+impl std::fmt::Debug for PrivateKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("PrivateKey")
     }
 }
 
