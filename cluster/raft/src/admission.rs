@@ -18,7 +18,7 @@ const BYTES_UNIT: usize = 1 << 10;
 /// Limits the proposals in flight. openraft's own queues are bounded only in messages, not in
 /// bytes.
 ///
-/// The limits apply to each coin separately, so that one coin's load cannot lock another out.
+/// The limits apply to each [`Source`] separately, so that one's load cannot lock another out.
 pub(crate) struct Admission {
     loads: Loads,
     commands_max: usize,
@@ -32,12 +32,25 @@ pub(crate) struct Admission {
 /// Capacity reserved for one proposal, released on drop.
 pub(crate) struct Permit {
     loads: Loads,
-    coin: CoinId,
+    source: Source,
     units: usize,
 }
 
-/// The load of each coin that has proposals in flight.
-type Loads = Arc<Mutex<BTreeMap<CoinId, Load>>>;
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Source {
+    Coin(CoinId),
+    /// Covers all coins, because such a node could invent them.
+    MiningNode(u64),
+}
+
+impl From<CoinId> for Source {
+    fn from(coin: CoinId) -> Self {
+        Self::Coin(coin)
+    }
+}
+
+/// The load of each source that has proposals in flight.
+type Loads = Arc<Mutex<BTreeMap<Source, Load>>>;
 
 #[derive(Default)]
 struct Load {
@@ -48,7 +61,7 @@ struct Load {
 impl Drop for Permit {
     fn drop(&mut self) {
         let mut loads = self.loads.lock();
-        if let Some(load) = loads.get_mut(&self.coin) {
+        if let Some(load) = loads.get_mut(&self.source) {
             load.commands -= 1;
             load.units -= self.units;
         }
@@ -69,11 +82,16 @@ impl Admission {
         }
     }
 
-    pub(crate) fn admit(&self, coin: CoinId, bytes: usize) -> Result<Permit, ChangeError> {
+    pub(crate) fn admit(
+        &self,
+        source: impl Into<Source>,
+        bytes: usize,
+    ) -> Result<Permit, ChangeError> {
+        let source = source.into();
         // A command that exceeds the whole limit is admitted if nothing else is in flight.
         let units = units_of(bytes).min(self.units_max);
         let mut loads = self.loads.lock();
-        let load = loads.entry(coin).or_default();
+        let load = loads.entry(source).or_default();
         if load.commands >= self.commands_max || units > self.units_max - load.units {
             return Err(ChangeError::Rejected(format!(
                 "overloaded: {} proposals of about {} KiB are waiting to be committed",
@@ -84,7 +102,7 @@ impl Admission {
         load.commands += 1;
         load.units += units;
         let loads = self.loads.clone();
-        Ok(Permit { loads, coin, units })
+        Ok(Permit { loads, source, units })
     }
 
     pub(crate) fn in_flight(&self) -> u64 {

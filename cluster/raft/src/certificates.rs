@@ -18,6 +18,7 @@ mod trust;
 
 mod name;
 mod pinned;
+mod self_signed;
 
 mod error;
 
@@ -27,6 +28,7 @@ pub use name::PeerName;
 pub(crate) use name::{PeerCertificate, extra_names};
 pub(crate) use pinned::pinned_client_config;
 pub(crate) use proof::{AuthorityKey, Claim};
+pub use self_signed::self_signed;
 pub use store::{CertificateStore, certified_name};
 pub(crate) use trust::Trust;
 

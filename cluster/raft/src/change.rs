@@ -10,11 +10,13 @@ use std::time::Duration;
 use openraft::ChangeMembers;
 use openraft::raft::Precondition;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
-use raftpool_ledger::COMMAND_FORMAT;
+use raftpool_ledger::{COMMAND_FORMAT, Rule};
 use raftpool_store::{PoolNode, StoredMembership};
 use tokio::time::Instant;
 
-use self::checks::{check_caught_up, check_majority, check_not_two_voters, has_own_log};
+use self::checks::{
+    check_caught_up, check_majority, check_may_vote, check_not_two_voters, has_own_log,
+};
 use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
 use crate::membership::{Change, Member};
 use crate::network::{PeerAddress, PeerClient, peer};
@@ -33,6 +35,18 @@ impl RaftNode {
         let deadline = Instant::now() + CHANGE_TIMEOUT;
         let route = Route::begin(self.config.identity.node_id);
         self.retry_until_accepted(deadline, || self.change_for_peer(change.clone(), route)).await
+    }
+
+    /// Handles a change that the peer `caller` has sent.
+    pub(crate) async fn change_from_peer(
+        &self,
+        change: Change,
+        route: Route,
+        caller: u64,
+    ) -> Result {
+        let sender = self.mining_sender(route, caller);
+        let _turn = sender.map(|node_id| self.admit_change(&change, node_id)).transpose()?;
+        self.change_for_peer(change, route).await
     }
 
     /// Like `change`, but without retries.
@@ -96,6 +110,7 @@ impl RaftNode {
             Change::Finalize(finalize) => self.finalize_here(finalize).await,
             Change::Move(moved) => self.move_here(moved.node_id, moved.address).await,
             Change::Revoke(revoke) => self.revoke_here(revoke.node_id).await,
+            Change::Restrict(restrict) => self.restrict_here(restrict.node_id).await,
         }
     }
 
@@ -131,7 +146,12 @@ impl RaftNode {
     }
 
     async fn add_here(&self, add: peer::AddLearner) -> Result {
-        let peer::AddLearner { node_id, address, is_invited, replaces_node_id } = add;
+        let peer::AddLearner { node_id, address, is_invited, replaces_node_id, is_mining_only } =
+            add;
+        if is_mining_only {
+            // Older binaries would drop the restriction when writing the membership.
+            self.require_rule(Rule::MiningOnlyNodes)?;
+        }
         if let Err(error) = address.parse::<PeerAddress>() {
             return rejected(error.to_string());
         }
@@ -144,6 +164,10 @@ impl RaftNode {
         let stored = self.stored_membership();
         let members = self.members_here();
         if let Some(known) = members.iter().find(|member| member.node_id == node_id) {
+            // A node that was restricted after it joined must not redeem its invitation again.
+            if is_invited && known.is_mining_only != is_mining_only {
+                return rejected(format!("node {node_id} is already a member, in another role"));
+            }
             return if is_invited && known.address == address {
                 Ok(())
             } else {
@@ -172,7 +196,7 @@ impl RaftNode {
             }
             self.request_admission((node_id, &address)).await?;
         }
-        let node = PoolNode { peer_address: address, ..PoolNode::default() };
+        let node = PoolNode { peer_address: address, is_mining_only, ..PoolNode::default() };
         let change = ChangeMembers::AddNodes(BTreeMap::from([(node_id, node)]));
         self.write_membership(&stored, change, true).await
     }
@@ -209,6 +233,7 @@ impl RaftNode {
             if voters.contains(node_id) {
                 continue;
             }
+            check_may_vote(member)?;
             check_caught_up(member)?;
             new.insert(*node_id);
         }
@@ -263,6 +288,7 @@ impl RaftNode {
         if !leaving.is_voter {
             return rejected(format!("node {old} is not a voter: remove it instead"));
         }
+        check_may_vote(replacement)?;
         check_caught_up(replacement)?;
         let mut voters = voters(&members);
         voters.remove(&old);

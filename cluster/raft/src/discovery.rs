@@ -206,7 +206,7 @@ impl RaftNode {
     /// Sends the change to each member in turn, starting with the presumed leader.
     async fn report_via_peers(&self, change: &Change) -> Result<(), ChangeError> {
         let leader = self.leadership.borrow().leader_id;
-        let mut others = self.other_members();
+        let mut others = self.trusted_members();
         others.sort_by_key(|id| Some(*id) != leader);
         for other in others {
             let dial_address = self.registry.dial_address(other, "");

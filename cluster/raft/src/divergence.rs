@@ -100,12 +100,14 @@ impl DivergenceWatcher {
         }
     }
 
-    /// Returns the voters, and the addresses of all other members.
+    /// Returns the voters, and the addresses of the other members. A mining-only node checks its own
+    /// ledger, but has no say about another's, or about a removal.
     fn members(&self) -> (BTreeSet<u64>, BTreeMap<u64, String>) {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let membership = metrics.membership_config.membership();
-        let peers = membership.nodes().filter(|(id, _)| **id != self.node_id);
+        let peers =
+            membership.nodes().filter(|(id, node)| **id != self.node_id && !node.is_mining_only);
         (
             membership.voter_ids().collect(),
             peers

@@ -31,11 +31,16 @@ impl FailedDryRun {
 
 impl RaftNode {
     /// Rejects the proposal if applying it fails. Share batches are skipped, because they are most
-    /// of the load and a dry run would double it.
-    pub(crate) async fn dry_run(&self, proposal: &Proposal) -> Result<(), ChangeError> {
+    /// of the load and a dry run would double it, unless their `origin` is a mining-only node.
+    pub(crate) async fn dry_run(
+        &self,
+        proposal: &Proposal,
+        origin: u64,
+    ) -> Result<(), ChangeError> {
         let leadership = *self.leadership.borrow();
         let name = match &proposal.command().body {
-            Some(Body::CreditShares(_)) | None => return Ok(()),
+            None => return Ok(()),
+            Some(Body::CreditShares(_)) if !self.registry.is_mining_only(origin) => return Ok(()),
             Some(_) if !leadership.is_leader() => return Ok(()),
             Some(body) => command_name(body),
         };

@@ -88,16 +88,17 @@ impl RaftNode {
             return Ok(());
         };
         let own_id = self.config.identity.node_id;
-        let ids: Vec<_> = newest.members.iter().map(|member| member.node_id).collect();
+        let is_member = newest.members.iter().any(|it| it.node_id == by && !it.is_mining_only);
         let is_removed = MembershipView::from_status(&newest).removal_of(by).is_some();
-        if is_removed || !ids.contains(&by) {
+        if is_removed || !is_member {
             return Err(format!(
                 "node {by} is trying to add node {own_id}, but node {} reports that it is not a \
                  member",
                 newest.node_id
             ));
         }
-        self.registry.adopt_reported_members(ids.into_iter(), newest.ids_up_to);
+        let members = newest.members.iter().map(|it| (it.node_id, it.is_mining_only));
+        self.registry.adopt_reported_members(members, newest.ids_up_to);
         Ok(())
     }
 }

@@ -13,6 +13,7 @@
 //! | `enrollment` | Carries the request with which a host without a certificate redeems an invitation |
 //! | `leader` | Runs an operation on the leader, whether local or remote |
 //! | `propose`, `read`, `change` | Those operations: proposals, linearizable reads and membership changes |
+//! | `mining_only` | Restricts a learner to mining, and checks what such a node proposes and reports |
 //! | `commit_check` | Checks that this node can commit and is current |
 //! | `peer_rpc` | Carries other crates' requests as opaque bytes |
 //! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
@@ -34,6 +35,8 @@
 //!   with the same IDs.
 //! - A peer's identity comes from its certificate, and a call that claims another identity is
 //!   rejected before it is processed.
+//! - A mining-only node is denied every call that `network::gate` does not list, and its responses
+//!   decide nothing (guarantee P16).
 //! - An empty node does not participate or vote until it bootstraps a cluster or is admitted under
 //!   an unused ID, because it could be a member that lost its disk.
 //! - Data from a peer is fully validated before it changes this node's state.
@@ -66,6 +69,7 @@ mod handle;
 mod membership;
 
 mod member_registry;
+mod mining_only;
 
 mod leader_contact;
 
@@ -125,6 +129,7 @@ pub use enrollment::{Enrollment, EnrollmentError, Inviter, expect_greeting, send
 pub use error::RaftNodeError;
 pub use leader::ChangeError;
 pub use membership::Member;
+pub use mining_only::MINING_ONLY_NAME;
 pub use network::{Connection, Incoming, Transport};
 pub use network::{InvalidAddress, PeerAddress, PeerRpcError, ResolvePeerError, resolve_peer};
 pub use node::RaftNode;

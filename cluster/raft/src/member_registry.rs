@@ -93,13 +93,19 @@ impl MemberRegistry {
     }
 
     /// Adopts the members reported by a peer, if this node has no membership in its log.
-    pub(crate) fn adopt_reported_members(&self, ids: impl Iterator<Item = u64>, ids_up_to: u64) {
+    /// Each is an ID, and whether that member is mining-only.
+    pub(crate) fn adopt_reported_members(
+        &self,
+        members: impl Iterator<Item = (u64, bool)>,
+        ids_up_to: u64,
+    ) {
+        let node = |is_mining_only| PoolNode { is_mining_only, ..PoolNode::default() };
         let mut known = self.known.write();
         if known.effective.log_id.is_none() && known.committed.log_id.is_none() {
             known.committed = Members {
                 log_id: None,
                 ids_up_to,
-                nodes: ids.map(|id| (id, PoolNode::default())).collect(),
+                nodes: members.map(|(id, is_mining_only)| (id, node(is_mining_only))).collect(),
             };
         }
     }
@@ -115,6 +121,13 @@ impl MemberRegistry {
         } else {
             MemberStatus::Unknown
         }
+    }
+
+    /// Unlike a removal, a restriction counts before it is committed: no majority needs a learner.
+    pub(crate) fn is_mining_only(&self, node_id: u64) -> bool {
+        let known = self.known.read();
+        let nodes = [&known.effective, &known.committed].map(|it| it.nodes.get(&node_id));
+        nodes.into_iter().flatten().any(|node| node.is_mining_only)
     }
 
     /// Rejects a revoked certificate.
@@ -198,6 +211,7 @@ mod tests {
             peer_address: format!("{host}-{id}:1"),
             ids_up_to,
             certificates_from_ms: 1_000 * id,
+            is_mining_only: host == "mining",
         };
         let nodes: BTreeMap<_, _> = ids.iter().map(|id| (*id, node(id))).collect();
         let voters: BTreeSet<_> = ids.iter().copied().collect();
@@ -208,6 +222,16 @@ mod tests {
 
     fn commit(registry: &MemberRegistry, members: &StoredMembership) {
         registry.update(members, members);
+    }
+
+    #[test]
+    fn restriction_takes_effect_before_it_is_committed() {
+        let registry = MemberRegistry::default();
+        let before = stored(1, &[1], 0);
+        commit(&registry, &before);
+        assert!(!registry.is_mining_only(1));
+        registry.update(&stored_at("mining", 2, &[1], 0), &before);
+        assert!(registry.is_mining_only(1));
     }
 
     #[test]
@@ -233,13 +257,13 @@ mod tests {
     #[test]
     fn reported_members_are_used_until_the_log_has_a_membership() {
         let registry = MemberRegistry::default();
-        registry.adopt_reported_members([1, 2].into_iter(), 3);
+        registry.adopt_reported_members([(1, false), (2, false)].into_iter(), 3);
         assert_eq!(registry.status(3), MemberStatus::Removed);
         assert_eq!(registry.status(2), MemberStatus::Member);
         assert_eq!(registry.status(4), MemberStatus::Unknown);
         commit(&registry, &stored(20, &[1, 4], 4));
         assert_eq!(registry.status(2), MemberStatus::Removed);
-        registry.adopt_reported_members([2].into_iter(), 9);
+        registry.adopt_reported_members([(2, false)].into_iter(), 9);
         assert_eq!(registry.status(2), MemberStatus::Removed);
     }
 

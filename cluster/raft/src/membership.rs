@@ -17,6 +17,8 @@ pub struct Member {
     pub address: String,
     /// `false` for a learner.
     pub is_voter: bool,
+    /// A learner that can never vote, and is trusted only with its own shares and blocks.
+    pub is_mining_only: bool,
     pub is_leader: bool,
     /// Highest index known to be on the member's disk. Only the leader knows this.
     pub matched_index: Option<u64>,
@@ -78,9 +80,16 @@ impl RaftNode {
         node_id: u64,
         address: &str,
         replaces_node_id: u64,
+        is_mining_only: bool,
     ) -> Result<(), ChangeError> {
         let address = address.to_owned();
-        let add = peer::AddLearner { node_id, address, is_invited: true, replaces_node_id };
+        let add = peer::AddLearner {
+            node_id,
+            address,
+            is_invited: true,
+            replaces_node_id,
+            is_mining_only,
+        };
         self.change(Change::AddLearner(add)).await
     }
 
@@ -164,6 +173,7 @@ impl RaftNode {
                 node_id: *node_id,
                 address: node.peer_address.clone(),
                 is_voter: membership.voter_ids().any(|voter| voter == *node_id),
+                is_mining_only: node.is_mining_only,
                 is_leader: metrics.current_leader == Some(*node_id),
                 matched_index,
                 lag: is_lag_known.then(|| next(last).saturating_sub(next(matched_index))),

@@ -56,6 +56,8 @@ pub struct RaftNode {
     pub(crate) receiving: Arc<tokio::sync::Mutex<()>>,
     /// Held while the membership is being changed.
     pub(crate) changing: tokio::sync::Mutex<()>,
+    /// Held while a mining-only node's new address is checked or forwarded.
+    pub(crate) moving_mining_node: tokio::sync::Mutex<()>,
     /// Channels to peers, or `None` on a standalone node.
     pub(crate) channels: Option<Arc<Channels>>,
     pub(crate) certificates: Option<Arc<CertificateStore>>,
@@ -230,6 +232,7 @@ impl RaftNode {
             state: store.state(),
             receiving: Arc::default(),
             changing: tokio::sync::Mutex::default(),
+            moving_mining_node: tokio::sync::Mutex::default(),
             channels,
             certificates,
             registry: network.registry,

@@ -10,6 +10,7 @@ use raftpool_store::Checkpoint;
 
 use crate::links::unreachable_ids;
 use crate::membership::Member;
+use crate::mining_only::{denial, own_status};
 use crate::network::{Channels, Method, PeerClient, PeerRpcError, Purpose, checkpoints_of, peer};
 use crate::node::RaftNode;
 use crate::version::effective_version;
@@ -84,7 +85,22 @@ impl RaftNode {
     }
 
     /// Sends `request` to another member's [`PeerService`] and returns its response.
+    ///
+    /// Nothing is sent to a mining-only node, which must learn no secret and is not to be believed.
     pub async fn call_peer(
+        &self,
+        node_id: u64,
+        request: Bytes,
+        timeout: Duration,
+    ) -> Result<Bytes, PeerRpcError> {
+        if self.is_mining_only(node_id) {
+            return Err(PeerRpcError::NotSent(denial(node_id, "serve this request")));
+        }
+        self.call_untrusted_peer(node_id, request, timeout).await
+    }
+
+    /// Like [`Self::call_peer`], but also for a mining-only node, so the response may be a lie.
+    pub async fn call_untrusted_peer(
         &self,
         node_id: u64,
         request: Bytes,
@@ -101,7 +117,7 @@ impl RaftNode {
         Ok(call.await?.response)
     }
 
-    /// Returns the IDs of all other members in ascending order.
+    /// Returns the IDs of all other members in ascending order, including mining-only ones.
     pub fn other_members(&self) -> Vec<u64> {
         let own_id = self.config.identity.node_id;
         let stored = self.stored_membership();
@@ -168,6 +184,8 @@ impl Channels {
         peer: (u64, &str),
     ) -> Result<peer::StatusResponse, PeerRpcError> {
         let message = peer::StatusRequest {};
-        self.call(peer, Purpose::Forward, STATUS_TIMEOUT, message, PeerClient::status).await
+        let call = self.call(peer, Purpose::Forward, STATUS_TIMEOUT, message, PeerClient::status);
+        let status = call.await?;
+        Ok(if self.is_mining_only(peer.0) { own_status(peer.0, status) } else { status })
     }
 }

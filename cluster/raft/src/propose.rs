@@ -24,8 +24,9 @@ use raftpool_ledger::command::Command;
 use raftpool_store::{Proposal, TypeConfig};
 use tokio::time::Instant;
 
-use crate::admission::Permit;
+use crate::admission::{Permit, Source};
 use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
+use crate::mining_only::check_command;
 use crate::network::{PeerClient, outcome_message, peer};
 use crate::node::RaftNode;
 
@@ -62,11 +63,16 @@ impl RaftNode {
     }
 
     async fn propose_anywhere(&self, command: Command) -> Result<Committed, ChangeError> {
+        let own_id = self.config.identity.node_id;
+        // The leader would deny it too.
+        if self.is_mining_only(own_id) {
+            check_command(&command, own_id)?;
+        }
         self.check(&command)?;
         let permit = self.admit_proposal(&command)?;
         let proposal = Proposal::new(command);
         let deadline = Instant::now() + self.config.propose_timeout;
-        let route = Route::begin(self.config.identity.node_id);
+        let route = Route::begin(own_id);
         let attempt = || self.attempt(&proposal, &permit, deadline, route);
         let position = self.retry_until_accepted(deadline, attempt).await?;
         self.wait_for_outcome(position, deadline).await
@@ -80,7 +86,7 @@ impl RaftNode {
     ) -> Result<peer::Committed, ChangeError> {
         let timeout = Duration::from_millis(request.timeout_ms).min(self.config.propose_timeout);
         let deadline = Instant::now() + timeout;
-        let command = match Command::decode(request.command.clone()) {
+        let mut command = match Command::decode(request.command.clone()) {
             // Fields unknown to this binary would be lost when the command is written to the log.
             Ok(command) if command.encode_to_vec() == request.command => command,
             _ => {
@@ -89,11 +95,16 @@ impl RaftNode {
                 );
             }
         };
+        let mut route = Route::from_peer(request.hops, request.origin, caller);
+        let mut source = Source::Coin(CoinId::new(command.coin));
+        if let Some(node_id) = self.mining_sender(route, caller) {
+            self.screen_command(&mut command, node_id)?;
+            (route.origin, source) = (node_id, Source::MiningNode(node_id));
+        }
         self.check(&command)?;
         self.check_clock(&command)?;
-        let permit = self.admit_proposal(&command)?;
+        let permit = Arc::new(self.admission.admit(source, command.encoded_len())?);
         let proposal = Proposal::new(command);
-        let route = Route::from_peer(request.hops, request.origin, caller);
         let position = self.attempt(&proposal, &permit, deadline, route).await?;
         let mut committed =
             peer::Committed { index: position.index, term: position.term, outcome: None };
@@ -136,7 +147,7 @@ impl RaftNode {
         match self.remote_leader() {
             None => {
                 self.wait_for_first_acknowledgement().await;
-                self.dry_run(proposal).await?;
+                self.dry_run(proposal, route.origin).await?;
                 self.write(proposal, permit, deadline).await
             }
             Some((leader, address)) if route.hops < HOPS_MAX => {

@@ -144,7 +144,7 @@ impl RaftNode {
         use peer::renew_response::Result as Renewed;
         let request = peer::RenewRequest { public_key: public_key.into() };
         let channels = self.channels().map_err(|error| error.to_string())?;
-        for other in self.other_members() {
+        for other in self.trusted_members() {
             let address = self.registry.dial_address(other, "");
             let call = channels.call(
                 (other, &address),
@@ -177,6 +177,7 @@ impl RaftNode {
                 "no member holds the certificate authority (`cluster issue --with-ca`)".to_owned()
             );
         };
+        let dns_names = self.certificate_names(node_id, dns_names);
         // Release 0.5.0 does not report its lineage, so a revocation would lock it out.
         let finalized = self.finalized_version().map_err(|error| error.to_string())?;
         let lineage = (finalized.version >= Rule::TrustAudit.version()).then_some(lineage_from_ms);

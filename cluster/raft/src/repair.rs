@@ -286,7 +286,7 @@ impl RaftNode {
 
     /// Writes the peers' addresses if they differ from `stored`.
     async fn store_peers(&self, stored: &mut String) -> io::Result<()> {
-        let others = self.other_members().into_iter();
+        let others = self.trusted_members().into_iter();
         let peers: String = others.map(|id| self.registry.dial_address(id, "") + "\n").collect();
         if peers == *stored {
             return Ok(());

@@ -314,7 +314,8 @@ impl Rotation {
                 let RotateAuthorityResponse { public_key, dns_names, proof, .. } =
                     &self.responses[position];
                 let now_ms = self.node.clock_ms()?;
-                let signed = self.authority.renew(node_id, public_key, dns_names.clone(), now_ms);
+                let dns_names = self.node.certificate_names(node_id, dns_names.clone());
+                let signed = self.authority.renew(node_id, public_key, dns_names, now_ms);
                 request.step = Some(Step::Present(signed.map_err(|error| chain(&error))?));
                 if self.receives_key(node_id, proof) {
                     self.authority.key_pem().clone_into(&mut request.key);
@@ -331,7 +332,11 @@ impl Rotation {
     }
 
     /// Decides who receives the new key: the coordinator, and the members that prove the old one.
+    /// A learner that was restricted to mining may still have the old one, and must lose it.
     fn receives_key(&self, node_id: u64, proof: &[u8]) -> bool {
+        if self.node.is_mining_only(node_id) {
+            return false;
+        }
         node_id == self.node.config.identity.node_id
             || self.node.is_key_proven(node_id, self.authority.certificate_pem(), proof)
     }

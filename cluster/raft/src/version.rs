@@ -188,6 +188,7 @@ mod tests {
             node_id,
             address: String::new(),
             is_voter: node_id < 3,
+            is_mining_only: false,
             is_leader: node_id == 1,
             matched_index: None,
             lag: None,

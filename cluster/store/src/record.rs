@@ -53,6 +53,8 @@ struct NodeRecord {
     ids_up_to: u64,
     #[prost(uint64, tag = "4")]
     certificates_from_ms: u64,
+    #[prost(bool, tag = "5")]
+    is_mining_only: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -215,6 +217,7 @@ fn membership_record(membership: &Membership) -> MembershipRecord {
         peer_address: node.peer_address.clone(),
         ids_up_to: node.ids_up_to,
         certificates_from_ms: node.certificates_from_ms,
+        is_mining_only: node.is_mining_only,
     });
     MembershipRecord { configs: configs.collect(), nodes: nodes.collect() }
 }
@@ -231,6 +234,7 @@ fn membership_of(record: MembershipRecord) -> Result<Membership, StoreError> {
             peer_address: node.peer_address,
             ids_up_to: node.ids_up_to,
             certificates_from_ms: node.certificates_from_ms,
+            is_mining_only: node.is_mining_only,
         };
         nodes.insert(node.node_id, known);
     }
@@ -266,6 +270,7 @@ mod tests {
             peer_address: format!("node{id}:7"),
             ids_up_to: 0,
             certificates_from_ms,
+            is_mining_only: id == 9 && certificates_from_ms > 0,
         };
         let nodes = [1, 2, 3, 9].map(|id| (id, node(id)));
         let joint = vec![BTreeSet::from([1, 2]), BTreeSet::from([1, 2, 3])];

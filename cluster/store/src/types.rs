@@ -41,6 +41,9 @@ pub struct PoolNode {
     /// Certificates of this node that were issued before this time are revoked. In milliseconds
     /// since the Unix epoch, or 0 if none are revoked.
     pub certificates_from_ms: u64,
+    /// The node never votes, and is trusted only with its own shares and blocks. Once set, this is
+    /// never cleared.
+    pub is_mining_only: bool,
 }
 
 /// A command in the Raft log. Clones share the command.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Result, rejected};
 use crate::membership::Member;
+use crate::mining_only::denial;
 use crate::network::peer;
 
 /// Returns whether a non-member has a log that did not come from this cluster.
@@ -14,6 +15,13 @@ pub(super) fn has_own_log(node_id: u64, status: &peer::StatusResponse) -> bool {
     let mut members = status.members.iter();
     let is_voter = members.any(|member| member.node_id == node_id && member.is_voter);
     status.is_initialized && (is_voter || status.members.is_empty())
+}
+
+pub(super) fn check_may_vote(member: &Member) -> Result {
+    if member.is_mining_only {
+        return rejected(denial(member.node_id, "vote or lead"));
+    }
+    Ok(())
 }
 
 /// Rejects the promotion of a node that the cluster would have to wait for.

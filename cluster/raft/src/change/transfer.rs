@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::checks::check_may_vote;
 use super::{Result, rejected};
 use crate::leader::ChangeError;
 use crate::node::RaftNode;
@@ -89,6 +90,7 @@ impl RaftNode {
             let Some(member) = members.iter().find(|member| member.node_id == to) else {
                 return rejected(format!("node {to} is not a member"));
             };
+            check_may_vote(member)?;
             if !member.is_voter {
                 return rejected(format!("node {to} is not a voter: promote it first"));
             }

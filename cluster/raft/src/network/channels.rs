@@ -23,9 +23,10 @@ use super::snapshot::CHUNK_TIMEOUT;
 use super::stream::PeerStream;
 use super::{MESSAGE_BYTES_MAX, compression, envelope, peer};
 use crate::Identity;
-use crate::certificates::{CertificateStore, PeerCertificate, PeerName};
+use crate::certificates::{CertificateStore, PeerCertificate, PeerName, extra_names};
 use crate::error::chain;
 use crate::member_registry::MemberRegistry;
+use crate::mining_only::{denial, is_certified_for_mining};
 
 /// Time allowed for a connection in addition to its TCP and TLS handshakes, mainly for DNS.
 const CONNECT_ALLOWANCE: Duration = Duration::from_millis(1_500);
@@ -202,6 +203,10 @@ impl Channels {
         self.call(to, purpose, self.connect_timeout(), peer::PingRequest {}, method).await
     }
 
+    pub(crate) fn is_mining_only(&self, node_id: u64) -> bool {
+        self.registry.is_mining_only(node_id)
+    }
+
     pub(crate) fn is_reachable(&self, node_id: u64) -> bool {
         self.latest_ping(node_id) != Some(false)
     }
@@ -266,7 +271,7 @@ impl Channels {
         let endpoint = endpoint(&name, purpose).map_err(|error| not_sent(chain(&error)))?;
         let endpoint = endpoint.connect_timeout(self.connect_timeout());
         let server = ServerName::try_from(name).map_err(|error| not_sent(error.to_string()))?;
-        let connector = self.connector(address, server, purpose);
+        let connector = self.connector((target, address), server, purpose);
         let channel = if purpose.connects_first() {
             let connected = endpoint.connect_with_connector(connector);
             match tokio::time::timeout_at(until, connected).await {
@@ -313,10 +318,11 @@ impl Channels {
     /// `server`.
     ///
     /// Revoked certificates are rejected too, because an attacker who stole one could also take
-    /// over the node's address.
+    /// over the node's address. So is a mining-only node at a seed address, which is asked about the
+    /// cluster.
     fn connector(
         &self,
-        address: &str,
+        (target, address): (u64, &str),
         server: ServerName<'static>,
         purpose: Purpose,
     ) -> impl Service<Uri, Response = TokioIo<PeerStream<()>>, Error = BoxError, Future: Send>
@@ -345,7 +351,14 @@ impl Channels {
                 let chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
                 let certificate = PeerCertificate::from_chain(Some(&chain));
                 let certificate = certificate.ok_or("its certificate does not identify a node")?;
-                registry.check_certificate(certificate.name.node_id, certificate.from_ms)?;
+                let node_id = certificate.name.node_id;
+                registry.check_certificate(node_id, certificate.from_ms)?;
+                if target == ANY_NODE
+                    && (registry.is_mining_only(node_id)
+                        || is_certified_for_mining(&extra_names(&chain[0])))
+                {
+                    return Err(denial(node_id, "describe the cluster").into());
+                }
                 let distrusted = certificates.until_distrusted(chain, material.generation);
                 let stream = compression::as_negotiated(stream.into())?;
                 Ok::<_, BoxError>(TokioIo::new(PeerStream::new(stream, (), distrusted)))

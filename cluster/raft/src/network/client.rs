@@ -9,7 +9,7 @@ use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::RPCOption;
 use openraft::raft::{
-    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RaftNetworkFactory, RaftNetworkV2};
@@ -19,6 +19,7 @@ use tonic::Status;
 use super::pipeline::{Pipeline, Sent};
 use super::{Channels, Method, PeerClient, Purpose, convert, peer, snapshot};
 use crate::member_registry::MemberRegistry;
+use crate::mining_only::denial;
 use crate::replicas::Replicas;
 use crate::vote_floor::VoteFloor;
 
@@ -50,12 +51,21 @@ pub(crate) struct Client {
     /// Whether the peer has offered `StreamEntries`. An error resets it, because the peer may have
     /// been rolled back to an older release.
     can_stream: bool,
+    /// The registry learns of a new member slightly later than openraft.
+    was_added_for_mining: bool,
 }
 
 impl Network {
     fn client(&self, target: u64, node: &PoolNode, purpose: Purpose) -> Client {
         let address = node.peer_address.clone();
-        Client { network: self.clone(), target, address, purpose, can_stream: false }
+        Client {
+            network: self.clone(),
+            target,
+            address,
+            purpose,
+            can_stream: false,
+            was_added_for_mining: node.is_mining_only,
+        }
     }
 }
 
@@ -136,17 +146,34 @@ impl Client {
     }
 
     /// Passes a response to openraft, unless the peer has lost entries and must not count yet.
+    ///
+    /// A mining-only node's vote could depose the leader or exhaust the terms. If it is true, the
+    /// voters have it too.
     fn admit(
         &self,
         sent: Sent,
-        response: AppendResult<TypeConfig>,
+        mut response: AppendResult<TypeConfig>,
     ) -> Result<(AppendResult<TypeConfig>, bool), RPCError<TypeConfig>> {
+        match &mut response {
+            Err(_) if !self.is_mining_only() => {}
+            Err(AppendError::HigherVote(_)) => return Err(self.ignored_vote().into()),
+            Err(AppendError::Conflict { hint, .. }) => *hint = None,
+            Ok(_) => {}
+        }
         let is_complete = response == Ok(sent.last);
         let is_heartbeat = self.purpose == Purpose::Control;
         if !self.network.replicas.admit(self.target, sent, &response, is_heartbeat) {
             return Err(Unreachable::from_string("the node has lost acknowledged entries").into());
         }
         Ok((response, is_complete))
+    }
+
+    fn is_mining_only(&self) -> bool {
+        self.was_added_for_mining || self.network.registry.is_mining_only(self.target)
+    }
+
+    fn ignored_vote(&self) -> Unreachable<TypeConfig> {
+        Unreachable::from_string(denial(self.target, "report a higher vote"))
     }
 
     /// Encodes a request for votes. A candidate votes for itself, so its vote floor applies.
@@ -252,6 +279,9 @@ impl RaftNetworkV2<TypeConfig> for Client {
         tokio::select! {
             closed = cancel => Err(closed.into()),
             sent = sent => match sent {
+                Ok(theirs) if theirs != vote && self.is_mining_only() => {
+                    Err(self.ignored_vote().into())
+                }
                 Ok(vote) => Ok(SnapshotResponse::new(vote)),
                 Err(error) => {
                     let target = self.target;

@@ -6,15 +6,49 @@
 //! | admit, and what consensus needs | all but those that were members once; an id that this node does not know only while it hears no leader that it knows |
 //! | propose, read index, change members, fetch snapshot, ask, renew | members |
 //! | rotate authority | voters, which the handler checks |
+//!
+//! A mining-only node may make only the calls in [`MINING_CALLS`].
 
 use std::sync::{Arc, Weak};
 
+use tonic::codegen::http;
 use tonic::{Request, Status};
 
 use super::envelope::Caller;
+use super::listener::PeerInfo;
 use crate::leader::ChangeError;
 use crate::member_registry::MemberStatus;
+use crate::mining_only::{denial, is_certified_for_mining};
 use crate::node::RaftNode;
+
+/// The calls that a mining-only node may make (guarantee P16). It is denied any other.
+const MINING_CALLS: [&str; 8] = [
+    "Ping",
+    "Status",
+    "ReadIndex",
+    // It has the ledger anyway, and needs a snapshot to repair its own.
+    "FetchSnapshot",
+    // Its own certificate, which stays a mining-only node's.
+    "Renew",
+    // Its own shares and blocks, and its own address; see `mining_only`.
+    "Propose",
+    "ChangeMembers",
+    // The application has a table of its own.
+    "Ask",
+];
+
+/// Marks a request for one of the [`MINING_CALLS`].
+#[derive(Clone, Copy)]
+struct MiningCall;
+
+/// Looks a request's method up, because handlers do not see its path.
+pub(super) fn classify<B>(mut request: http::Request<B>) -> http::Request<B> {
+    let method = request.uri().path().rsplit('/').next();
+    if method.is_some_and(|method| MINING_CALLS.contains(&method)) {
+        request.extensions_mut().insert(MiningCall);
+    }
+    request
+}
 
 /// Authorizes calls. It holds only a weak reference to the node.
 #[derive(Clone)]
@@ -45,6 +79,12 @@ impl Gate {
         node.registry
             .check_certificate(caller.node_id, caller.certificate_from_ms)
             .map_err(Status::permission_denied)?;
+        let certificate = request.extensions().get::<PeerInfo>();
+        let is_mining_only = node.registry.is_mining_only(caller.node_id)
+            || certificate.is_some_and(|it| is_certified_for_mining(&it.dns_names));
+        if is_mining_only && request.extensions().get::<MiningCall>().is_none() {
+            return Err(Status::permission_denied(denial(caller.node_id, "make this call")));
+        }
         Ok((node, caller))
     }
 

@@ -13,11 +13,12 @@ use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Server;
 use tonic::{Request, Status};
+use tower::util::MapRequestLayer;
 
 use super::peer::peer_server::PeerServer;
 use super::service::Service;
 use super::stream::PeerStream;
-use super::{Connection, Incoming, MESSAGE_BYTES_MAX, compression, envelope};
+use super::{Connection, Incoming, MESSAGE_BYTES_MAX, compression, envelope, gate};
 use crate::Identity;
 use crate::certificates::{CertificateStore, PeerCertificate, extra_names};
 use crate::enrollment::{self, Accepted};
@@ -123,6 +124,7 @@ async fn serve(
         .max_concurrent_streams(CALLS_PER_CONNECTION_MAX)
         .initial_stream_window_size(1 << 20)
         .initial_connection_window_size(8 << 20)
+        .layer(MapRequestLayer::new(gate::classify::<tonic::body::Body>))
         .add_service(InterceptedService::new(service, check))
         .serve_with_incoming(incoming)
         .await;

@@ -248,7 +248,7 @@ impl Peer for Service {
         let changed = match access {
             Ok((node, caller)) => {
                 let route = Route::from_peer(request.hops, request.origin, caller.node_id);
-                node.change_for_peer(change, route).await
+                node.change_from_peer(change, route, caller.node_id).await
             }
             Err(error) => Err(error),
         };

@@ -1,5 +1,6 @@
 mod durability;
 mod fixture;
+mod mining_only;
 mod revocation;
 mod rotation;
 mod unauthorized;
