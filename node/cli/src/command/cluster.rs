@@ -20,8 +20,8 @@ use invitation::InvitationCommand;
 use invite::InviteArgs;
 use join::JoinArgs;
 use members::{
-    AddArgs, FinalizeArgs, PromoteArgs, RemoveArgs, ReplaceArgs, RevokeArgs, SetTimeArgs,
-    TransferArgs,
+    AddArgs, FinalizeArgs, PromoteArgs, RemoveArgs, ReplaceArgs, RestrictArgs, RevokeArgs,
+    SetTimeArgs, TransferArgs,
 };
 
 /// Bootstrap a cluster, show its status and change its membership
@@ -29,16 +29,16 @@ use members::{
 /// To add or replace a node, use `invite` and `join`. Except for `join`, `ca init`, `issue`
 /// and `force-new`, these commands connect to the running node
 /// that the configuration file describes, through the admin socket (`admin.sock` in its data
-/// directory). Only the node's user and root have access. Any node accepts any command, and every
-/// command is safe to repeat. A change that would cost the cluster its quorum is rejected.
+/// directory). Only the node's user and root have access. Any node that is not mining-only accepts any
+/// command, and every command is safe to repeat. A change that would cost the cluster its quorum is rejected.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
     /// Print an invitation with which one new node can join
     ///
     /// The invitation works once, expires, and is recorded in the audit log. Keep it secret: the
-    /// new node receives the CA key, the configuration and the credentials that it names. On a
-    /// standalone node, the command first creates a CA and adds a [cluster] section to the
-    /// configuration; that node must then be restarted once.
+    /// new node receives the CA key, the configuration and the credentials that it names, unless
+    /// it is mining-only. On a standalone node, the command first creates a CA and adds a [cluster]
+    /// section to the configuration; that node must then be restarted once.
     #[allow(rustdoc::broken_intra_doc_links, reason = "help text")]
     #[command(after_help = examples::CLUSTER_INVITE)]
     Invite(InviteArgs),
@@ -50,9 +50,9 @@ pub(crate) enum ClusterCommand {
     /// Run this on the new host. It obtains a node ID, a certificate and the cluster's
     /// configuration. For /etc/raftpool/raftpool.toml, it then enables the systemd service and waits
     /// until the node has joined; for any other file, it runs the node in the foreground. The node
-    /// becomes a voter once it has caught up and the number of voters stays odd. The node is not started
-    /// while its daemon or wallet has a problem. Repeat the command to resume; on a node that has
-    /// joined, it changes nothing.
+    /// becomes a voter once it has caught up and the number of voters stays odd, unless it was invited
+    /// for mining only. The node is not started while its daemon or wallet has a problem. Repeat the
+    /// command to resume; on a node that has joined, it changes nothing.
     #[command(after_help = examples::CLUSTER_JOIN)]
     Join(JoinArgs),
     /// Manage the certificate authority (CA) of a cluster
@@ -105,6 +105,12 @@ pub(crate) enum ClusterCommand {
     /// The node exits. The command lists the secrets that its host still knows.
     #[command(after_help = examples::CLUSTER_REMOVE)]
     Remove(RemoveArgs),
+    /// Make a learner a mining-only node, permanently
+    ///
+    /// The other nodes then accept only its shares, blocks and reports, and no longer use its
+    /// daemons or wallet. The change is recorded in the audit log. The command lists the secrets
+    /// that its host still knows.
+    Restrict(RestrictArgs),
     /// Transfer leadership to another node
     ///
     /// The request is rejected while that node lags far behind, because the cluster would have no
@@ -159,6 +165,7 @@ pub(super) fn execute(
         ClusterCommand::Promote(args) => runtime.block_on(members::promote(args))?,
         ClusterCommand::Replace(args) => runtime.block_on(members::replace(args))?,
         ClusterCommand::Remove(args) => runtime.block_on(members::remove(args))?,
+        ClusterCommand::Restrict(args) => runtime.block_on(members::restrict(args))?,
         ClusterCommand::Transfer(args) => runtime.block_on(members::transfer(args))?,
         ClusterCommand::Revoke(args) => runtime.block_on(members::revoke(args))?,
         ClusterCommand::Finalize(args) => runtime.block_on(members::finalize(args))?,

@@ -47,7 +47,10 @@ pub(super) const CLUSTER_INVITE: &str = r"Examples:
     --address node-1.pool.example:5078
 
   # Invite a replacement for node 3
-  raftpool cluster invite raftpool.toml --replace 3";
+  raftpool cluster invite raftpool.toml --replace 3
+
+  # Invite a server in another region, which gets no secrets
+  raftpool cluster invite raftpool.toml --mining-only";
 
 pub(super) const CLUSTER_JOIN: &str = r"Examples:
   # Join, and run the node as a systemd service

@@ -155,6 +155,12 @@ pub trait Chain: Send + Sync + 'static {
     /// through its [`CoinPeers`]. It uses only this node's own daemons and wallet. An error means that
     /// nothing was executed.
     fn respond(&self, from_node: u64, request: Request) -> BoxFuture<'_, Result<Response, String>>;
+
+    /// Returns whether an `Opaque` request only gets jobs or submits a block, so that a mining-only
+    /// node may send it (guarantee P16).
+    fn is_mining_request(&self, _request: &[u8]) -> bool {
+        false
+    }
 }
 
 /// The recipient of a transfer in a wallet's history.

@@ -27,7 +27,8 @@ pub trait PeerRpc: Send + Sync + 'static {
         timeout: Duration,
     ) -> BoxFuture<'_, Result<Bytes, PeerRpcError>>;
 
-    /// Returns the IDs of all other current members. Empty on a standalone node.
+    /// Returns the IDs of the other current members, except mining-only ones, whose daemons and
+    /// wallets are never used. Empty on a standalone node.
     fn other_members(&self) -> Vec<u64>;
 }
 
@@ -42,7 +43,7 @@ impl PeerRpc for RaftNode {
     }
 
     fn other_members(&self) -> Vec<u64> {
-        RaftNode::other_members(self)
+        self.trusted_members()
     }
 }
 

@@ -22,6 +22,9 @@ pub struct PublicSection {
     /// Public base URL of this node's API. The site uses it to fail over to this node when the node
     /// that served the page goes down.
     pub api_url: Option<String>,
+    /// The site to which a mining-only node refers visitors for accounts and settings. Defaults to
+    /// another node's `api_url`.
+    pub main_site_url: Option<String>,
     /// Host name or IP address at which miners reach this node. Defaults to the listen address,
     /// unless that is a wildcard address.
     #[serde(deserialize_with = "forms::host")]
@@ -48,6 +51,7 @@ impl PublicSection {
             node_name: node.node_name,
             region: node.region,
             api_url: node.api_url,
+            main_site_url: self.main_site_url.or(node.main_site_url),
             miner_host: self.miner_host.or(node.miner_host),
             contact_url: self.contact_url.or(node.contact_url),
             ..self
@@ -71,6 +75,7 @@ impl PublicSection {
         }
         let urls = [
             ("public.api_url", &self.api_url, None),
+            ("public.main_site_url", &self.main_site_url, None),
             ("public.contact_url", &self.contact_url, None),
             ("public.explorer_block_url", &self.explorer_block_url, Some("{hash}")),
             ("public.explorer_transaction_url", &self.explorer_transaction_url, Some("{hash}")),

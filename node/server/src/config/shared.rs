@@ -1,5 +1,7 @@
 //! The part of a node's configuration that a joining node inherits, and the file that it becomes.
 
+mod mining_only;
+
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -38,6 +40,8 @@ pub struct SharedConfig {
     text: String,
     /// The content of each file that the configuration names, in hexadecimal, by key.
     files: BTreeMap<String, String>,
+    #[serde(default)]
+    is_mining_only: bool,
 }
 
 /// The host-specific part of a joining node's configuration.
@@ -53,7 +57,7 @@ pub struct MemberConfig {
     pub config: Config,
     /// The files that it names, with their content.
     files: BTreeMap<PathBuf, Vec<u8>>,
-    /// One for each file whose path differs from that on the inviting node.
+    /// For example, one for each file whose path differs from that on the inviting node.
     warnings: Vec<String>,
 }
 
@@ -103,12 +107,15 @@ impl SharedConfig {
             let content = content.with_context(|| format!("cannot read {}", path.display()))?;
             files.insert(key, hex::encode(content));
         }
-        let shared = Self { text: toml::to_string(&table)?, files };
-        // Fail now rather than on the new host, when the invitation is already used.
+        Self { text: toml::to_string(&table)?, files, is_mining_only: false }.checked()
+    }
+
+    /// Fails now rather than on the new host, when the invitation is already used.
+    fn checked(self) -> anyhow::Result<Self> {
         let mut host = HostConfig::empty(Path::new("raftpool.toml"));
         host.set_address("localhost:5078");
-        shared.for_host(&host, 1, &[])?;
-        Ok(shared)
+        self.for_host(&host, 1, &[])?;
+        Ok(self)
     }
 
     /// Combines the shared and the host-specific keys, and validates the result.
@@ -136,6 +143,9 @@ impl SharedConfig {
         }
         let mut files = BTreeMap::new();
         let mut warnings = Vec::new();
+        if self.is_mining_only && table.remove("wallet").is_some() {
+            warnings.push("ignoring --wallet: a mining-only node uses no wallet".to_owned());
+        }
         for (key, path) in file_keys(&mut table, "") {
             if !host.accepts_path(Path::new(path)) {
                 let name = host.file_name_for(&key);

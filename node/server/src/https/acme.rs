@@ -218,11 +218,11 @@ impl RenewalTask {
         saved.context("the node is shutting down")?
     }
 
-    /// Synchronizes the account and certificate with all members, and publishes `texts` on their
+    /// Synchronizes the account and certificate with the trusted members, and publishes `texts` on their
     /// name servers.
     async fn sync_members(&self, texts: &[ChallengeText]) {
         self.store.set_texts(texts.to_vec());
-        let members = self.raft.other_members().into_iter();
+        let members = self.raft.trusted_members().into_iter();
         let exchanges = members.map(|node_id| async move {
             if let Err(error) = self.exchange(node_id, texts).await {
                 let error = format!("{error:#}");

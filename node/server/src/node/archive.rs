@@ -182,7 +182,9 @@ struct RaftPeers(Arc<RaftNode>);
 
 impl Peers for RaftPeers {
     fn members(&self) -> Members {
-        let status = self.0.status();
+        let mut status = self.0.status();
+        // Files are neither fetched from a mining-only node nor counted on it.
+        status.learners.retain(|node_id| !self.0.is_mining_only(*node_id));
         Members { voters: status.voters, learners: status.learners }
     }
 

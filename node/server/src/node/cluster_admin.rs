@@ -6,6 +6,7 @@ mod connections;
 mod describe;
 mod invitations;
 mod join;
+mod mining_only;
 mod status;
 
 use std::collections::BTreeSet;
@@ -27,7 +28,7 @@ use raftpool_proto::node::{
     ClockRequest, ClockResponse, CoinMessage, NodeReport, NodeRequest, NodeResponse, ReportRequest,
 };
 use raftpool_raft::{ChangeError, Member, NodeStatus, PeerService, RaftNode};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Semaphore};
 use tokio::time::Instant;
 
 use super::clock_monitor::set_time;
@@ -60,6 +61,8 @@ pub(super) struct ClusterAdmin {
     certificates: Option<PathBuf>,
     /// Held while an invitation is redeemed.
     redeeming: Mutex<()>,
+    /// Limits the requests of mining-only nodes.
+    mining_requests: Semaphore,
 }
 
 impl ClusterAdmin {
@@ -79,6 +82,7 @@ impl ClusterAdmin {
             config_file: config.file.clone(),
             certificates: config.raw.cluster.as_ref().map(|it| it.certificates.clone()),
             redeeming: Mutex::default(),
+            mining_requests: Semaphore::new(mining_only::REQUESTS_MAX),
         });
         raft.serve_peers(Arc::new(PeerHandler(Arc::downgrade(&admin))));
         admin
@@ -103,7 +107,9 @@ impl ClusterAdmin {
     }
 
     async fn reply(&self, from_node: u64, request: Bytes) -> Result<Bytes, String> {
-        let response = match decode(&request)? {
+        let request = decode(&request)?;
+        let _permit = self.admit_request(from_node, &request)?;
+        let response = match request {
             Request::Report(ReportRequest {}) => Response::Report(self.reporter.report()),
             Request::Clock(ClockRequest {}) => {
                 Response::Clock(ClockResponse { wall_ms: wall_ms() })
@@ -144,7 +150,7 @@ impl ClusterAdmin {
         }
         let request = NodeRequest { request: Some(Request::Report(ReportRequest {})) };
         let request = Bytes::from(request.encode_to_vec());
-        let reply = self.raft.call_peer(member.node_id, request, REPORT_TIMEOUT).await;
+        let reply = self.raft.call_untrusted_peer(member.node_id, request, REPORT_TIMEOUT).await;
         let reply = reply.map_err(|error| error.to_string())?;
         match NodeResponse::decode(reply).map(|reply| reply.response) {
             Ok(Some(Response::Report(report))) => Ok(report),
@@ -171,10 +177,15 @@ impl ClusterAdmin {
                 self.raft.add_learner(node_id, &address).await?;
                 done(format!("node {node_id} is a learner (non-voting member)"))
             }
-            MemberChange::Invite { hash, lifetime_ms, replaces_node_id, reason } => {
+            MemberChange::Invite {
+                hash,
+                lifetime_ms,
+                replaces_node_id,
+                is_mining_only,
+                reason,
+            } => {
                 let (hash, replaces_node_id) =
                     (hex::decode(hash).unwrap_or_default(), replaces_node_id.unwrap_or(0));
-                let is_mining_only = false;
                 let invite =
                     InviteNode { hash, lifetime_ms, replaces_node_id, reason, is_mining_only };
                 self.invite(invite, author).await
@@ -196,6 +207,9 @@ impl ClusterAdmin {
                 self.replace(old_node_id, new_node_id, &address).await
             }
             MemberChange::Remove { node_id, is_forced } => self.remove(node_id, is_forced).await,
+            MemberChange::Restrict { node_id, reason } => {
+                self.restrict(node_id, reason, author).await
+            }
             MemberChange::Transfer { node_id } => {
                 self.raft.transfer(node_id).await?;
                 done(format!("node {node_id} is the leader"))
@@ -356,9 +370,10 @@ impl PeerService for PeerHandler {
     }
 }
 
-/// Returns the newest index for which every responding node has a ledger digest.
+/// Returns the newest index for which every responding trusted node has a ledger digest.
 fn newest_common_checkpoint(survey: &[(Member, Result<NodeStatus, String>)]) -> Option<u64> {
-    let mut statuses = survey.iter().filter_map(|(_, status)| status.as_ref().ok());
+    let trusted = survey.iter().filter(|(member, _)| !member.is_mining_only);
+    let mut statuses = trusted.filter_map(|(_, status)| status.as_ref().ok());
     let indexes = |status: &NodeStatus| -> BTreeSet<u64> {
         let checkpoints = status.checkpoints.iter();
         checkpoints.map(|checkpoint| checkpoint.index).collect()

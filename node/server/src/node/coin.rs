@@ -134,6 +134,7 @@ impl NodeCoin {
         PoolMetadata {
             pool_name: public.pool_name,
             contact_url: public.contact_url,
+            main_site_url: public.main_site_url,
             explorer_block_url: public.explorer_block_url,
             explorer_transaction_url: public.explorer_transaction_url,
             explorer_address_url: public.explorer_address_url,

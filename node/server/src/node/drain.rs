@@ -294,8 +294,8 @@ fn is_served_only_here(status: &ClusterStatus) -> bool {
 
 /// Returns the reason why the node that produced `status` should not be drained, if any.
 fn drain_blocker(status: &ClusterStatus) -> Option<String> {
-    let others = || status.nodes.iter().filter(|node| node.id != status.node_id);
-    if others().next().is_none() {
+    let others = || status.trusted_nodes().filter(|node| node.id != status.node_id);
+    if status.nodes.iter().all(|node| node.id == status.node_id) {
         return Some(
             "this is the only node, so its miners have no other node to connect to".to_owned(),
         );
@@ -322,7 +322,9 @@ fn drain_blocker(status: &ClusterStatus) -> Option<String> {
 /// Returns the reason why a stopped node could not rejoin, if any. Existing connections survive a
 /// certificate's expiry, but new ones cannot be established.
 pub fn rejoin_blocker(status: &ClusterStatus) -> Option<String> {
-    let mut findings = status.findings.iter();
+    let trusted = Vec::from_iter(status.trusted_nodes().map(|node| node.id));
+    let is_relevant = |id: u64| id == status.node_id || trusted.contains(&id);
+    let mut findings = status.findings.iter().filter(|it| it.node_id.is_none_or(is_relevant));
     let kind = AlarmKind::CertificateExpired.as_str();
     let expired = findings.find(|finding| finding.fault.as_deref() == Some(kind))?;
     Some(format!("the node could not rejoin; {}", expired.line()))
@@ -408,6 +410,12 @@ mod tests {
         let text = blocker(&[(2, false, None), (3, true, None)]);
         assert!(text.contains("node 2 is unreachable"), "{text}");
         assert!(blocker(&[]).contains("only node"));
+
+        for liar in [(3, false, None), (3, true, Some("leaving"))] {
+            let mut cluster = status(&[(1, true, Some("asking")), (2, true, None), liar]);
+            (cluster.nodes[2].is_voter, cluster.nodes[2].is_mining_only) = (false, true);
+            assert_eq!(drain_blocker(&cluster), None, "a mining-only node has no say");
+        }
 
         let mut cluster = status(&[(1, true, Some("asking")), (2, true, None)]);
         cluster.nodes[1].serving = false;

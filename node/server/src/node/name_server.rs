@@ -85,7 +85,8 @@ async fn update_members(
 }
 
 /// Converts the members to hosts. An unresponsive member keeps its previous addresses, which are
-/// still returned if no node is ready.
+/// still returned if no node is ready. A mining-only node is omitted, because visitors log in at the
+/// pool's name.
 fn hosts_of(section: &DnsSection, status: &ClusterStatus, known: &[Host]) -> Vec<Host> {
     // A partitioned node sees only itself, and must not direct miners there.
     let has_quorum = status.health != Health::NoQuorum;
@@ -107,7 +108,7 @@ fn hosts_of(section: &DnsSection, status: &ClusterStatus, known: &[Host]) -> Vec
             connections: node.connections.unwrap_or(0),
         }
     };
-    status.nodes.iter().map(host).collect()
+    status.trusted_nodes().map(host).collect()
 }
 
 /// Returns whether miners should be directed to `node`.
@@ -181,6 +182,11 @@ mod tests {
         assert_eq!(summary, [(1, 1, true), (2, 2, true), (3, 0, true), (4, 1, false)]);
         assert_eq!(hosts[1].addresses[0], IpAddr::from([192, 0, 2, 2]));
         assert_eq!(hosts[0].connections, 5);
+
+        let mut with_mining_node = nodes.clone();
+        with_mining_node[1]["is_mining_only"] = json!(true);
+        let trusted = hosts_of(&section(), &status("healthy", &with_mining_node), &[]);
+        assert_eq!(Vec::from_iter(trusted.iter().map(|host| host.id)), [1, 3, 4]);
 
         // A failed node keeps its address, and a partitioned node considers no member ready.
         nodes[0]["reachable"] = json!(false);

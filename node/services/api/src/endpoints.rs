@@ -53,11 +53,12 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use axum::Router;
+use axum::http::Method;
 use axum::routing::MethodFilter;
 
 use crate::http::app::App;
 use crate::http::endpoint::{self, Endpoint};
-use crate::http::operation::Operation;
+use crate::http::operation::{Auth, Operation};
 
 pub(crate) type PublicEndpoint<S = App> = Endpoint<S, Operation>;
 
@@ -118,6 +119,12 @@ pub(crate) fn login_router<S: Clone + Send + Sync + 'static>() -> Router<S> {
 /// Returns the methods that a path allows, or `None` if it allows only GET and HEAD.
 pub(crate) fn methods_of(path: &str) -> Option<&'static str> {
     ALLOWED_METHODS.get(path).map(String::as_str)
+}
+
+/// Returns whether a request for `path` changes nothing and needs no credential.
+pub(crate) fn is_public_read(method: &Method, path: &str) -> bool {
+    let mut reads = ENDPOINTS.iter().filter(|row| row.method == MethodFilter::GET);
+    method.is_safe() && !reads.any(|row| row.path == path && row.description.auth != Auth::Anyone)
 }
 
 fn login<S: 'static>() -> Vec<PublicEndpoint<S>> {

@@ -6,6 +6,7 @@ pub(crate) mod common;
 pub(crate) mod endpoint;
 pub(crate) mod guard;
 pub(crate) mod json;
+pub(crate) mod main_site;
 pub(crate) mod naming;
 pub(crate) mod openapi;
 pub(crate) mod operation;

@@ -127,7 +127,7 @@ fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, Pa
         reader.lane(READS_MAX),
         config.proxied_from.clone().into(),
     );
-    let guard = Arc::new(Guard::new(config)?);
+    let guard = Arc::new(Guard::new(config, Arc::clone(&default.control))?);
     let site = Arc::new(Site::new(deps.site.clone(), &default.coins.default));
     let runbooks = Arc::new(deps.runbooks.clone());
     let routers = admins.iter().cloned().map(|mut admin| {

@@ -55,13 +55,14 @@ fn describe(invitations: &[NodeInvitation], now_ms: u64) -> String {
     if invitations.is_empty() {
         return "no unused invitations\n".to_owned();
     }
-    let mut rows = vec![["ID", "AGE", "EXPIRES IN", "REPLACES"].map(str::to_owned)];
+    let mut rows = vec![["ID", "AGE", "EXPIRES IN", "REPLACES", "MINING ONLY"].map(str::to_owned)];
     rows.extend(invitations.iter().map(|it| {
         [
             it.id.clone(),
             duration(now_ms.saturating_sub(it.created_at_ms)),
             duration(it.expires_at_ms.saturating_sub(now_ms)),
             it.replaces_node_id.map_or("-".into(), |node_id| format!("node {node_id}")),
+            if it.is_mining_only { "yes" } else { "no" }.to_owned(),
         ]
     }));
     table(&rows)

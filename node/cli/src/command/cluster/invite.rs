@@ -32,6 +32,10 @@ pub(crate) struct InviteArgs {
     #[arg(long, value_name = "NODE", conflicts_with = "count",
         value_parser = clap::value_parser!(u64).range(1..))]
     replace: Option<u64>,
+    /// Admit the node for mining only: it gets no vote and no secrets, and can change nothing but
+    /// record its shares and blocks
+    #[arg(long, conflicts_with = "replace")]
+    mining_only: bool,
     /// Time after which the invitations expire; at most 24h
     #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = lifetime_ms)]
     expires_in: u64,
@@ -119,6 +123,7 @@ async fn register(args: &InviteArgs, config: &Config) -> anyhow::Result<Vec<Secr
             hash: hex::encode(hash_of(secret)),
             lifetime_ms: args.expires_in,
             replaces_node_id: args.replace,
+            is_mining_only: args.mining_only,
             reason: args.reason.clone(),
         };
         client.change_members(invite, |_| {}).await?;

@@ -57,6 +57,17 @@ pub(crate) struct RemoveArgs {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct RestrictArgs {
+    /// Configuration file of the cluster member that receives the request
+    config: PathBuf,
+    /// ID of a learner
+    node: u32,
+    /// Reason for the change, stored in the ledger
+    #[arg(long, value_name = "TEXT", default_value = "restrict a node to mining")]
+    reason: String,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct TransferArgs {
     /// Configuration file of the cluster member that receives the request
     config: PathBuf,
@@ -133,6 +144,12 @@ pub(super) async fn remove(args: &RemoveArgs) -> anyhow::Result<()> {
     print_secrets(&args.config)
 }
 
+pub(super) async fn restrict(args: &RestrictArgs) -> anyhow::Result<()> {
+    let (node_id, reason) = (args.node.into(), args.reason.clone());
+    change(&args.config, MemberChange::Restrict { node_id, reason }).await?;
+    print_secrets(&args.config)
+}
+
 pub(super) async fn transfer(args: &TransferArgs) -> anyhow::Result<()> {
     let node_id = args.node.into();
     change(&args.config, MemberChange::Transfer { node_id }).await
@@ -148,7 +165,7 @@ pub(super) async fn finalize(args: &FinalizeArgs) -> anyhow::Result<()> {
     change(&args.config, finalize).await
 }
 
-/// Lists the secrets of this node, which a former member has most likely had too.
+/// Lists the secrets of this node, which a former or restricted member has most likely had too.
 fn print_secrets(config_file: &Path) -> anyhow::Result<()> {
     let config = Config::load_without_secrets(config_file, environment()?)?;
     println!(

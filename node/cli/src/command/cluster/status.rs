@@ -201,16 +201,22 @@ fn row(node: &ClusterNode) -> [String; 13] {
     let digest = node.digest.as_ref().zip(node.digest_index);
     let is_served = node.serving || !node.reachable;
     let is_cut_off = node.fault(AlarmKind::CutOff).is_some();
+    let name = if node.is_mining_only && node.role == Role::Learner {
+        "mining-only".to_owned()
+    } else {
+        node.role.to_string()
+    };
     let role = match (node.is_voter, is_served) {
         _ if is_cut_off => "cut off".to_owned(),
         _ if node.drain_phase.is_some() => {
             let is_drained = node.drain_phase == Some(DrainPhase::Drained.into());
             let phase = if is_drained { "drained" } else { "draining" };
-            format!("{} ({phase})", node.role)
+            format!("{name} ({phase})")
         }
-        (_, false) => format!("{} (waiting)", node.role),
-        (false, true) if node.role != Role::Learner => format!("{} (learner)", node.role),
-        _ => node.role.to_string(),
+        (_, false) => format!("{name} (waiting)"),
+        _ if node.is_mining_only && node.role != Role::Learner => format!("{name} (mining-only)"),
+        (false, true) if node.role != Role::Learner => format!("{name} (learner)"),
+        _ => name,
     };
     [
         node.id.to_string(),
@@ -247,7 +253,7 @@ fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
         {
             return Some(blocker);
         }
-        let mut others = status.nodes.iter().filter(|other| other.id != node.id);
+        let mut others = status.trusted_nodes().filter(|other| other.id != node.id);
         if let Some(other) = others.find(|other| other.drain_phase.is_some()) {
             return Some(format!(
                 "node {} is draining or drained; stop one node at a time",
@@ -259,7 +265,7 @@ fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
         };
         let others = status.nodes.iter().filter(|it| it.is_voter && it.reachable && remains(it));
         let others = others.count();
-        let is_enough = status.has_quorum(remains) || status.nodes.len() == 1;
+        let is_enough = status.has_quorum(remains) || status.trusted_nodes().count() == 1;
         (!is_enough).then(|| {
             format!("only {others} of {voters} voters would remain reachable and up to date")
         })

@@ -24,7 +24,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::config::{self, Options};
-use super::peers::{CALL_WALLET, DaemonServer, PeerWallets, borrow_daemons};
+use super::peers::{CALL_WALLET, DaemonServer, PeerWallets, borrow_daemons, is_mining_request};
 
 /// One hour of blocks.
 const SAMPLE_BLOCKS: u64 = 30;
@@ -242,6 +242,10 @@ impl Chain for MoneroChain {
 
     fn respond(&self, from_node: u64, request: Request) -> BoxFuture<'_, Result<Response, String>> {
         Box::pin(self.serve_peer(from_node, request))
+    }
+
+    fn is_mining_request(&self, request: &[u8]) -> bool {
+        is_mining_request(request)
     }
 }
 

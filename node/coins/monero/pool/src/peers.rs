@@ -14,6 +14,7 @@ use raftpool_monero_chain::daemon_set::Health;
 use raftpool_monero_chain::transport::Bytes;
 use raftpool_monero_chain::{Daemon, DaemonSet, Transport, TransportError};
 use raftpool_monero_payout::WalletPeers;
+use serde_json::Value;
 use tokio::sync::Semaphore;
 
 // The first byte of a request. These values are part of the protocol between releases.
@@ -37,6 +38,24 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 const BORROWED_MAX: usize = 4;
 /// Maximum number of concurrent calls on behalf of other nodes.
 const CALLS_MAX: usize = 32;
+
+/// Returns whether a request only gets jobs or submits a block.
+pub(super) fn is_mining_request(request: &[u8]) -> bool {
+    let body = match request {
+        [LIST_DAEMONS] => return true,
+        [CALL_DAEMON, _, call @ ..] => call.strip_prefix(b"/json_rpc\n"),
+        _ => None,
+    };
+    // `Daemon::forward` reads the body in the same way.
+    let call: Value = body.and_then(|body| serde_json::from_slice(body).ok()).unwrap_or_default();
+    match call["method"].as_str() {
+        Some("get_info" | "get_last_block_header" | "get_block_template" | "submit_block") => true,
+        Some("get_block_header_by_hash" | "get_block_header_by_height") => true,
+        // A long range would occupy the daemon for hours.
+        Some("get_coinbase_tx_sum") => call["params"]["count"] == 1,
+        _ => false,
+    }
+}
 
 /// Serves other nodes from this node's own daemons.
 pub(super) struct DaemonServer {
@@ -276,5 +295,23 @@ mod tests {
             let failed = borrowed[0].send_raw_transaction(&[1]).await.unwrap_err();
             assert_eq!(failed.may_have_executed(), error.may_have_executed());
         }
+    }
+
+    #[test]
+    fn mining_only_node_may_only_get_jobs_and_submit_blocks() {
+        let call = |path: &str, body: &str| {
+            is_mining_request(&tagged(CALL_DAEMON, format!("\0{path}\n{body}").as_bytes()))
+        };
+        let method = |name: &str| call("/json_rpc", &format!(r#"{{"method":"{name}"}}"#));
+        assert!(is_mining_request(&[LIST_DAEMONS]));
+        assert!(method("get_info") && method("get_block_template") && method("submit_block"));
+        assert!(!method("flush_txpool") && !method("get_connections"));
+        assert!(!call("/send_raw_transaction", r#"{"method":"get_info"}"#));
+        assert!(!call("/json_rpc", r#"{"method":"get_info","method":"flush_txpool"}"#));
+        let sum =
+            |count| format!(r#"{{"method":"get_coinbase_tx_sum","params":{{"count":{count}}}}}"#);
+        assert!(call("/json_rpc", &sum(1)) && !call("/json_rpc", &sum(3_000_000)));
+        assert!(!is_mining_request(&tagged(CALL_WALLET, br#""view_key""#)));
+        assert!(!is_mining_request(&[]));
     }
 }

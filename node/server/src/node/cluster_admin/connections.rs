@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -9,11 +11,13 @@ use prost::Message;
 use raftpool_api::control::{Connections, ConnectionsQuery};
 use raftpool_api::dto::miner_admin::WorkerSource;
 use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::BoxFuture;
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{
     ConnectionsRequest, ConnectionsResponse, NodeRequest, NodeResponse, WorkerConnections,
 };
+use raftpool_raft::{PeerRpcError, RaftNode};
 
 use super::{ClusterAdmin, REPORT_TIMEOUT};
 use crate::coins::{CoinPeers, PeerRpc};
@@ -37,7 +41,7 @@ impl ClusterAdmin {
         };
         let own_id = self.raft.leadership().node_id;
         let mut responses = vec![(own_id, Some(own_connections(coin, &request)))];
-        let peers = CoinPeers::new(self.raft.clone(), coin.id);
+        let peers = CoinPeers::new(Arc::new(AllMembers(self.raft.clone())), coin.id);
         let others = peers.other_members();
         let requests = others.iter().map(|id| request_connections(&peers, *id, &request));
         let received = join_all(requests).await;
@@ -50,12 +54,31 @@ impl ClusterAdmin {
                 all.unavailable_node_ids.push(node_id);
                 continue;
             };
-            for row in response.rows {
+            let rows = response.rows.into_iter().take(WORKERS_MAX * SOURCES_MAX);
+            for row in rows.filter(|row| row.ip.parse::<IpAddr>().is_ok()) {
                 let source = WorkerSource { node_id, ip: row.ip, connections: row.connections };
                 all.by_worker.entry(row.worker).or_default().push(source);
             }
         }
         all
+    }
+}
+
+/// Includes the mining-only nodes, whose connections are only displayed.
+struct AllMembers(Arc<RaftNode>);
+
+impl PeerRpc for AllMembers {
+    fn request(
+        &self,
+        node_id: u64,
+        request: Bytes,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Bytes, PeerRpcError>> {
+        Box::pin(self.0.call_untrusted_peer(node_id, request, timeout))
+    }
+
+    fn other_members(&self) -> Vec<u64> {
+        self.0.other_members()
     }
 }
 

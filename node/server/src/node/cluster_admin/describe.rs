@@ -1,5 +1,7 @@
 //! Converts the members' statuses and reports to the API's node descriptions.
 
+mod screen;
+
 use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicInfo};
@@ -26,6 +28,7 @@ pub(super) fn describe(
         command_version: None,
         role: "unreachable".into(),
         is_voter: member.is_voter,
+        is_mining_only: member.is_mining_only,
         term: None,
         applied_index: None,
         lag: member.lag,
@@ -58,17 +61,18 @@ pub(super) fn describe(
             node.term = Some(status.term);
             node.applied_index = Some(status.applied_index);
         }
-        Err(reason) => {
-            node.errors.push(reason);
-            return node;
-        }
+        Err(reason) => node.errors.push(reason),
     }
     match report {
+        _ if !node.reachable => {}
         Ok(report) => add_report(&mut node, report),
         Err(reason) => node.errors.push(reason),
     }
+    if member.is_mining_only {
+        screen::screen(&mut node);
+    }
     // Only the leader can tell, so the node's own report lacks this fault.
-    if member.is_voter && member.is_stalled {
+    if node.reachable && member.is_voter && member.is_stalled {
         let detail = "this voter is not replicating the log, so it adds nothing to the majority";
         node.errors.push(detail.into());
         if let Some(vitals) = &mut node.vitals {

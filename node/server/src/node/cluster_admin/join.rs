@@ -16,7 +16,7 @@ use raftpool_ledger::node_invitations::find_redeemable;
 use raftpool_ledger::view::{LedgerView, NodeInvitation};
 use raftpool_ledger::{Cluster, Outcome, compose};
 use raftpool_raft::certificates::AUTHORITY_KEY;
-use raftpool_raft::{CertificateAuthority, ChangeError, Member, expect_greeting};
+use raftpool_raft::{CertificateAuthority, ChangeError, MINING_ONLY_NAME, Member, expect_greeting};
 
 use super::ClusterAdmin;
 use crate::config::SharedConfig;
@@ -68,7 +68,8 @@ impl ClusterAdmin {
         self.check_candidate(&request, &invitation, &members).await?;
         let authority = self.raft.authority().map_err(rejected)?;
         let authority = authority.ok_or_else(|| rejected("the inviting node has no CA key"))?;
-        let admission = self.shared_files(&authority).map_err(|error| {
+        let NodeInvitation { replaces_node_id, is_mining_only, .. } = invitation;
+        let admission = self.shared_files(&authority, is_mining_only).map_err(|error| {
             rejected(format!("the inviting node's configuration: {}", error_chain(&error)))
         })?;
 
@@ -87,11 +88,14 @@ impl ClusterAdmin {
                 self.raft.remove(member.node_id, false).await?;
             }
         }
-        self.raft.add_invited(node_id, &request.address, invitation.replaces_node_id).await?;
-        let certificate = authority.renew(node_id, &request.public_key, Vec::new(), now_ms());
+        self.raft.add_invited(node_id, &request.address, replaces_node_id, is_mining_only).await?;
+        let names = Vec::from_iter(is_mining_only.then(|| MINING_ONLY_NAME.to_owned()));
+        let certificate = authority.renew(node_id, &request.public_key, names, now_ms());
         tracing::info!(node = node_id, address = request.address, "invitation redeemed");
         let others = members.into_iter().filter(|member| {
-            member.node_id != invitation.replaces_node_id && member.address != request.address
+            !member.is_mining_only
+                && member.node_id != replaces_node_id
+                && member.address != request.address
         });
         Ok(Admission {
             node_id,
@@ -137,11 +141,15 @@ impl ClusterAdmin {
         })
     }
 
-    /// Returns the part of an admission that is the same for every node.
-    fn shared_files(&self, authority: &CertificateAuthority) -> anyhow::Result<Admission> {
+    /// Returns the part of an admission that is the same for every node in a role.
+    fn shared_files(
+        &self,
+        authority: &CertificateAuthority,
+        is_mining_only: bool,
+    ) -> anyhow::Result<Admission> {
         let directory = self.certificates.as_ref().context("no [cluster] section")?;
         // A key that the operator keeps in `cluster.ca_directory` stays on this host.
-        let has_key = directory.join(AUTHORITY_KEY).exists();
+        let shares_key = !is_mining_only && directory.join(AUTHORITY_KEY).exists();
         let pending = self.coins[1..].iter().filter(|coin| !coin.is_added());
         let pending: Vec<_> = pending.map(|coin| coin.name().to_owned()).collect();
         Ok(Admission {
@@ -149,8 +157,12 @@ impl ClusterAdmin {
             certificate: String::new(),
             peers: Vec::new(),
             authority: self.raft.trusted_authorities().context("no [cluster] section")?,
-            authority_key: has_key.then(|| authority.key_pem().to_owned()),
-            config: SharedConfig::read(&self.config_file, &pending)?,
+            authority_key: shares_key.then(|| authority.key_pem().to_owned()),
+            config: if is_mining_only {
+                SharedConfig::for_mining_node(&self.config_file)?
+            } else {
+                SharedConfig::read(&self.config_file, &pending)?
+            },
         })
     }
 
@@ -205,6 +217,10 @@ impl ClusterAdmin {
         if !report.serving {
             return waiting(format!("node {id} is not serving yet: {}", report.waiting_reason));
         }
+        if own.is_mining_only {
+            let text = format!("node {id} has joined for mining only, and serves miners");
+            return Ok(MemberChangeStatus::Done(text));
+        }
         let ready = self.ready(&members, &self.invitations()?).await;
         if ready.iter().all(|it| it.node_id != id) || plan(&members, &ready).is_some() {
             let statuses = self.statuses().await;
@@ -229,7 +245,8 @@ impl ClusterAdmin {
     ) -> Vec<NodeInvitation> {
         let mut ready = Vec::new();
         for (member, invitation) in joining(members, invitations) {
-            if member.is_responsive()
+            if !member.is_mining_only
+                && member.is_responsive()
                 && member.has_caught_up()
                 && !member.is_stalled
                 && self.report_of(member).await.is_ok_and(|report| report.serving)
@@ -306,6 +323,7 @@ mod tests {
             node_id,
             address: String::new(),
             is_voter: true,
+            is_mining_only: false,
             is_stalled: false,
             is_leader: false,
             matched_index: None,

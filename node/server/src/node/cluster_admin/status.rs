@@ -109,6 +109,11 @@ impl ClusterControl for CoinControl {
         self.coin.share_interval.lock().longest_ms()
     }
 
+    fn is_mining_only(&self) -> bool {
+        let raft = &self.admin.raft;
+        raft.is_mining_only(raft.identity().node_id)
+    }
+
     fn status(&self) -> BoxFuture<'_, ClusterStatus> {
         Box::pin(async {
             let statuses = self.admin.statuses().await;

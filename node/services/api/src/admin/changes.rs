@@ -23,6 +23,7 @@ use crate::cluster::drain::DrainControl;
 use crate::coins::Coins;
 use crate::dto::enums::ChangeKind;
 use crate::dto::open_enum::ApiEnum;
+use crate::http::main_site;
 use crate::http::naming::is_control_or_line_break;
 use crate::http::problem::{self, INDEX_HEADER, Problem};
 use crate::http::proposing::{self, Audience};
@@ -259,6 +260,7 @@ impl Admin {
         change: ChangeKind,
         body: Body,
     ) -> Result<Changed, Problem> {
+        main_site::check_operator(&*self.control)?;
         self.check_credited(&body).await?;
         let command = compose(author.name.as_str(), self.clock.now_ms(), author.wrap(body));
         let Author { name, uid, .. } = author;

@@ -11,6 +11,7 @@ use super::types::{
 };
 use crate::admin::body::{AdminResult, JsonBody, parse_body};
 use crate::admin::changes::{Admin, Author, Peer};
+use crate::http::main_site;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
@@ -37,6 +38,7 @@ pub(crate) async fn invitations(
             created_at_ms: it.created_at_ms,
             expires_at_ms: it.expires_at_ms,
             replaces_node_id: Some(it.replaces_node_id).filter(|node_id| *node_id != 0),
+            is_mining_only: it.is_mining_only,
         });
         NodeInvitations { items: items.collect() }
     }))
@@ -52,6 +54,7 @@ pub(crate) async fn change(
     let author = match &change {
         MemberChange::Finalize { is_check: false, reason }
         | MemberChange::Invite { reason, .. }
+        | MemberChange::Restrict { reason, .. }
         | MemberChange::CancelInvitation { reason, .. }
         | MemberChange::SetTime { reason, .. } => Author::new(author, reason, peer)?,
         _ => Author::without_reason(author, peer)?,
@@ -67,6 +70,7 @@ pub(crate) async fn change(
     let Author { name, uid, .. } = author;
     let is_change = change != MemberChange::JoinStatus;
     if is_change {
+        main_site::check_operator(&*admin.control)?;
         tracing::info!(author = name, uid, ?change, "membership change requested");
     }
     let (is_done, detail) = match admin.control.change(change, name.clone()).await {

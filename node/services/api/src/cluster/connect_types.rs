@@ -43,6 +43,9 @@ pub struct ConnectNode {
 pub struct Links {
     /// URL for contacting the operator.
     pub contact_url: Option<String>,
+    /// The site for accounts and an address's settings; null unless the responding node is
+    /// mining-only, and serves neither.
+    pub main_site_url: Option<String>,
     /// URL template for a block in an explorer; replace `{hash}` with the block hash.
     pub explorer_block_url: Option<String>,
     /// URL template for a transaction in an explorer; replace `{hash}` with the transaction hash.
@@ -71,6 +74,7 @@ impl Connect {
             nodes: status.nodes.into_iter().map(node).collect(),
             links: Links {
                 contact_url: about.contact_url.clone(),
+                main_site_url: None,
                 explorer_block_url: about.explorer_block_url.clone(),
                 explorer_transaction_url: about.explorer_transaction_url.clone(),
                 explorer_address_url: about.explorer_address_url.clone(),

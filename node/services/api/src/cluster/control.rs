@@ -23,6 +23,11 @@ pub trait ClusterControl: Send + Sync + 'static {
         0
     }
 
+    /// Returns whether this node is mining-only, and so serves nothing but public data.
+    fn is_mining_only(&self) -> bool {
+        false
+    }
+
     /// Applies a membership change, or reports that it has already been applied.
     fn change(
         &self,

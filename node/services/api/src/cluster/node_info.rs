@@ -40,6 +40,8 @@ pub struct PoolMetadata {
     pub pool_name: Option<String>,
     /// URL for contacting the operator.
     pub contact_url: Option<String>,
+    /// Where a mining-only node sends visitors for accounts and settings.
+    pub main_site_url: Option<String>,
     /// Explorer URL template for a block, with a `{hash}` placeholder.
     pub explorer_block_url: Option<String>,
     /// Explorer URL template for a transaction, with a `{hash}` placeholder.

@@ -6,6 +6,7 @@ use axum::extract::State;
 use super::connect_types::Connect;
 use super::types::Nodes;
 use crate::http::app::App;
+use crate::http::main_site;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::Problem;
 
@@ -18,6 +19,7 @@ pub(crate) async fn connect(
     _: QueryParams,
 ) -> Result<Json<Connect>, Problem> {
     let mut connect = Connect::new(&app.about, app.control.status().await);
+    connect.links.main_site_url = main_site::url(&app);
     let name = app.branding_if_readable().await.map(|it| it.name);
     connect.pool_name = name.filter(|name| !name.is_empty()).or(connect.pool_name);
     Ok(Json(connect))

@@ -80,6 +80,9 @@ pub struct ClusterNode {
     pub role: RoleName,
     /// Whether the node is a voter.
     pub is_voter: bool,
+    /// Whether the node is a learner that is trusted only with its own shares and blocks.
+    #[serde(default)]
+    pub is_mining_only: bool,
     /// Raft term of the node.
     pub term: Option<u64>,
     /// Last log index that the node has applied.
@@ -128,6 +131,11 @@ pub struct ClusterNode {
 }
 
 impl ClusterStatus {
+    /// Returns the members whose reports may affect other nodes: all but the mining-only ones.
+    pub fn trusted_nodes(&self) -> impl Iterator<Item = &ClusterNode> {
+        self.nodes.iter().filter(|node| !node.is_mining_only)
+    }
+
     /// Returns whether the responding voters that satisfy `counts` could elect a leader and commit:
     /// one of them must reach enough of the others for a majority of all voters.
     pub fn has_quorum(&self, counts: impl Fn(&ClusterNode) -> bool) -> bool {
@@ -321,6 +329,8 @@ pub struct NodeInvitation {
     pub expires_at_ms: u64,
     /// The voter that the new node replaces.
     pub replaces_node_id: Option<u64>,
+    #[serde(default)]
+    pub is_mining_only: bool,
 }
 
 /// A membership change or other cluster-wide operation.
@@ -345,6 +355,9 @@ pub enum MemberChange {
         /// The voter that the new node replaces.
         #[serde(default)]
         replaces_node_id: Option<u64>,
+        /// Omitted unless it is set, because older nodes reject it.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_mining_only: bool,
         /// One line, recorded in the ledger.
         reason: String,
     },
@@ -389,6 +402,12 @@ pub enum MemberChange {
         #[serde(default)]
         is_forced: bool,
     },
+    /// Makes a learner a mining-only node, permanently.
+    Restrict {
+        node_id: u64,
+        /// One line, recorded in the ledger.
+        reason: String,
+    },
     /// Transfers leadership to another node.
     Transfer { node_id: u64 },
     /// Revokes all of a member's certificates that are older than its current one.
@@ -427,6 +446,7 @@ impl MemberChange {
             Self::Promote { .. } => "promote",
             Self::Replace { .. } => "replace",
             Self::Remove { .. } => "remove",
+            Self::Restrict { .. } => "restrict",
             Self::Transfer { .. } => "transfer",
             Self::Revoke { .. } => "revoke",
             Self::Finalize { .. } => "finalize",

@@ -1,6 +1,6 @@
 //! The task that reads the ledger for all streams, once a second while it is changing.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -252,6 +252,7 @@ impl Hub {
         control: Arc<dyn ClusterControl>,
         mut stopped: watch::Receiver<bool>,
     ) {
+        let mut urls = BTreeSet::<(String, u64)>::new();
         let mut ticks = tokio::time::interval(NODES_POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -261,17 +262,17 @@ impl Hub {
             }
             let status = control.status().await;
             let cluster_id = status.cluster_id.clone();
-            let nodes = Nodes::from(status);
-            let urls = nodes.items.iter().filter_map(|node| node.api_url.clone());
-            let urls: Vec<_> = urls.collect();
-            // Keep known URLs, because pages should still try a node that is briefly unreachable.
-            if !urls.is_empty() {
-                self.api_urls.send_modify(|known| {
-                    known.extend(urls);
-                    known.sort_unstable();
-                    known.dedup();
-                });
+            // Keep known URLs, because pages should still try a node that is briefly unreachable,
+            // but not those of a node that has been restricted since.
+            for node in &status.nodes {
+                let url = node.public.as_ref().and_then(|public| public.api_url.clone());
+                urls.extend(url.map(|url| (url, node.id)));
+                urls.retain(|(_, id)| *id != node.id || !node.is_mining_only);
             }
+            let mut known = Vec::from_iter(urls.iter().map(|(url, _)| url.clone()));
+            known.dedup();
+            self.api_urls.send_replace(known);
+            let nodes = Nodes::from(status);
             // Set this last, so that tasks waiting for the cluster ID also see the URLs.
             self.cluster_id.send_replace(cluster_id);
             if let Ok(text) = to_text(&nodes) {

@@ -11,9 +11,9 @@ use axum::response::{IntoResponse, Response};
 use tokio::time::Instant;
 
 use super::app::App;
-use super::client_ip;
 use super::problem::{self, Problem};
 use super::rate_limit::RemainingQuota;
+use super::{client_ip, main_site};
 use crate::coins::Unserved;
 use crate::endpoints::{READ_METHODS, methods_of};
 use crate::{accounts, compatibility};
@@ -44,7 +44,8 @@ pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Next) -> Response {
-    if let Some(account_service) = &app.account_service {
+    let is_mining_only = app.control.is_mining_only();
+    if let Some(account_service) = app.account_service.as_ref().filter(|_| !is_mining_only) {
         account_service.admit(&mut request);
     }
     client_ip::apply_forwarded_for(&mut request, &app.proxies);
@@ -64,7 +65,10 @@ pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Ne
     } else {
         let (remaining, rejection) = check_rate_limit(&app, &request);
         quota = remaining;
-        match rejection.or(unserved) {
+        let elsewhere = route.as_ref().filter(|_| is_mining_only);
+        let elsewhere =
+            elsewhere.and_then(|it| main_site::rejection(&app, request.method(), it.as_str()));
+        match rejection.or(unserved).or(elsewhere) {
             Some(problem) => problem.into_response(),
             None => run_with_timeout(&app, request, next).await,
         }

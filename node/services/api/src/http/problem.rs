@@ -108,6 +108,8 @@ kinds! {
     GATEWAY_UNAVAILABLE = SERVICE_UNAVAILABLE "gateway_unavailable": "Payment provider unavailable";
     /// The account at the payment provider cannot receive payments yet.
     ONBOARDING_INCOMPLETE = CONFLICT "onboarding_incomplete": "Onboarding not complete";
+    /// The node is mining-only, and serves only public data.
+    MAIN_SITE_REQUIRED = FORBIDDEN "main_site_required": "Not available on a mining-only node";
 }
 
 // Errors that only operators see.

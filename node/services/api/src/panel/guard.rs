@@ -14,9 +14,11 @@ use ipnet::IpNet;
 
 use super::config::{PanelConfig, PanelError, normalize_host};
 use crate::accounts::UserService;
+use crate::cluster::control::ClusterControl;
 use crate::coins::Unserved;
 use crate::http::client_ip::{self, is_in_networks};
 use crate::http::guard::HEADERS;
+use crate::http::main_site;
 use crate::http::problem::{self, Problem};
 use crate::http::rate_limit::IpRateLimiter;
 use crate::input::shorten;
@@ -31,6 +33,7 @@ pub(super) struct Guard {
     allowed_from: Vec<IpNet>,
     proxies: Vec<IpNet>,
     rate_limiter: Option<IpRateLimiter>,
+    control: Arc<dyn ClusterControl>,
 }
 
 pub(super) async fn guard(
@@ -43,6 +46,7 @@ pub(super) async fn guard(
     let checked = guard
         .check_client(&request)
         .and_then(|()| guard.check_host(&request))
+        .and_then(|()| main_site::check_operator(&*guard.control))
         .and_then(|()| Unserved::of(&request).map_or(Ok(()), Err));
     let mut response = match checked {
         Ok(()) => run_with_timeout(request, next).await.into_response(),
@@ -69,12 +73,16 @@ Problem::new(
 }
 
 impl Guard {
-    pub(super) fn new(config: &PanelConfig) -> Result<Self, PanelError> {
+    pub(super) fn new(
+        config: &PanelConfig,
+        control: Arc<dyn ClusterControl>,
+    ) -> Result<Self, PanelError> {
         Ok(Self {
             hosts: config.host_names()?,
             allowed_from: config.allowed_from.clone(),
             proxies: config.proxied_from.clone(),
             rate_limiter: IpRateLimiter::new(REQUESTS_PER_MINUTE_MAX),
+            control,
         })
     }
 

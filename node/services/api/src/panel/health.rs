@@ -69,7 +69,7 @@ pub fn findings(
 ) -> Vec<HealthFinding> {
     let mut found = FindingCollector::default();
     found.check_cluster(cluster);
-    let reports = cluster.nodes.iter().filter_map(|node| node.vitals.as_ref());
+    let reports = cluster.trusted_nodes().filter_map(|node| node.vitals.as_ref());
     let daemons = reports.flat_map(|report| &report.daemons);
     found.daemon_height_max = daemons.filter_map(|daemon| daemon.height).max().unwrap_or(0);
     found.check_price(cluster);
@@ -99,7 +99,7 @@ struct FindingCollector {
     all: Vec<HealthFinding>,
     /// The node that is being checked.
     node_id: Option<u64>,
-    /// The greatest height among the daemons of all nodes.
+    /// The greatest height among the daemons of all trusted nodes.
     daemon_height_max: u64,
 }
 
@@ -136,7 +136,7 @@ impl FindingCollector {
             let report = node.vitals.as_ref();
             report.is_some_and(|report| report.gauges.backup_at_ms.is_none())
         };
-        if all > 0 && nodes().all(lacks_backup) {
+        if all > 0 && cluster.trusted_nodes().all(lacks_backup) {
             self.add(Alert::NoBackup, "no node has a backup of the ledger");
         }
         let digests: BTreeSet<_> = nodes().filter_map(|node| node.digest.as_ref()).collect();

@@ -80,7 +80,7 @@ async fn propose(
                 miner,
                 worker,
                 ?undecided,
-                "no quorum to replicate a ban; it applies on this node only"
+                "cannot replicate a ban; it applies on this node only"
             ),
         }
     }
