@@ -6,6 +6,8 @@ import { connectQuery } from "./queries";
 export type Links = {
   prefix: string | undefined;
   contact: string | null;
+  /** Set only on a mining-only node; without a trailing slash. */
+  mainSite: string | null;
   block: (hash: string) => string | null;
   transaction: (hash: string) => string | null;
 };
@@ -22,6 +24,7 @@ export function useLinks(): Links {
   return {
     prefix: data?.address_prefix || undefined,
     contact: webUrl(data?.links.contact_url),
+    mainSite: webUrl(data?.links.main_site_url)?.replace(/\/$/, "") ?? null,
     block: fill(data?.links.explorer_block_url),
     transaction: fill(data?.links.explorer_transaction_url),
   };

@@ -5,6 +5,7 @@ import { BottomBar } from "./bottom-bar";
 import { AnnouncementBanner, DocumentBranding } from "./branding";
 import { Footer } from "./footer";
 import { Header } from "./header";
+import { MainSiteBar } from "./main-site-bar";
 import { OutdatedBar } from "./outdated-bar";
 import { isOfPanel } from "./pages";
 
@@ -21,6 +22,7 @@ export function Layout() {
       </a>
       <DocumentBranding />
       <OutdatedBar />
+      <MainSiteBar />
       <Header />
       <AnnouncementBanner />
       <main

@@ -50,7 +50,9 @@ function Node({ node, isResponding }: { node: Schemas["ClusterNode"]; isRespondi
           </>
         )}
         <State tone={ROLE_TONES[node.role]} className="w-24 sm:ml-6">
-          {messages.roles[node.role]}
+          {node.is_mining_only && node.role === "learner"
+            ? messages.miningOnly
+            : messages.roles[node.role]}
         </State>
       </summary>
       <dl className="gap-x-12 pb-3 md:columns-2 [&>*]:break-inside-avoid">

@@ -56,7 +56,8 @@ export function findingTasks({ findings, cluster }: Read<"/health">): Task[] {
       const texts = plain ? { title: plain, detail: text } : { title: text.replace(/\.?$/, ".") };
       return { key, severity, ...texts, runbook, coinName: coin, target: TARGETS[runbook ?? ""] };
     });
-  if (cluster.nodes.length >= 3 && cluster.nodes.filter((node) => node.is_voter).length === 1) {
+  const candidates = cluster.nodes.filter((node) => !node.is_mining_only);
+  if (candidates.length >= 3 && candidates.filter((node) => node.is_voter).length === 1) {
     tasks.push({
       key: "learners",
       severity: "info",

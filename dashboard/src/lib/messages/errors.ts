@@ -34,6 +34,7 @@ export const errors = {
       "The pool did not confirm the request, so the outcome is unknown. Wait a moment and check before trying again.",
     node_stopped: unavailable,
     accounts_off: "This pool does not offer accounts.",
+    main_site_required: "Accounts and settings are on the pool’s main site.",
     not_finalized: "This will be available once the pool operator finishes an upgrade.",
     key_missing: unavailable,
     tls_required: "Open this page using https:// to continue.",

@@ -76,6 +76,7 @@ export const nodes = {
     stopped: "Stopped",
     unreachable: "Offline",
   },
+  miningOnly: "Mining only",
   connections: (number: number) => count(number, "connection"),
   address: "Address",
   responding: "(serves this page)",

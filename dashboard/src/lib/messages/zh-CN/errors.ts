@@ -31,6 +31,7 @@ export const errors = {
     outcome_unknown: "矿池未确认该请求，结果未知。请稍候，核实后再重试。",
     node_stopped: unavailable,
     accounts_off: "本矿池不提供账户。",
+    main_site_required: "账户和设置请前往矿池主站。",
     not_finalized: "矿池运营方完成升级后即可使用。",
     key_missing: unavailable,
     tls_required: "请通过 https:// 打开本页后继续。",
