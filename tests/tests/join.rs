@@ -2,7 +2,9 @@
 
 mod advice;
 mod certificates;
+mod mining_only;
 mod rotation;
+mod second_region;
 
 use std::path::Path;
 

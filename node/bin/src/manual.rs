@@ -33,6 +33,7 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "install", "setup/install.md", "install Raftpool";
         "one-node", "setup/single-node.md", "run a single-node pool";
         "first-cluster", "setup/first-cluster.md", "set up a three-node cluster";
+        "second-region", "setup/second-region.md", "add a mining-only server in another region";
         "https", "setup/https.md", "certificates and reverse proxies";
         "names-and-balancers", "setup/dns-and-balancers.md", "DNS and load balancers for failover";
         "containers", "setup/containers.md", "run in Docker or Kubernetes";

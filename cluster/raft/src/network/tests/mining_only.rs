@@ -167,7 +167,7 @@ async fn mining_only_node_gets_no_key_and_its_responses_decide_nothing() {
     }
 
     cluster.authority.share_key(&cluster.certificates(1)).unwrap();
-    one.rotate_authority().await.unwrap();
+    one.prepare_rotation(None).await.unwrap().run().await.unwrap();
     let has_key = |id| cluster.nodes[&id].authority().is_ok_and(|it| it.is_some());
     assert_eq!([4, 5].map(has_key), [false, true]);
     assert_eq!(cluster.nodes[&4].certificates.as_ref().unwrap().dns_names(), [MINING_ONLY_NAME]);
