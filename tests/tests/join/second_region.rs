@@ -143,6 +143,7 @@ async fn second_region_guide_adds_a_server_that_mines_but_cannot_take_funds() ->
     ensure!(miner.accepted == 3, "{:?}", miner.rejected);
     ensure!(main.api("/api/v1/pool").await?["totals"]["shares"] == 3);
     check_site(main, &regional).await?;
+    pool.network.fund_wallet(200_000_000).await?;
     let deposit = ["--from=deposits", "--to=reserve", "--amount=2XEL", "--force", "--reason=test"];
     main.run_cli(&["pool", "move"], &deposit)?;
     set_limits(main, &regional).await?;
