@@ -6,7 +6,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `arguments`, `amount` | Arguments and parsers that several commands share |
+//! | `arguments`, `amount`, `confirmation` | Arguments, parsers and the prompt that several commands share |
 //! | `doctor` | Checks a host and a node from outside |
 //!
 //! Log events set a `raftpool::command` target explicitly, because operators' filters name it.
@@ -20,4 +20,5 @@ extern crate raftpool_server;
 mod amount;
 mod arguments;
 pub mod command;
+mod confirmation;
 mod doctor;

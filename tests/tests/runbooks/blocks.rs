@@ -53,6 +53,27 @@ async fn stray_block_is_distributed_as_previewed() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn remaining_stray_blocks_are_distributed_together_except_acknowledged_ones() -> Result<()> {
+    let pool = start(hashing_options()).await?;
+    find_block(&pool).await?;
+    let amount = super::send_coins((&pool).into()).await?;
+    follow_runbook(&pool, "ReserveLow", "Fix", &[("AMOUNT", &amount)]).await?;
+    let first = mine_stray((&pool).into()).await?;
+    for _ in 0..2 {
+        mine_stray((&pool).into()).await?;
+    }
+    let distribute = ["block", "distribute"];
+    let all = ["--all", "--apply", "--reason", "lost", "--yes"];
+    ensure_contains(&pool.node.cli_error(&distribute, &all[..4])?, "pass --yes")?;
+    ensure_contains(&pool.node.run_cli(&distribute, &all[..1])?, "3 stray blocks paid")?;
+    // This is what an interruption after the first block leaves.
+    pool.node.run_cli(&distribute, &[&first, "--apply", "--reason", "lost"])?;
+    ensure_contains(&pool.node.run_cli(&distribute, &all)?, "recorded 2 blocks")?;
+    ensure_contains(&pool.node.run_cli(&distribute, &all)?, "no stray block awaits")?;
+    check_paid_exactly(&pool).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn stray_block_recorded_as_a_deposit_cannot_be_distributed() -> Result<()> {
     let pool = start(hashing_options()).await?;
     find_block(&pool).await?;

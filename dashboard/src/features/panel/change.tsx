@@ -2,6 +2,7 @@
 // captures the page's data at the click, so a background refresh cannot retarget it to another
 // payout.
 
+import { useQueryClient } from "@tanstack/react-query";
 import { useRouter } from "@tanstack/react-router";
 import { createContext, type ReactNode, useContext, useEffect, useRef, useState } from "react";
 import { useAction } from "@/api/action";
@@ -28,8 +29,11 @@ const CONFIRMATION_MS = 5_000;
 
 type Props<P extends ChangePath> = {
   path: P;
-  /** Builds the request from the named fields. An error that it throws is displayed. */
-  body: (field: (name: string) => string) => Sent<P>;
+  /**
+   * Builds the request from the named fields, or several that are sent in order until one fails.
+   * An error that it throws is displayed.
+   */
+  body: (field: (name: string) => string) => Sent<P> | [Sent<P>, ...Sent<P>[]];
   label: string;
   title?: string;
   submit?: string;
@@ -149,10 +153,21 @@ function useChangeControls(): ChangeControls {
 function ChangeForm<P extends ChangePath>(props: Props<P>) {
   const { show, notify } = useChangeControls();
   const box = useRef<HTMLDivElement>(null);
+  const queryClient = useQueryClient();
   const send = async () => {
     const form = new FormData(box.current?.querySelector("form") ?? undefined);
     const field = (name: string) => trimmed(String(form.get(name) ?? ""));
-    return change(props.path, props.body(field), field("reason") || (props.defaultReason ?? ""));
+    const reason = field("reason") || (props.defaultReason ?? "");
+    const [first, ...rest] = [props.body(field)].flat() as [Sent<P>, ...Sent<P>[]];
+    let response = await change(props.path, first, reason);
+    try {
+      for (const sent of rest) response = await change(props.path, sent, reason);
+    } catch (error) {
+      // The dialog must show what is left, because the earlier requests have taken effect.
+      await queryClient.invalidateQueries({ queryKey: PANEL_KEY });
+      throw error;
+    }
+    return response;
   };
   const action = useAction<void, Done<P>>(send, {
     refresh: PANEL_KEY,

@@ -104,3 +104,34 @@ test("a stray block shows who would be credited before it is distributed", async
   await screen.findByText("Paid to other addresses before the restore");
   expect(await send()).toMatchObject({ hash, scheme: "pplns", miner: null, is_forced: false });
 });
+
+test("one confirmation distributes the previewed stray blocks, and no others", async () => {
+  const [first, second, late] = ["ab", "cd", "ef"].map((byte) => byte.repeat(32));
+  const previewed = [
+    { hash: second, weights_block_number: 7 },
+    { hash: first, weights_block_number: 0 },
+  ];
+  const { posted } = renderPanel(<Strays />, {
+    "/admin/v1/blocks/stray/plan": {
+      blocks: previewed,
+      remaining: 0,
+      amount_atomic: "600000000",
+      miners: 1,
+      credited_atomic: "594000000",
+      repaid_atomic: "0",
+      parts: [{ miner: MINER, amount_atomic: "594000000", already_paid_atomic: "0" }],
+    },
+    "/admin/v1/blocks/stray": {
+      unacknowledged: 3,
+      blocks: [first, second, late].map((hash) => ({ hash, height: 5, amount_atomic: "3" })),
+    },
+    "POST /admin/v1/blocks/distribution": { change: "funds_moved" },
+  });
+  fireEvent.click(await screen.findByText("Distribute all"));
+  await screen.findByText("Reward of 2 blocks");
+  submit();
+  await screen.findByText("Funds moved", { selector: "[role=status] *" });
+  expect(posted("/blocks/distribution")).toEqual(
+    previewed.map((block) => ({ ...block, scheme: "pplns", is_forced: false, reason: "checked" })),
+  );
+});

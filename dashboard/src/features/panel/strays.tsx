@@ -16,6 +16,9 @@ import { AmountField, Code, DetailItem, MinerLink, Options } from "./parts";
 import { Table } from "./table";
 import { atomicOf } from "./units";
 
+/** Blocks that may have become stable since the last scan. */
+const SCAN_LAG_MAX = 5;
+
 export function Strays() {
   const confirm = (
     <ChangeButton
@@ -27,12 +30,16 @@ export function Strays() {
       <AmountField />
     </ChangeButton>
   );
+  const strays = useRead("/blocks/stray", { isOnce: true });
+  const actions = (
+    <>
+      {strays.data && strays.data.unacknowledged > 1 && <DistributeAll {...strays.data} />}
+      {confirm}
+    </>
+  );
   return (
-    <Panel title={messages.strays} note={messages.straysNote} actions={confirm} flush>
-      <Loaded
-        query={useRead("/blocks/stray", { isOnce: true })}
-        skeleton={<RowsSkeleton rows={1} />}
-      >
+    <Panel title={messages.strays} note={messages.straysNote} actions={actions} flush>
+      <Loaded query={strays} skeleton={<RowsSkeleton rows={1} />}>
         {({ blocks }) => (
           <Table
             rows={blocks}
@@ -52,6 +59,65 @@ export function Strays() {
         )}
       </Loaded>
     </Panel>
+  );
+}
+
+function DistributeAll({ stable_topoheight, looked_up_to }: Schemas["StrayBlocks"]) {
+  const unscanned = (stable_topoheight ?? 0) - (looked_up_to ?? 0);
+  return (
+    <ChangeButton
+      path="/blocks/distribution"
+      {...messages.distributeAll}
+      warning={unscanned > SCAN_LAG_MAX && <p>{messages.unscanned(unscanned)}</p>}
+      wide
+      body={(field) => {
+        const previewed: Schemas["PlannedBlock"][] = JSON.parse(field("blocks") || "[]");
+        const [first, ...rest] = previewed.map(({ hash, weights_block_number }) => ({
+          hash,
+          scheme: field("scheme"),
+          weights_block_number,
+          is_forced: false,
+        }));
+        if (!first) throw new Error(messages.noPreview);
+        return [first, ...rest];
+      }}
+    >
+      <DistributeAllFields />
+    </ChangeButton>
+  );
+}
+
+function DistributeAllFields() {
+  const [scheme, setScheme] = useState("pplns");
+  const { solo: _, ...schemes } = settings.schemes;
+  return (
+    <>
+      <SelectField
+        name="scheme"
+        label={messages.foundUnder}
+        value={scheme}
+        onChange={(event) => setScheme(event.target.value)}
+      >
+        <Options names={schemes} />
+      </SelectField>
+      <Loaded
+        query={useRead("/blocks/stray/plan", { query: { scheme }, isOnce: true })}
+        skeleton={<RowsSkeleton rows={2} />}
+      >
+        {(plan) => (
+          <>
+            <input type="hidden" name="blocks" value={JSON.stringify(plan.blocks)} />
+            <dl>
+              <DetailItem name={messages.rewardOf(plan.blocks.length)}>
+                <Amount atomic={plan.amount_atomic} />
+              </DetailItem>
+              <Credits {...plan} />
+            </dl>
+            {plan.remaining > 0 && <p>{messages.remaining(plan.remaining)}</p>}
+          </>
+        )}
+      </Loaded>
+    </>
   );
 }
 
@@ -130,24 +196,30 @@ function Preview({ query }: { query: Record<string, string> }) {
           {plan.weights_at_ms !== null && (
             <DetailItem name={messages.weightsAt}>{formatAbsolute(plan.weights_at_ms)}</DetailItem>
           )}
-          {plan.repaid_atomic !== "0" && (
-            <DetailItem name={messages.repaid}>
-              <Amount atomic={plan.repaid_atomic} />
-            </DetailItem>
-          )}
-          <DetailItem name={messages.credited(plan.miners)}>
-            <Amount atomic={plan.credited_atomic} />
-          </DetailItem>
-          {plan.parts.map(({ miner, amount_atomic, already_paid_atomic: paid }) => (
-            <DetailItem key={miner} name={<MinerLink address={miner} />}>
-              <Amount atomic={amount_atomic} />
-              {paid !== "0" && (
-                <p className="text-muted">{messages.alreadyPaid(formatAmount(paid))}</p>
-              )}
-            </DetailItem>
-          ))}
+          <Credits {...plan} />
         </dl>
       )}
     </Loaded>
+  );
+}
+
+function Credits(plan: Schemas["Distribution"] | Schemas["StrayPlan"]) {
+  return (
+    <>
+      {plan.repaid_atomic !== "0" && (
+        <DetailItem name={messages.repaid}>
+          <Amount atomic={plan.repaid_atomic} />
+        </DetailItem>
+      )}
+      <DetailItem name={messages.credited(plan.miners)}>
+        <Amount atomic={plan.credited_atomic} />
+      </DetailItem>
+      {plan.parts.map(({ miner, amount_atomic, already_paid_atomic: paid }) => (
+        <DetailItem key={miner} name={<MinerLink address={miner} />}>
+          <Amount atomic={amount_atomic} />
+          {paid !== "0" && <p className="text-muted">{messages.alreadyPaid(formatAmount(paid))}</p>}
+        </DetailItem>
+      ))}
+    </>
   );
 }

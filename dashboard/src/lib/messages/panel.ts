@@ -296,6 +296,16 @@ export const money = {
     title: "Distribute a stray block",
     text: "A PPLNS block is distributed using the weights closest to the time it was mined. A PPS or FPPS block is credited to the reserve.",
   },
+  distributeAll: {
+    label: "Distribute all",
+    title: "Distribute all stray blocks",
+    text: "Every unacknowledged block is distributed under one scheme. First distribute any that was found under another scheme, and acknowledge any that the pool did not mine.",
+  },
+  unscanned: (number: number) =>
+    `This node has not scanned the last ${count(number, "stable block")}, so more stray blocks may appear.`,
+  noPreview: "There is no preview to confirm.",
+  rewardOf: (number: number) => `Reward of ${count(number, "block")}`,
+  remaining: (number: number) => `Repeat this for the remaining ${count(number, "block")}.`,
   foundUnder: "Reward scheme",
   finder: "Finder's address",
   minedAt: "Mined",

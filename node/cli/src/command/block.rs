@@ -1,6 +1,6 @@
 //! `raftpool block`
 
-mod distribute;
+pub(super) mod distribute;
 
 use std::fmt::Write;
 use std::process::ExitCode;
@@ -38,11 +38,14 @@ pub(crate) enum BlockCommand {
     /// to the same address. The output also shows how far the chain has been scanned; the leader
     /// has the most recent results.
     ListStray(QueryArgs),
-    /// Credit a stray block to the miners, with a preview
+    /// Credit one or all stray blocks to the miners, with a preview
     ///
     /// Uses the PPLNS weights nearest to the time at which the block was mined: those of another
     /// block, or the current window. The block is then settled like any other, with the current fee.
     /// After a restore, amounts that were already paid are not credited again.
+    ///
+    /// With --all, one preview and one confirmation cover every unacknowledged block. If the command
+    /// is interrupted, repeat it for the remaining ones.
     Distribute(distribute::DistributeArgs),
     /// Mark a recorded block that cannot be settled as orphaned
     ///

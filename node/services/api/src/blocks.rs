@@ -6,6 +6,7 @@ pub(crate) mod distribution;
 pub mod effort_types;
 pub(crate) mod public;
 pub(crate) mod readers;
+pub(crate) mod stray_plan;
 pub mod stray_types;
 pub mod types;
 pub(crate) mod weights;

@@ -1,10 +1,14 @@
 //! `raftpool block distribute`
 
+pub(crate) mod all;
+
 use std::fmt::Write;
 
 use clap::Args;
-use raftpool_api::dto::stray::{DistributeRequest, Distribution};
+use raftpool_api::dto::Decimal;
+use raftpool_api::dto::stray::{DistributeRequest, Distribution, DistributionPart};
 use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::formatting::{duration, pluralize};
@@ -17,7 +21,14 @@ pub(crate) struct DistributeArgs {
     #[command(flatten)]
     node: ConfigArgs,
     /// Block hash, as shown by `raftpool block list-stray`
-    hash: String,
+    #[arg(required_unless_present = "all")]
+    hash: Option<String>,
+    /// Distribute every unacknowledged stray block, under the same scheme
+    #[arg(long, conflicts_with_all = ["hash", "miner", "force"])]
+    all: bool,
+    /// With --all and --apply, do not ask for confirmation
+    #[arg(long, conflicts_with = "hash", requires = "apply")]
+    yes: bool,
     /// Payout scheme under which the block was found; a pps or fpps block is credited to the
     /// reserve
     #[arg(long, default_value = "pplns", value_parser = ["pplns", "solo", "pps", "fpps"], ignore_case = true)]
@@ -38,8 +49,11 @@ pub(crate) struct DistributeArgs {
 
 pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = args.node.coin_client(option, Access::financial_if(args.apply)).await?;
+    let Some(hash) = &args.hash else {
+        return distribute_all(args, &client).await;
+    };
     let coin = client.coin();
-    let mut query = paths::DISTRIBUTION.with("hash", &args.hash).with("scheme", &args.scheme);
+    let mut query = paths::DISTRIBUTION.with("hash", hash).with("scheme", &args.scheme);
     if let Some(miner) = &args.miner {
         query = query.with("miner", miner);
     }
@@ -51,13 +65,25 @@ pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyho
     let request = DistributeRequest {
         author: user_name(),
         reason,
-        hash: args.hash.clone(),
+        hash: hash.clone(),
         scheme: Some(args.scheme.clone()),
         miner: args.miner.clone(),
+        weights_block_number: None,
         is_forced: args.force,
     };
     let index = client.post(paths::DISTRIBUTE_BLOCK, &request).await?.index;
     println!("recorded the block at log index {index}; it is credited when the leader settles it");
+    Ok(())
+}
+
+async fn distribute_all(args: &DistributeArgs, client: &AdminClient) -> anyhow::Result<()> {
+    print!("{}", super::scan_progress(&client.get(paths::STRAY_BLOCKS).await?.value));
+    if let Some(reason) = args.reason.as_ref().filter(|_| args.apply) {
+        return all::distribute(client, &args.scheme, reason, args.yes).await;
+    }
+    if all::preview(client, &args.scheme).await?.is_some() {
+        println!("nothing was changed; to distribute these blocks, add --apply --reason TEXT");
+    }
     Ok(())
 }
 
@@ -78,15 +104,20 @@ fn preview(plan: &Distribution, coin: &PoolCoin) -> String {
         let _ =
             writeln!(text, "weights: from {source}, {distance} {side} the stray block was mined");
     }
-    if plan.repaid_atomic.0 > 0 {
+    text + &credits(plan.repaid_atomic, &plan.parts, coin)
+}
+
+fn credits(repaid_atomic: Decimal, parts: &[DistributionPart], coin: &PoolCoin) -> String {
+    let mut text = String::new();
+    if repaid_atomic.0 > 0 {
         let _ = writeln!(
             text,
             "{} was paid to other addresses before the restore, and returns to the pool's accounts; \
-             repeat lost imports and distribute solo, pps and fpps blocks before this one",
-            coin.amount(plan.repaid_atomic)
+             repeat lost imports and distribute solo, pps and fpps blocks first",
+            coin.amount(repaid_atomic)
         );
     }
-    for part in &plan.parts {
+    for part in parts {
         let _ = write!(text, "  {} to {}", coin.amount(part.amount_atomic), part.miner);
         let _ = match part.already_paid_atomic.0 {
             0 => writeln!(text),

@@ -2,7 +2,6 @@
 //! and computes diffs between them.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead, IsTerminal, Write};
 use std::path::PathBuf;
 
 use anyhow::{Context, bail};
@@ -52,8 +51,8 @@ impl Confirmation {
     pub(super) fn confirm(&self) -> anyhow::Result<bool> {
         if self.dry_run {
             println!("nothing was changed: this is a dry run");
-        } else if !self.yes && !prompt_confirmation()? {
-            bail!("nothing was changed");
+        } else {
+            crate::confirmation::confirm("Apply these settings to the whole pool?", self.yes)?;
         }
         Ok(!self.dry_run)
     }
@@ -132,18 +131,6 @@ fn for_node(mut proposed: AdminSettings, current: &AdminSettings) -> anyhow::Res
 
 pub(super) fn require_settings(response: SettingsInForce) -> anyhow::Result<AdminSettings> {
     response.settings.context("the pool has no settings yet")
-}
-
-fn prompt_confirmation() -> anyhow::Result<bool> {
-    let stdin = std::io::stdin();
-    if !stdin.is_terminal() {
-        bail!("nothing was changed: cannot prompt for confirmation without a terminal; pass --yes");
-    }
-    print!("Apply these settings to the whole pool? [y/N] ");
-    std::io::stdout().flush().context("cannot show the prompt")?;
-    let mut response = String::new();
-    stdin.lock().read_line(&mut response).context("cannot read the confirmation")?;
-    Ok(matches!(response.trim(), "y" | "Y" | "yes"))
 }
 
 /// Formats the current settings for display.

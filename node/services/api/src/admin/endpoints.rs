@@ -28,7 +28,7 @@ use crate::audit::types::ChangeByHand;
 use crate::backups::CreatedBackup;
 use crate::bans::types::{BanImposed, BanRequest, Bans, LiftRequest};
 use crate::blocks::stray_types::{
-    AcknowledgeRequest, ConfirmRequest, DistributeRequest, Distribution, StrayBlocks,
+    AcknowledgeRequest, ConfirmRequest, DistributeRequest, Distribution, StrayBlocks, StrayPlan,
 };
 use crate::branding::types::{BrandingRequest, BrandingSettings};
 use crate::cluster::drain::{DrainRequest, DrainStatus, UndrainRequest};
@@ -310,6 +310,9 @@ endpoints! {
     /// Lists blocks that pay the pool but are not in the ledger.
     STRAY_BLOCKS: Get<At<StrayBlocks>> = "/admin/v1/blocks/stray"
         => blocks::admin::list, read(Viewer);
+    /// Previews the distribution of all unacknowledged stray blocks (`scheme`).
+    STRAY_PLAN: Get<At<StrayPlan>> = "/admin/v1/blocks/stray/plan"
+        => blocks::stray_plan::preview, read(Viewer);
     /// Acknowledges a stray block.
     ACKNOWLEDGE_BLOCK: Post<AcknowledgeRequest, Changed> = "/admin/v1/blocks/acknowledge"
         => blocks::admin::acknowledge, change("AcknowledgeBlock");

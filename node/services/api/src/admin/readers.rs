@@ -1,8 +1,10 @@
 //! Reads the operator's view of payouts, bans and stray blocks.
 
-use raftpool_ledger::StateError;
+use raftpool_ledger::command::PausePayouts;
+use raftpool_ledger::command::command::Body;
 use raftpool_ledger::strays::STRAY_BLOCKS_MAX;
 use raftpool_ledger::view::{self, LedgerView};
+use raftpool_ledger::{StateError, compose};
 
 use super::types::{AdminSettings, Approval, OpenPayout, Source, Status, Verified};
 use crate::audit::types::ChangeByHand;
@@ -51,6 +53,7 @@ impl Status {
         Ok(Self {
             source,
             payouts_paused_reason: view.payouts_paused()?,
+            resume_blocker: resume_blocker(view)?,
             payout_step: leader.as_ref().and_then(|node| node.payout_status.clone()),
             leader_errors: leader.map(|node| node.errors).unwrap_or_default(),
             stray_blocks: StrayCounts::read(view)?,
@@ -67,6 +70,15 @@ impl Status {
             changes: changes.iter().map(ChangeByHand::brief).collect::<Result<_, _>>()?,
         })
     }
+}
+
+fn resume_blocker(view: &LedgerView<'_>) -> Result<Option<String>, StateError> {
+    if view.payouts_paused()?.is_none() {
+        return Ok(None);
+    }
+    let resume = PausePayouts { reason: "preview".to_owned(), ..PausePayouts::default() };
+    let command = compose("preview", view.time_ms()?, Body::PausePayouts(resume));
+    Ok(view.preview_rejection(&command)?.map(|rejection| rejection.to_string()))
 }
 
 impl OpenPayout {

@@ -25,6 +25,9 @@ pub struct Status {
     pub source: Source,
     /// The reason that payouts are paused; null if they are not paused.
     pub payouts_paused_reason: Option<String>,
+    /// Why a request to resume payouts would be rejected; null if it would not.
+    #[serde(default)]
+    pub resume_blocker: Option<String>,
     /// Description of the leader's current payout step, or of what it is waiting for; null if the
     /// leader does not respond.
     pub payout_step: Option<String>,

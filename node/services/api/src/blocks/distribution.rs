@@ -20,7 +20,7 @@ use crate::http::reading::At;
 use crate::input::{shorten, trimmed};
 
 /// Maximum number of miners listed in a preview.
-const PARTS_MAX: usize = 100;
+pub(super) const PARTS_MAX: usize = 100;
 
 query_params! {
     /// Selects a stray block and the scheme for its distribution.
@@ -34,17 +34,18 @@ query_params! {
     }
 }
 
-struct Plan {
-    stray: StrayBlock,
-    weights: Option<WeightsSource>,
-    command: AdoptBlock,
+pub(super) struct Plan {
+    pub(super) stray: StrayBlock,
+    /// `None` unless the nearest PPLNS weights were looked up.
+    pub(super) weights: Option<WeightsSource>,
+    pub(super) command: AdoptBlock,
 }
 
 pub(crate) async fn preview(
     State(admin): State<Admin>,
     params: QueryParams<Wanted>,
 ) -> AdminResult<At<Distribution>> {
-    let plan = plan(&admin, params.params, "preview".into()).await?;
+    let plan = plan(&admin, params.params, None).await?;
     let body = Body::AdoptBlock(plan.command.clone());
     let command = compose("preview", admin.now_ms(), body);
     let read = move |view: &LedgerView<'_>| view.preview(&command, |view| describe(view, &plan));
@@ -62,16 +63,16 @@ pub(crate) async fn distribute(
 ) -> AdminResult<Changed> {
     let _lock = admin.lock_changes().await?;
     let query = Wanted { hash: Some(request.hash), scheme: request.scheme, miner: request.miner };
-    let plan = plan(&admin, query, request.reason).await?;
+    let plan = plan(&admin, query, request.weights_block_number).await?;
     // The operator who acknowledged the block may have recorded its amount as a deposit.
     if plan.stray.acknowledgement.is_some() && !request.is_forced {
         check_in_wallet(&admin, plan.stray.amount_atomic).await?;
     }
-    let body = Body::AdoptBlock(plan.command);
+    let body = Body::AdoptBlock(AdoptBlock { reason: request.reason, ..plan.command });
     admin.propose(&author, ChangeKind::BlockDistributed, body).await
 }
 
-async fn plan(admin: &Admin, query: Wanted, reason: String) -> AdminResult<Plan> {
+async fn plan(admin: &Admin, query: Wanted, previewed: Option<u64>) -> AdminResult<Plan> {
     let hash = read_hash(&query.hash.unwrap_or_default())?;
     let scheme = read_scheme(query.scheme.as_deref())?;
     let miner = query.miner.map(|miner| body_address(admin, &miner));
@@ -80,29 +81,41 @@ async fn plan(admin: &Admin, query: Wanted, reason: String) -> AdminResult<Plan>
     let stray = admin.reader.read(None, move |view| view.stray_block(&hash));
     let unknown = || rejected(&Rejection::UnknownStrayBlock(hex::encode(hash)));
     let stray = stray.await?.value.ok_or_else(unknown)?;
-    let origin = admin.payouts.block_origin(hash).await;
+    let mut plan = plan_stray(admin, stray, scheme, previewed).await?;
+    plan.command.miner = miner;
+    Ok(plan)
+}
+
+/// A PPLNS block gets the weights of the block number `previewed`, or else the nearest ones.
+pub(super) async fn plan_stray(
+    admin: &Admin,
+    stray: StrayBlock,
+    scheme: Scheme,
+    previewed: Option<u64>,
+) -> AdminResult<Plan> {
+    let origin = admin.payouts.block_origin(stray.hash).await;
     let origin = origin.map_err(|error| Problem::new(problem::BLOCK_NOT_CONFIRMED, error))?;
     let mined_at_ms = origin.mined_at_ms;
     let mut weights = None;
-    if scheme == Scheme::Pplns {
+    if scheme == Scheme::Pplns && previewed.is_none() {
         let nearest = move |view: &LedgerView<'_>| view.weights_nearest(mined_at_ms);
         let detail = "the ledger has no PPLNS work; choose another scheme";
         let nearest = admin.reader.read(None, nearest).await?.value;
         weights = Some(nearest.ok_or_else(|| Problem::new(problem::REFUSED, detail))?);
     }
     let command = AdoptBlock {
-        hash: hash.to_vec(),
+        hash: stray.hash.to_vec(),
         scheme: scheme.into(),
-        weights_block_number: weights.map_or(0, |weights| weights.block_number),
-        miner,
+        weights_block_number: weights.map(|it| it.block_number).or(previewed).unwrap_or(0),
+        miner: String::new(),
         mined_at_ms,
         network_difficulty: origin.network_difficulty,
-        reason,
+        reason: "preview".to_owned(),
     };
     Ok(Plan { stray, weights, command })
 }
 
-fn read_scheme(name: Option<&str>) -> AdminResult<Scheme> {
+pub(super) fn read_scheme(name: Option<&str>) -> AdminResult<Scheme> {
     let Some(name) = name else {
         return Ok(Scheme::Pplns);
     };
@@ -137,6 +150,6 @@ fn describe(view: &LedgerView<'_>, plan: &Plan) -> Result<Distribution, StateErr
     })
 }
 
-fn rejected(rejection: &Rejection) -> Problem {
+pub(super) fn rejected(rejection: &Rejection) -> Problem {
     Problem::new(problem::REFUSED, rejection.to_string())
 }

@@ -108,6 +108,10 @@ pub struct DistributeRequest {
     /// The miner to credit, if the scheme is "solo".
     #[serde(default)]
     pub miner: Option<String>,
+    /// The `weights_block_number` that `GET /admin/v1/blocks/stray/plan` showed for the block;
+    /// defaults to the nearest weights.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub weights_block_number: Option<u64>,
     /// Distribute an acknowledged block even if the wallet shows no surplus for it.
     #[serde(default)]
     pub is_forced: bool,
@@ -137,6 +141,43 @@ pub struct Distribution {
     pub repaid_atomic: Decimal,
     /// The 100 largest portions.
     pub parts: Vec<DistributionPart>,
+}
+
+/// Response of `GET /admin/v1/blocks/stray/plan`: how the unacknowledged stray blocks would be
+/// distributed, one after the other.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct StrayPlan {
+    /// Reward scheme.
+    pub scheme: SchemeName,
+    /// The blocks, in the order in which to distribute them.
+    pub blocks: Vec<PlannedBlock>,
+    /// Number of further blocks, which a pool with very many miners previews after these.
+    pub remaining: u64,
+    /// Amount paid by the chain for the blocks.
+    pub amount_atomic: Decimal,
+    /// Number of miners credited.
+    pub miners: u64,
+    /// Total credited to miners. The rest is the pool fee, is repaid, or goes to the reserve.
+    pub credited_atomic: Decimal,
+    /// Amount that was paid to other addresses before the ledger was restored.
+    pub repaid_atomic: Decimal,
+    /// The 100 largest portions, each summed over the blocks.
+    pub parts: Vec<DistributionPart>,
+}
+
+/// One of the stray blocks that are distributed together.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PlannedBlock {
+    /// Block hash.
+    pub hash: Hash,
+    /// Amount paid by the chain for the block.
+    pub amount_atomic: Decimal,
+    /// The block's timestamp.
+    pub mined_at_ms: u64,
+    /// Time of the PPLNS window whose weights are used; null for other schemes.
+    pub weights_at_ms: Option<u64>,
+    /// The block whose weights are used; 0 for the current window and for other schemes.
+    pub weights_block_number: u64,
 }
 
 /// One miner's portion of a stray block.

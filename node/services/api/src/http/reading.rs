@@ -155,6 +155,15 @@ impl Reader {
         min_index: Option<u64>,
         query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send + 'static,
     ) -> Result<At<T>, Problem> {
+        self.read_state(min_index, |state| query(&LedgerView::new(state))).await
+    }
+
+    /// Like [`Self::read`], for a query that tries commands on the state.
+    pub(crate) async fn read_state<T: Send + 'static>(
+        &self,
+        min_index: Option<u64>,
+        query: impl FnOnce(&dyn StateRead) -> Result<T, StateError> + Send + 'static,
+    ) -> Result<At<T>, Problem> {
         if let Some(min_index) = min_index {
             self.wait_for(min_index).await?;
         }
@@ -362,13 +371,13 @@ pub(crate) fn read_at<T: Send>(
     cluster: &dyn Cluster,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
 ) -> Result<At<T>, ReadError> {
-    read_within(cluster, &Budget::new(usize::MAX, None), query)
+    read_within(cluster, &Budget::new(usize::MAX, None), |state| query(&LedgerView::new(state)))
 }
 
 fn read_within<T: Send>(
     cluster: &dyn Cluster,
     budget: &Budget,
-    query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError> + Send,
+    query: impl FnOnce(&dyn StateRead) -> Result<T, StateError> + Send,
 ) -> Result<At<T>, ReadError> {
     let mut query = Some(query);
     let mut result = None;
@@ -376,8 +385,7 @@ fn read_within<T: Send>(
         if let Some(query) = query.take() {
             let archive = state.archive().map(|archive| BudgetedArchive { archive, budget });
             let budgeted = BudgetedState { state, archive, budget };
-            let view = LedgerView::new(&budgeted);
-            result = Some((view.time_ms()?, query(&view)?));
+            result = Some((LedgerView::new(&budgeted).time_ms()?, query(&budgeted)?));
         }
         Ok(())
     })?;

@@ -1,0 +1,94 @@
+//! Previews and distributes all unacknowledged stray blocks together.
+//!
+//! Each block is a change of its own, which removes it from the stray blocks. An interrupted run
+//! therefore leaves the rest for the next preview, and credits no block twice.
+
+use std::fmt::Write;
+
+use anyhow::Context;
+use raftpool_api::dto::stray::{DistributeRequest, StrayPlan};
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::{duration, pluralize};
+use raftpool_server::progress::Progress;
+use raftpool_server::system::user_name;
+
+use super::credits;
+use crate::confirmation::confirm;
+
+/// Prints the preview, and returns it unless there is nothing to distribute.
+pub(crate) async fn preview(
+    client: &AdminClient,
+    scheme: &str,
+) -> anyhow::Result<Option<StrayPlan>> {
+    let plan = client.get(paths::STRAY_PLAN.with("scheme", scheme)).await?.value;
+    if plan.blocks.is_empty() {
+        println!("no stray block awaits distribution");
+        return Ok(None);
+    }
+    print!("{}", describe(&plan, client.coin()));
+    Ok(Some(plan))
+}
+
+/// Distributes the blocks of the preview, and no others, with the weights that it showed.
+pub(crate) async fn distribute(
+    client: &AdminClient,
+    scheme: &str,
+    reason: &str,
+    is_agreed: bool,
+) -> anyhow::Result<()> {
+    while let Some(plan) = preview(client, scheme).await? {
+        let blocks = pluralize(plan.blocks.len(), "block");
+        confirm(&format!("Distribute {blocks} as {scheme}?"), is_agreed)?;
+        let progress = Progress::items("distributing", plan.blocks.len() as u64);
+        for (done, block) in plan.blocks.iter().enumerate() {
+            let request = DistributeRequest {
+                author: user_name(),
+                reason: reason.to_owned(),
+                hash: block.hash.to_string(),
+                scheme: Some(scheme.to_owned()),
+                miner: None,
+                weights_block_number: Some(block.weights_block_number),
+                is_forced: false,
+            };
+            client.post(paths::DISTRIBUTE_BLOCK, &request).await.with_context(|| {
+                format!("stopped after {done} of {blocks}; repeat the command for the rest")
+            })?;
+            progress.advance(1);
+        }
+        drop(progress);
+        println!("recorded {blocks}; each is credited when the leader settles it");
+        if plan.remaining == 0 {
+            break;
+        }
+    }
+    Ok(())
+}
+
+fn describe(plan: &StrayPlan, coin: &PoolCoin) -> String {
+    let mut text = format!(
+        "{} paid {}; as {} blocks they credit {} to {}\n",
+        pluralize(plan.blocks.len(), "stray block"),
+        coin.amount(plan.amount_atomic),
+        plan.scheme,
+        coin.amount(plan.credited_atomic),
+        pluralize(plan.miners, "miner")
+    );
+    text += &credits(plan.repaid_atomic, &plan.parts, coin);
+    // Writing to a string cannot fail.
+    for block in &plan.blocks {
+        let _ = write!(text, "block {}: {}", block.hash, coin.amount(block.amount_atomic));
+        if let Some(at_ms) = block.weights_at_ms {
+            let side = if at_ms < block.mined_at_ms { "before" } else { "after" };
+            let distance = duration(at_ms.abs_diff(block.mined_at_ms));
+            let _ = write!(text, ", with the weights from {distance} {side} it");
+        }
+        text.push('\n');
+    }
+    if plan.remaining > 0 {
+        let _ = writeln!(text, "a further preview will show {} more", plan.remaining);
+    }
+    text + "the chain does not show a block's scheme: first distribute any that was found under \
+            another one, and acknowledge any that the pool did not mine\n"
+}
