@@ -167,7 +167,7 @@ async fn restore_drill(pool: &Arc<ClusterPool>) -> Result<()> {
     let authority = pool.root().join("authority-2");
     let used = FreshNode::new(pool.root(), 3, through, &authority)?;
     let error = used.node.cli_error(&["backup", "restore"], &[&path])?;
-    ensure_contains(&error, "change node.id")?;
+    ensure_contains(&error, "has no valid certificate for node 4")?;
     let fresh = FreshNode::new(pool.root(), 4, through, &authority)?;
     let output = fresh.node.run_cli(&["backup", "restore"], &[&path])?;
     ensure_contains(&output, "payouts are paused")?;

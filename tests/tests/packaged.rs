@@ -170,7 +170,7 @@ async fn lose_quorum(operator: &mut Operator) -> Result<()> {
     operator.lose(2)?;
     operator.lose(3)?;
     operator.host(1).run("systemctl stop raftpool").await?;
-    recover(operator.host(1), "ops/runbooks/recovery/LostQuorum.md", 1, "").await?;
+    recover(operator.host(1), "ops/runbooks/recovery/LostQuorum.md", "").await?;
     operator.wait_for_voters(&[1]).await
 }
 
@@ -185,8 +185,7 @@ async fn lose_everything(operator: &mut Operator) -> Result<()> {
     operator.lose(1)?;
     operator.provision(1).await?;
     operator.host(1).until(&format!("base64 -d <<<{copy} | tar -xz -C /etc/raftpool")).await?;
-    operator.configure(1, "node.id = 5").await?;
-    recover(operator.host(1), RESTORE, 5, &backup).await?;
+    recover(operator.host(1), RESTORE, "").await?;
     diagnose(operator.host(1)).await
 }
 
@@ -199,9 +198,9 @@ async fn restore_a_copy_and_purge(operator: &mut Operator) -> Result<()> {
         .await?;
     host.run("test -s /var/lib/raftpool/data/FORMAT").await?;
     operator.follow("docs/setup/single-node.md", "2. Install Raftpool", 1).await?;
-    operator.configure(1, "node = { id = 6, data_directory = '/srv/pool/data' }").await?;
+    operator.configure(1, "node.data_directory = '/srv/pool/data'").await?;
     let host = operator.host(1);
-    recover(host, RESTORE, 6, &format!("/opt/private/{backup}")).await?;
+    recover(host, RESTORE, &format!("/opt/private/{backup}")).await?;
     diagnose(host).await?;
     let payouts = operator.site(1, "/api/v1/payouts").await?;
     ensure!(payouts["items"].as_array().map(Vec::len) == Some(3), "{payouts}");
@@ -210,25 +209,23 @@ async fn restore_a_copy_and_purge(operator: &mut Operator) -> Result<()> {
     host.run("test ! -e /etc/raftpool; test ! -e /var/lib/raftpool").await.map(drop)
 }
 
-/// Follows a recovery runbook until payouts are resumed.
-async fn recover(host: &Machine, runbook: &str, node: u64, backup: &str) -> Result<()> {
+/// Follows a recovery runbook until payouts are resumed. An empty `backup` means the newest.
+async fn recover(host: &Machine, runbook: &str, backup: &str) -> Result<()> {
     let mut cluster_id = String::new();
     for line in blocks(runbook, "Procedure")?.into_iter().flat_map(|block| block.lines) {
         let command = line
+            .replace("restore CONFIG", &format!("restore CONFIG {backup}"))
             .replace("CONFIG", CONFIG)
-            .replace("NODE", &node.to_string())
-            .replace("DIRECTORY", &format!("/opt/ca-{node}"))
+            .replace("NODE", "1")
+            .replace("DIRECTORY", "/opt/ca-1")
             .replace("CERTIFICATES", "/etc/raftpool/certificates")
-            .replace("CLUSTER_ID", &cluster_id)
-            .replace("BACKUP", backup);
-        if line.contains("TOKEN") || line.contains("HASH") {
-            // This pool has no token to revoke and no stray block.
-        } else if line.ends_with("force-new CONFIG") {
+            .replace("CLUSTER_ID", &cluster_id);
+        if line.ends_with("force-new CONFIG") {
             let error = host.error(&command).await?;
             cluster_id = error.split_whitespace().last().context("no cluster ID")?.to_owned();
-        } else if line.contains("reconcile") || line.contains("token list") {
-            // The node has only just started.
-            host.until(&command).await?;
+        } else if line.contains("payout recover") {
+            // The node has only just started, and there is no terminal.
+            host.until(&format!("{command} --yes")).await?;
         } else {
             host.run(&command).await?;
         }

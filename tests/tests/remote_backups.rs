@@ -54,13 +54,11 @@ async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> 
     for directory in ["data", "backups"] {
         std::fs::remove_dir_all(pool.directory().join(directory))?;
     }
-    let data = "data_directory = \"data\"";
-    let config = config.replace(data, &format!("id = 2\n{data}"));
-    std::fs::write(pool.config_file(), config)?;
     let old = remote_names(&pool.node)?;
     let verified = pool.node.run_cli(&["backup", "verify"], &[&newest])?;
     ensure_contains(&verified, "every file is intact")?;
-    let restored = pool.node.run_cli(&["backup", "restore"], &[&newest])?;
+    let restored = pool.node.run_cli(&["backup", "restore"], &[])?;
+    ensure_contains(&restored, old.last().context("no backup")?)?;
     ensure_contains(&restored, "payouts are paused")?;
     pool.start_node(&[]).await?;
     for _ in 0..2 {

@@ -39,7 +39,7 @@ pub use self::contents::{Attachment, BackupFile, backup_files};
 use self::fill::{Attached, Filler};
 pub use self::recorded::ARCHIVE_ATTACHMENT;
 use self::recorded::recorded_files;
-pub use self::restore::{Bootstrap, bootstrap_new_cluster, restore_backup};
+pub use self::restore::{BACKUP_MANIFEST, Bootstrap, bootstrap_new_cluster, restore_backup};
 pub use self::restore_attachments::SkippedFile;
 pub use self::retention::expired_backups;
 use crate::database::{family, open_checkpoint, peek_checkpoint};

@@ -25,8 +25,7 @@ use raftpool_base::error::chain;
 use rocksdb::checkpoint::Checkpoint;
 
 pub use self::files::SnapshotFiles;
-pub(crate) use self::manifest::FILE_NAME as MANIFEST_NAME;
-use self::manifest::Manifest;
+pub(crate) use self::manifest::{FILE_NAME as MANIFEST_NAME, Manifest};
 pub(crate) use self::receive::held_files;
 pub use self::receive::{HeldFiles, SnapshotReceiver, manifest_position};
 pub use self::send::{SnapshotChunk, SnapshotSender};

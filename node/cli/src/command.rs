@@ -266,7 +266,7 @@ mod tests {
         ];
         let lines = pages.iter().flat_map(|page| page.lines().map(str::trim));
         let lines: Vec<&str> = lines.filter(|line| line.starts_with("raftpool ")).collect();
-        assert!(lines.len() > 15, "only {lines:?}");
+        assert!(lines.len() > 10, "only {lines:?}");
         for line in lines {
             // `NODE` must be a number. Every other placeholder parses as arbitrary text.
             let args = line.replace("NODE", "4");

@@ -17,12 +17,15 @@ use anyhow::{Context, ensure};
 use raftpool_ledger::archive::Segment;
 use raftpool_ledger::command::ArchiveFile;
 use raftpool_object_storage::{Object, Storage, is_key};
-use raftpool_store::{ARCHIVE_ATTACHMENT, Attachment, BackupFile, BackupInfo, Checks, Identity};
+use raftpool_store::{
+    ARCHIVE_ATTACHMENT, Attachment, BACKUP_MANIFEST, BackupFile, BackupInfo, Checks, Identity,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::config::Config;
 
 pub use download::{download, list_remote};
+pub(crate) use lost_ledger::clusters_with_backups;
 pub use lost_ledger::{LostLedger, find_lost_ledger};
 pub(crate) use upload::{NotPruned, Upload};
 
@@ -77,6 +80,19 @@ impl RemoteBackup {
         let key = self.index_key();
         let index = Index::parse(&storage.get(&key).await?);
         Ok(index.with_context(|| format!("invalid index {storage}/{key}")))
+    }
+
+    /// Returns the ID of the cluster that created the backup, in hexadecimal.
+    pub fn cluster(&self) -> &str {
+        self.owner.split_once('-').map_or(&self.owner, |(cluster, _)| cluster)
+    }
+
+    /// Reads the backup's metadata and the content of its manifest.
+    pub async fn manifest(&self, storage: &Storage) -> anyhow::Result<(BackupInfo, Vec<u8>)> {
+        let Index { info, files, .. } = self.index(storage).await??;
+        let file = files.iter().find(|file| file.name == BACKUP_MANIFEST);
+        let file = file.with_context(|| format!("{} has no manifest", self.name))?;
+        Ok((info, storage.get(&self.file_key(file)).await?.to_vec()))
     }
 
     fn from_index_object(object: &Object) -> Option<Self> {

@@ -30,6 +30,7 @@ mod init;
 mod legacy_encoding;
 mod listening;
 mod location;
+mod node_id;
 mod notifications;
 mod paths;
 mod price;
@@ -50,6 +51,7 @@ use std::path::{Path, PathBuf};
 
 use raftpool_api::input::trimmed;
 use raftpool_config::text::{self, Decoded};
+use raftpool_raft::{certified_name, stored_identity};
 
 use crate::system::now_ms;
 use certificate_check::CertificateProblem;
@@ -174,12 +176,15 @@ impl Config {
         raw.normalize_coins()?;
         raw.check()?;
         paths::resolve(&mut raw, path)?;
-        // The node reports an unusable certificate when it starts.
-        if !has_node_id
-            && let Some(cluster) = &raw.cluster
-            && let Ok(name) = raftpool_raft::certified_name(&cluster.certificates)
-        {
-            raw.node.id = name.node_id;
+        if !has_node_id {
+            // The node reports an unusable certificate or data directory when it starts.
+            let known = match &raw.cluster {
+                Some(cluster) => certified_name(&cluster.certificates).ok().map(|it| it.node_id),
+                None => {
+                    stored_identity(&raw.node.data_directory).ok().flatten().map(|it| it.node_id)
+                }
+            };
+            raw.node.id = known.unwrap_or(raw.node.id);
         }
         Ok(Self { raw, file: path.into(), has_node_id, wallet_passwords: BTreeMap::new() })
     }

@@ -1,6 +1,8 @@
 //! Creates a new cluster from an existing ledger. Shared by `raftpool backup restore` and `raftpool
 //! cluster force-new`.
 
+mod identity;
+
 use std::path::Path;
 use std::sync::Arc;
 
@@ -10,9 +12,11 @@ use raftpool_ledger::command::{PausePayouts, RecordRestore};
 use raftpool_ledger::users::DELAY_MS;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, StateError, compose};
+use raftpool_raft::certificates::CertificateStore;
 use raftpool_raft::certified_name;
 use raftpool_store::{Bootstrap, Identity, OfflineLedger, StoreOptions, stored_identity};
 
+pub use self::identity::Origin;
 use crate::config::Config;
 use crate::owner::{ReadAccess, become_owner};
 use crate::service;
@@ -26,14 +30,15 @@ pub fn write_as_owner(directory: &Path) -> anyhow::Result<()> {
 }
 
 /// Like [`write_as_owner`], on a host that may lack the service's directories, and with a backup or
-/// a bucket's secret that only root can read.
-pub fn restore_as_owner(config: &Config) -> anyhow::Result<()> {
-    let data_directory = &config.raw.node.data_directory;
+/// a bucket's secret that only root can read. First gives the host a node ID and a certificate that
+/// the cluster of `origin` has not used.
+pub async fn restore_as_owner(config: &mut Config, origin: &Origin) -> anyhow::Result<()> {
     if service::is_config(&config.file) && rustix::process::geteuid().is_root() {
-        service::create_directory(data_directory)?;
+        service::create_directory(&config.raw.node.data_directory)?;
         service::create_directories(config);
     }
-    become_owner(data_directory, ReadAccess::Root)?;
+    identity::prepare(config, origin).await?;
+    become_owner(&config.raw.node.data_directory, ReadAccess::Root)?;
     crate::files::restrict_umask();
     Ok(())
 }
@@ -58,7 +63,12 @@ pub fn new_identity(config: &Config, old_cluster: &str) -> anyhow::Result<Identi
          create a certificate authority for the new cluster (`raftpool cluster ca init`) and \
          issue this node's certificate (`raftpool cluster issue`)"
     );
-    Ok(Identity { cluster_id, node_id: config.raw.node.id })
+    let identity = Identity { cluster_id, node_id: config.raw.node.id };
+    if let Some(cluster) = &config.raw.cluster {
+        // The node would not start with the certificate of another node.
+        CertificateStore::open(&cluster.certificates, identity).context("cluster.certificates")?;
+    }
+    Ok(identity)
 }
 
 /// Returns the first commands of a recovered cluster, which pause payouts until a reconciliation.
@@ -115,22 +125,17 @@ pub fn print_next_steps(config: &Config, identity: Identity) {
     println!("start the node with `{}`", service::start_command(&config.file));
     let coins = coin_names(config);
     if coins.len() > 1 {
-        println!(
-            "payouts of every coin are paused: start the node, then reconcile and resume each:"
-        );
+        println!("payouts of every coin are paused: once the node runs, recover and resume each:");
         for name in &coins {
-            println!("  raftpool payout reconcile CONFIG --coin {name}");
+            println!("  raftpool payout recover CONFIG --coin {name}");
         }
     } else {
-        println!("payouts are paused: start the node, reconcile the ledger with the chain");
-        println!("(`raftpool payout reconcile`), then resume payouts");
+        println!("payouts are paused: once the node runs, continue with `raftpool payout recover`");
     }
     println!(
         "owner sessions have expired; mining tokens revoked after this state was saved are valid \
-         again:"
+         again"
     );
-    let each = if coins.len() > 1 { " for each --coin" } else { "" };
-    println!("review them with `raftpool token list --restored`{each}");
     println!(
         "payment destinations removed after this state was saved are back: every holder is \
          notified when the node starts, and is paid on chain for the next {} hours",

@@ -1,10 +1,15 @@
-//! Restoring a backup that predates payouts to integrated addresses, under PPS.
+//! Restoring a backup that predates blocks and payouts, also to integrated addresses and under PPS.
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use raftpool_payout::AlarmKind;
+use raftpool_raft::certified_name;
+use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::files::read;
 use raftpool_tests::processes::{MINERS, Pool};
-use raftpool_tests::scenario::{PoolView, atomic, find_block, hashing_options, mine_until_paid};
+use raftpool_tests::scenario::{
+    PoolView, atomic, find_block, hashing_options, mine_until, mine_until_paid,
+};
+use raftpool_tests::wait;
 use raftpool_xelis_chain::{Address, Network};
 use serde_json::json;
 
@@ -65,6 +70,95 @@ async fn integrated_addresses_keep_their_data_and_separate_balances() -> Result<
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn five_commands_restore_a_pool_that_lost_paid_and_unpaid_blocks() -> Result<()> {
+    let mut pool = start_with_backups().await?;
+    find_block(&pool).await?;
+    check_paid_exactly(&pool).await?;
+    back_up(&mut pool).await?;
+    let miner = format!("/api/v1/miners/{}", MINERS[0]);
+    let figure = async |pool: &Pool, name: &str| {
+        atomic(&pool.api(&miner).await?[name]).with_context(|| name.to_owned())
+    };
+    let kept = figure(&pool, "paid_atomic").await?;
+    for _ in 0..2 {
+        find_block(&pool).await?;
+    }
+    mine_until_paid(&pool).await?;
+    let paid = figure(&pool, "paid_atomic").await?;
+    pool.node.run_cli(&["payout", "pause"], &[])?;
+    for _ in 0..2 {
+        find_block(&pool).await?;
+    }
+    mine_until(&pool, "the blocks are settled", "/api/v1/pool", |response| {
+        (response["totals"]["blocks_maturing"] == 0).then_some(())
+    })
+    .await?;
+    let unpaid = figure(&pool, "balance_atomic").await?;
+    ensure!(paid > kept && unpaid > 0);
+    pool.kill_node().await;
+    std::fs::remove_dir_all(pool.directory().join("data"))?;
+
+    let commands = procedure()?;
+    let [restore, start, recover, simulate, resume] = commands.as_slice() else {
+        bail!("expected five commands: {commands:?}");
+    };
+    ensure!(start.starts_with("systemctl "), "{start}");
+    run_all((&pool).into(), [restore.as_str()].into_iter(), &[]).await?;
+    pool.start_node(&[]).await?;
+    let node = &pool.node;
+    let report = run(&["doctor".as_ref(), pool.config_file().as_os_str()])?.stdout;
+    let report = String::from_utf8(report)?;
+    ensure!(report.contains("payout recover") && !report.contains("payout resume"), "{report}");
+    let early = node.cli_error(&["block", "distribute"], &["--all"])?;
+    ensure_contains(&early, "reconcile the ledger first")?;
+    ensure_contains(&node.cli_error(&["payout", "recover"], &[])?, "pass --yes")?;
+    ensure_contains(&node.cli_error(&["payout", "resume"], &[])?, "reconcile it with the chain")?;
+
+    let recover = format!("{recover} --yes");
+    let printed = run_all((&pool).into(), [recover.as_str()].into_iter(), &[]).await?;
+    ensure_contains(&printed, "recorded 4 blocks")?;
+    ensure!(figure(&pool, "balance_atomic").await? == unpaid, "{printed}");
+    // The previews of single blocks would each have claimed the same lost payout.
+    let line = printed.lines().find(|line| line.contains("was paid before the restore"));
+    let amounts = line.context("nothing was paid before")?.split_whitespace();
+    let amounts = Vec::from_iter(amounts.filter_map(|it| it.replace('.', "").parse::<u128>().ok()));
+    ensure!(matches!(amounts[..], [all, before] if all - before == unpaid), "{unpaid}: {printed}");
+    let again = node.run_cli(&["payout", "recover"], &[])?;
+    ensure_contains(&again, "no stray block awaits distribution")?;
+    run_all((&pool).into(), [simulate.as_str(), resume].into_iter(), &[]).await?;
+    check_paid_exactly(&pool).await.map(drop)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn restored_member_gets_a_new_id_and_certificate_and_can_invite() -> Result<()> {
+    let mut pool = start_with_backups().await?;
+    pool.node.replace_in_config("[node]\n", "[node]\nid = 1 # the first\n")?;
+    let address = raftpool_testkit::free_address().to_string();
+    pool.node.run_cli(&["cluster", "invite"], &["--address", &address])?;
+    let first = back_up(&mut pool).await?;
+    let certificates = pool.directory().join("certificates");
+    let mut names = vec![certified_name(&certificates)?];
+    pool.kill_node().await;
+    ensure_contains(&pool.node.cli_error(&["backup", "restore"], &[])?, "is not empty")?;
+    ensure!(certified_name(&certificates)? == names[0], "a node with data lost its certificate");
+
+    // The second restore must not reuse the cluster ID of the first, whose certificate it finds.
+    for _ in 0..2 {
+        pool.kill_node().await;
+        std::fs::remove_dir_all(pool.directory().join("data"))?;
+        pool.node.run_cli(&["backup", "restore"], &[&first])?;
+        let name = certified_name(&certificates)?;
+        ensure!(name.node_id == 2 && names.iter().all(|it| it.cluster_id != name.cluster_id));
+        names.push(name);
+        pool.start_node(&[]).await?;
+        wait::until_ok("it invites", || async { pool.node.run_cli(&["cluster", "invite"], &[]) })
+            .await?;
+        pool.node.run_cli(&["backup", "create"], &[])?;
+    }
+    ensure_contains(&std::fs::read_to_string(pool.config_file())?, "id = 2 # the first\n")
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn restore_keeps_the_reserve_covered_and_credits_nothing_twice() -> Result<()> {
     let mut pool = start_with_backups().await?;
     pool.node.apply_settings("schemes = [\"pplns\", \"pps\"]")?;
@@ -85,7 +179,8 @@ async fn restore_keeps_the_reserve_covered_and_credits_nothing_twice() -> Result
     lose_and_restore(&mut pool, &backup).await?;
 
     let through = PoolView::from(&pool);
-    follow_step(through, "payout reconcile", &[]).await?;
+    let reconcile = ["raftpool payout reconcile CONFIG --apply --reason TEXT"];
+    run_all(through, reconcile.into_iter(), &[]).await?;
     ensure!(paid_to_each(&pool).await? == paid, "the payouts were charged to other addresses");
     let reserve = pool.api("/api/v1/reserve").await?;
     let reserve = atomic(&reserve["reserve"]["held_atomic"]).context("reserve")?;
@@ -167,8 +262,7 @@ async fn back_up(pool: &mut Pool) -> Result<String> {
 /// restore`.
 async fn lose_and_restore(pool: &mut Pool, backup: &str) -> Result<String> {
     pool.kill_node().await;
-    pool.node
-        .replace_in_config("data_directory = \"data\"", "id = 2\ndata_directory = \"restored\"")?;
+    pool.node.replace_in_config("data_directory = \"data\"", "data_directory = \"restored\"")?;
     let printed = pool.node.run_cli(&["backup", "restore"], &[backup])?;
     pool.start_node(&[]).await?;
     Ok(printed)
@@ -181,26 +275,24 @@ async fn distribute_lost_blocks(pool: PoolView<'_>, pplns_block: &str) -> Result
     let blocks = listed["blocks"].as_array().context("blocks")?.iter();
     for block in blocks.filter(|block| block["acknowledged_by"].is_null()) {
         let hash = block["hash"].as_str().context("hash")?;
-        if hash == pplns_block {
-            let printed = follow_step(pool, "block distribute", &[("HASH", hash)]).await?;
-            ensure!(printed.contains("was paid before the restore"), "{printed}");
-        } else {
+        if hash != pplns_block {
             let to_reserve = [hash, "--scheme", "pps", "--apply", "--reason", "lost"];
             pool.node.run_cli(&["block", "distribute"], &to_reserve)?;
         }
     }
-    follow_step(pool, "payout resume", &[]).await?;
+    let printed = pool.node.run_cli(&["payout", "recover"], &["--yes"])?;
+    ensure_contains(&printed, "was paid before the restore")?;
+    pool.node.run_cli(&["payout", "resume"], &[])?;
     mine_until_paid(pool).await?;
     let now = &pool.node.api("/api/v1/pool").await?["totals"]["payouts"];
     ensure!(*now == payouts, "a lost block was paid twice");
     Ok(())
 }
 
-/// Runs the code block of the restore runbook that contains `command`.
-async fn follow_step(pool: PoolView<'_>, command: &str, values: &[(&str, &str)]) -> Result<String> {
+/// Returns every command of the restore runbook's procedure.
+fn procedure() -> Result<Vec<String>> {
     let text = read("ops/runbooks/recovery/RestoreFromBackup.md")?;
-    let mut blocks = text.split("```").skip(1).step_by(2);
-    let block = blocks.find(|block| block.contains(command));
-    let lines = block.with_context(|| format!("the runbook lacks {command}"))?.lines();
-    run_all(pool, lines.filter(|line| line.contains("raftpool ")), values).await
+    let (_, rest) = text.split_once("## Procedure\n").context("no procedure")?;
+    let blocks = rest.split("\n#").next().unwrap_or_default().split("```").skip(1).step_by(2);
+    Ok(blocks.flat_map(|block| block.trim().lines()).map(|line| line.trim().to_owned()).collect())
 }

@@ -20,7 +20,7 @@ use tokio::sync::mpsc;
 use super::contents::Contents;
 use super::recorded::recorded_files;
 use super::restore_attachments::{SkippedFile, restore_attachments};
-use super::{Attachment, Checks, Progress, damaged, verify_backup_ledger};
+use super::{Attachment, BackupInfo, Checks, Progress, damaged, verify_backup_ledger};
 use crate::database::{Database, DirectoryClaim, family};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
@@ -29,12 +29,15 @@ use crate::header;
 use crate::log::{COMMITTED, LogCore, PURGED, VOTE, key};
 use crate::options::StoreOptions;
 use crate::record;
-use crate::snapshot::Snapshots;
+use crate::snapshot::{MANIFEST_NAME, Manifest, Snapshots};
 use crate::state::{CLUSTER, MEMBERSHIP, Position, generation};
 use crate::synced::SyncedMark;
 use crate::types::{
     Entry, LogId, Membership, PoolNode, Proposal, StoredMembership, TypeConfig, Vote,
 };
+
+/// The file of a backup that has its cluster's membership.
+pub const BACKUP_MANIFEST: &str = MANIFEST_NAME;
 
 /// Initial configuration of a new cluster.
 #[derive(Debug, Clone)]
@@ -144,6 +147,23 @@ pub fn bootstrap_new_cluster(
     Snapshots::open(snapshots, options.identity, options.snapshots_kept)?.build(&state)?;
     // Write the header last. Until then, the directory cannot be opened as the new cluster's.
     header::replace(directory, options.identity)
+}
+
+impl BackupInfo {
+    /// Returns the highest node ID that the cluster had used, given the content of
+    /// [`BACKUP_MANIFEST`]. `backup` is the name for errors.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the manifest is corrupt or of a newer version.
+    pub fn used_node_id(&self, backup: &Path, manifest: &[u8]) -> Result<u64, StoreError> {
+        if blake3::hash(manifest).to_hex().as_str() != self.manifest_blake3 {
+            let problem = format!("{MANIFEST_NAME} has changed since the backup was created");
+            return Err(damaged(backup, problem));
+        }
+        let meta = Manifest::parse(backup, manifest)?.meta(backup)?;
+        Ok(ids_up_to(meta.last_membership.membership()))
+    }
 }
 
 /// The first entries of the new cluster.

@@ -24,7 +24,7 @@ pub(crate) const FILE_NAME: &str = "snapshot.json";
 ///
 /// Unknown fields are ignored, so a field that a reader must understand needs a new `format`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Manifest {
+pub(crate) struct Manifest {
     /// On-disk version of the files.
     format: u32,
     /// Cluster ID, in hexadecimal.
@@ -105,7 +105,7 @@ impl Manifest {
     }
 
     /// Parses the manifest of the snapshot in `directory`.
-    pub(super) fn parse(directory: &Path, bytes: &[u8]) -> Result<Self, StoreError> {
+    pub(crate) fn parse(directory: &Path, bytes: &[u8]) -> Result<Self, StoreError> {
         let manifest: Self = serde_json::from_slice(bytes)
             .map_err(|error| StoreError::snapshot(directory, format!("manifest: {error}")))?;
         header::check_version(directory, manifest.format)?;
@@ -132,7 +132,7 @@ impl Manifest {
         header::check_cluster(path, found, expected)
     }
 
-    pub(super) fn meta(&self, path: &Path) -> Result<SnapshotMeta, StoreError> {
+    pub(crate) fn meta(&self, path: &Path) -> Result<SnapshotMeta, StoreError> {
         let bytes =
             |text: &str| hex::decode(text).map_err(|error| StoreError::snapshot(path, error));
         let last_log_id = match bytes(&self.last_log_id)? {

@@ -30,7 +30,7 @@ use raftpool_store::{
     restore_backup, verify_backup_ledger, verify_backup_with,
 };
 
-use self::source::Source;
+use self::source::{Location, Source};
 use super::examples;
 use crate::arguments::ConfigArgs;
 
@@ -56,20 +56,22 @@ pub(crate) enum BackupCommand {
     Verify(VerifyArgs),
     /// Restore a backup into the empty data directory of a new cluster's first node
     ///
-    /// The node becomes the only member of a cluster with a new ID. With a `[cluster]` section,
-    /// that is the cluster ID in the node's certificate. `node.id` must be greater than every node
-    /// ID that the old cluster used. Payouts stay paused until `raftpool payout reconcile` has
-    /// reconciled the ledger with the chain. No node of the old cluster may still be running.
+    /// Verifies the backup, and makes the node the only member of a cluster with a new ID. If the
+    /// old cluster has used `node.id`, the command changes it in the configuration. For a cluster
+    /// member, it also creates a CA and the node's certificate, unless you have provided them.
+    /// Payouts stay paused; start the node, and continue with `raftpool payout recover`. No node of
+    /// the old cluster may still be running.
     #[command(after_help = examples::BACKUP_RESTORE)]
-    Restore(OneBackupArgs),
+    Restore(RestoreArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct OneBackupArgs {
+pub(crate) struct RestoreArgs {
     #[command(flatten)]
     node: ConfigArgs,
-    /// Name of a backup in the configured directory or remote location, or path to a backup
-    backup: PathBuf,
+    /// Name of a backup in the configured directory or remote location, or path to a backup;
+    /// defaults to the newest one in either place
+    backup: Option<PathBuf>,
     /// Use the copy in the remote location even if there is a local one
     #[arg(long)]
     remote: bool,
@@ -78,7 +80,12 @@ pub(crate) struct OneBackupArgs {
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
-    backup: OneBackupArgs,
+    node: ConfigArgs,
+    /// Name of a backup in the configured directory or remote location, or path to a backup
+    backup: PathBuf,
+    /// Use the copy in the remote location even if there is a local one
+    #[arg(long)]
+    remote: bool,
     /// Read every file, including those that were verified recently
     #[arg(long)]
     full: bool,
@@ -209,10 +216,11 @@ fn describe(info: &BackupInfo) -> String {
 
 async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
     // A backup that is given by its path needs no configuration.
-    if let Ok(config) = load(&args.backup.node.config) {
+    if let Ok(config) = load(&args.node.config) {
         leave_root_to_read(&config.raw.node.data_directory)?;
     }
-    let source = Source::find(&args.backup, args.full).await?;
+    let location = Location::named(&args.node.config, &args.backup, args.remote).await?;
+    let source = location.fetch(&args.node.config, args.full).await?;
     let damage = Vec::from_iter(source.damage.iter().map(error_chain));
     ensure!(damage.is_empty(), "{}", damage.join("; "));
     let recorded = Checks::of_backup(&source.path, now_ms());
@@ -258,10 +266,20 @@ fn report_archive(path: &Path, segments: &[Segment]) -> anyhow::Result<bool> {
     Ok(missing.is_empty())
 }
 
-async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
-    let config = &load(&args.node.config)?;
-    restore_as_owner(config)?;
-    let source = Source::find(args, true).await?;
+async fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
+    let mut config = load(&args.node.config)?;
+    let location = match &args.backup {
+        Some(name) => Location::named(&config.file, name, args.remote).await?,
+        None => Location::newest(&config, args.remote)
+            .await
+            .context("cannot choose the newest backup; name one from `raftpool backup list`")?,
+    };
+    let origin = location.origin(&config).await?;
+    restore_as_owner(&mut config, &origin).await?;
+    restore_from(&config, &location.fetch(&config.file, true).await?)
+}
+
+fn restore_from(config: &Config, source: &Source) -> anyhow::Result<()> {
     let path = &source.path;
     let progress = Progress::bytes("verifying", 0);
     let report = |done: u64, total: u64| progress.set(done, total);
@@ -287,6 +305,7 @@ async fn restore(args: &OneBackupArgs) -> anyhow::Result<()> {
     let membership =
         bootstrap(config, &format!("restored from the backup at log index {}", info.index));
     restore_files(config, path, &store_options(directory, identity), &membership)?;
+    println!("{}: {}", path.file_name().unwrap_or_default().display(), describe(&info));
     println!("restored the ledger into {} up to log index {}", directory.display(), info.index);
     print_next_steps(config, identity);
     Ok(())

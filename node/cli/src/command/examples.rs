@@ -220,11 +220,12 @@ pub(super) const BACKUP_CREATE: &str = r"Examples:
   raftpool backup list raftpool.toml";
 
 pub(super) const BACKUP_RESTORE: &str = r"Examples:
-  # Restore a backup, using a name from `raftpool backup list`
+  # Restore the newest backup, or one from `raftpool backup list`
+  raftpool backup restore raftpool.toml
   raftpool backup restore raftpool.toml BACKUP_NAME
 
-  # After starting the node, compare the ledger with the chain of each coin
-  raftpool payout reconcile raftpool.toml";
+  # After starting the node, record the lost payouts and blocks of each coin
+  raftpool payout recover raftpool.toml";
 
 pub(super) const LEDGER_VERIFY: &str = r"Examples:
   # Verify the ledger of a running or stopped node

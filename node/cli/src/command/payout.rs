@@ -5,6 +5,7 @@ mod history;
 mod holds;
 mod proof;
 mod reconcile;
+mod recover;
 mod simulation;
 mod status;
 
@@ -22,6 +23,7 @@ use history::HistoryArgs;
 use holds::HoldArgs;
 use proof::ProofArgs;
 use reconcile::ReconcileArgs;
+use recover::RecoverArgs;
 
 /// Inspect and manage payouts
 ///
@@ -99,6 +101,14 @@ pub(crate) enum PayoutCommand {
     /// Exit code 2 means that reconciliation is blocked and nothing can be recorded yet; run the
     /// command again.
     Reconcile(Box<ReconcileArgs>),
+    /// Record the payouts and distribute the blocks that a restored ledger lacks
+    ///
+    /// Run this after `raftpool backup restore` or `raftpool cluster force-new`. It lists the
+    /// restored mining tokens, reconciles the ledger as `raftpool payout reconcile` does, and then
+    /// distributes all stray blocks. Each of the two changes has a preview, which you confirm. The
+    /// command waits for the daemon, the wallet and the scan of the chain, and does not resume
+    /// payouts. It is safe to interrupt and repeat.
+    Recover(RecoverArgs),
     /// List payouts with their transaction, fee and confirmations, newest first
     History(HistoryArgs),
     /// Show the transaction key that proves a confirmed Monero payout
@@ -129,6 +139,7 @@ pub(super) async fn execute(
         PayoutCommand::Unhold(args) => holds::hold(args, false, option).await?,
         PayoutCommand::Holds(args) => holds::show(args, option).await?,
         PayoutCommand::Reconcile(args) => return reconcile::execute(args, option).await,
+        PayoutCommand::Recover(args) => recover::execute(args, option).await?,
         PayoutCommand::Abandon(args) => decisions::abandon(args, option).await?,
         PayoutCommand::History(args) => history::execute(args, option).await?,
         PayoutCommand::Proof(args) => proof::execute(args, option).await?,

@@ -1,6 +1,6 @@
 //! `raftpool token`
 
-mod list;
+pub(super) mod list;
 
 use std::process::ExitCode;
 

@@ -179,7 +179,14 @@ fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
     let (mut findings, subject) = (Vec::new(), coin.key("payouts"));
     if let Some(reason) = &status.payouts_paused_reason {
         let (show, resume) = (coin.command("payout status"), coin.command("payout resume"));
-        let advice = format!("run {show} for details, or {resume} to resume payouts");
+        let advice = match &status.resume_blocker {
+            None => format!("run {show} for details, or {resume} to resume payouts"),
+            Some(blocker) => format!(
+                "{}; after a restore, run {}",
+                coin.qualify_commands(blocker),
+                coin.command("payout recover")
+            ),
+        };
         let message = format!("paused: {reason}");
         findings.push(Finding::warning(&subject, message, &advice));
     }

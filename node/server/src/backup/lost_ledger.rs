@@ -1,13 +1,14 @@
 //! Detects a data directory that is empty although its node has had a ledger, as when a volume is
 //! not mounted.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Context;
 use raftpool_raft::certified_name;
 use raftpool_store::{FoundBackup, Identity, list_backups, stored_identity};
 
-use super::{list_remote, owner_name};
+use super::{RemoteBackup, list_remote, owner_name};
 use crate::config::Config;
 use crate::formatting::error_chain;
 
@@ -73,11 +74,30 @@ pub async fn find_lost_ledger(config: &Config) -> anyhow::Result<Option<LostLedg
 
 /// Returns the name of the remote location if it has backups that count.
 async fn find_remote(config: &Config, member: Option<Identity>) -> anyhow::Result<Option<String>> {
+    let Some((location, backups)) = remote_backups(config).await? else {
+        return Ok(None);
+    };
+    let owner = member.map(owner_name);
+    let is_found = backups.iter().any(|it| owner.as_ref().is_none_or(|owner| it.owner == *owner));
+    Ok(is_found.then_some(location))
+}
+
+/// Returns the IDs of the clusters that have backups, as far as the locations can be read.
+pub(crate) async fn clusters_with_backups(config: &Config) -> BTreeSet<String> {
+    let local = config.raw.backup.iter().filter_map(|it| list_backups(&it.directory).ok());
+    let mut clusters =
+        BTreeSet::from_iter(local.flatten().filter_map(|it| Some(it.info.ok()?.cluster)));
+    if let Ok(Some((_, backups))) = remote_backups(config).await {
+        clusters.extend(backups.iter().map(|it| it.cluster().to_owned()));
+    }
+    clusters
+}
+
+/// Returns the name of the remote location and its backups.
+async fn remote_backups(config: &Config) -> anyhow::Result<Option<(String, Vec<RemoteBackup>)>> {
     let Some(storage) = config.open_backup_remote()? else {
         return Ok(None);
     };
     let backups = tokio::time::timeout(REMOTE_TIMEOUT, list_remote(&storage)).await??;
-    let owner = member.map(owner_name);
-    let is_found = backups.iter().any(|it| owner.as_ref().is_none_or(|owner| it.owner == *owner));
-    Ok(is_found.then(|| storage.to_string()))
+    Ok(Some((storage.to_string(), backups)))
 }

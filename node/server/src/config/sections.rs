@@ -129,7 +129,7 @@ impl PoolSection {
 #[serde(deny_unknown_fields)]
 pub struct NodeSection {
     /// This node's ID in the cluster. IDs are never reused. If it is omitted, a cluster member takes
-    /// the ID in its certificate.
+    /// the ID in its certificate, and a standalone node the one in its data directory.
     #[serde(default = "NodeSection::default_id")]
     pub id: u64,
     /// Directory in which the ledger is stored.

@@ -139,7 +139,7 @@ fn next_step(findings: &Reconciliation) -> &'static str {
     }
 }
 
-fn print_findings(findings: &Reconciliation, coin: &PoolCoin) {
+pub(super) fn print_findings(findings: &Reconciliation, coin: &PoolCoin) {
     if coin.shows_nonces() {
         println!(
             "next nonce: {} in the ledger, {} in stable blocks, {} at the chain tip",

@@ -54,6 +54,11 @@ pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyho
     Ok(())
 }
 
+/// Formats the tokens that were restored from a backup, for all addresses.
+pub(crate) async fn describe_restored(client: &AdminClient) -> anyhow::Result<String> {
+    Ok(restored_list(&all_restored(client).await?, now_ms()))
+}
+
 /// Fetches the tokens of an address; with `is_restored`, only those restored from a backup.
 async fn fetch_tokens(
     client: &AdminClient,

@@ -1,0 +1,131 @@
+//! `raftpool payout recover`: the steps between the start of a restored node and `payout resume`,
+//! in the order that pays nobody twice (guarantees P3 and P4).
+
+use std::time::Duration;
+
+use anyhow::ensure;
+use clap::Args;
+use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation};
+use raftpool_api::paths;
+use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
+use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_server::formatting::{error_chain, sanitize};
+use raftpool_server::system::user_name;
+
+use super::reconcile::print_findings;
+use crate::arguments::ChangeArgs;
+use crate::command::block::distribute::all;
+use crate::command::token;
+use crate::confirmation::confirm;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+
+#[derive(Debug, Args)]
+pub(crate) struct RecoverArgs {
+    #[command(flatten)]
+    change: ChangeArgs,
+    /// Payout scheme under which the lost blocks were found; pps and fpps blocks are credited to the
+    /// reserve
+    #[arg(long, default_value = "pplns", value_parser = ["pplns", "pps", "fpps"], ignore_case = true)]
+    scheme: String,
+    /// Apply each preview without asking
+    #[arg(long)]
+    yes: bool,
+}
+
+pub(super) async fn execute(args: &RecoverArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = args.change.node.coin_client(option, Access::Financial).await?;
+    let (coin, reason) = (client.coin(), args.change.reason.text("ledger recovered"));
+    client.print_report(&token::list::describe_restored(&client).await?);
+    reconcile(&client, &reason, args.yes).await?;
+    wait_for_scan(&client).await?;
+    all::distribute(&client, &args.scheme, &reason, args.yes).await?;
+    // The comparison waits until the blocks are settled.
+    print_findings(&compare(&client).await?, coin);
+    let accounts = client.get(paths::ACCOUNTS).await?.value.accounts;
+    let reconciled = accounts.iter().find(|it| it.account == "reconciled");
+    let uncovered = reconciled.and_then(|it| it.amount_atomic.parse::<i128>().ok());
+    if let Some(amount) = uncovered.filter(|amount| *amount != 0) {
+        let amount = coin.amount(amount.unsigned_abs());
+        println!("{amount} of the lost payouts is not covered; see the `reconciled` account");
+    }
+    println!(
+        "payouts are unchanged: review the next one with {}, then run {}",
+        coin.command("payout simulate"),
+        coin.command("payout resume")
+    );
+    Ok(())
+}
+
+/// Repeats, because dropped blocks and payouts are reversed before the wallet is compared.
+async fn reconcile(client: &AdminClient, reason: &str, is_agreed: bool) -> anyhow::Result<()> {
+    loop {
+        let findings = compare(client).await?;
+        if !findings.is_wanted && !findings.is_reversal && findings.spends.is_empty() {
+            println!("the ledger is reconciled");
+            return Ok(());
+        }
+        print_findings(&findings, client.coin());
+        ensure!(
+            findings.spends.iter().all(|it| it.unexplained_atomic.is_none()),
+            "some payees are unknown: state them with {}, then repeat this command",
+            client.coin().command("payout reconcile")
+        );
+        confirm("Record these findings in the ledger?", is_agreed)?;
+        let request = ReconcileRequest {
+            author: user_name(),
+            reason: reason.to_owned(),
+            paid: Vec::new(),
+            write_off: Vec::new(),
+            shortfall_atomic: None,
+            surplus_atomic: None,
+            is_reversal: findings.is_reversal,
+            trusts_daemon: false,
+        };
+        client.post(paths::RECONCILE, &request).await?;
+    }
+}
+
+/// Compares the ledger with the chain and the wallet, as soon as nothing blocks that.
+async fn compare(client: &AdminClient) -> anyhow::Result<Reconciliation> {
+    let mut wait = Wait::default();
+    loop {
+        match client.get(paths::RECONCILIATION).await {
+            Ok(found) if found.value.problems.is_empty() => return Ok(found.value),
+            Ok(found) => wait.because(found.value.problems.join("; ")).await,
+            Err(error) if is_not_running(&error) || is_invalid_response(&error) => {
+                return Err(error);
+            }
+            // The daemon and the wallet of a new host may still be starting.
+            Err(error) => wait.because(error_chain(&error)).await,
+        }
+    }
+}
+
+/// Waits for the blocks that are stable now, because each block's amounts depend on the others.
+async fn wait_for_scan(client: &AdminClient) -> anyhow::Result<()> {
+    let (mut wait, mut target) = (Wait::default(), None);
+    loop {
+        let strays = client.get(paths::STRAY_BLOCKS).await?.value;
+        target = target.or(strays.stable_topoheight);
+        match target.map(|target| target.saturating_sub(strays.looked_up_to.unwrap_or(0))) {
+            Some(0) => return Ok(()),
+            Some(left) => wait.because(format!("{left} stable blocks are not scanned yet")).await,
+            None => wait.because("no daemon is responding".to_owned()).await,
+        }
+    }
+}
+
+/// Pauses between two attempts, and prints the reason when it changes.
+#[derive(Default)]
+struct Wait(String);
+
+impl Wait {
+    async fn because(&mut self, reason: String) {
+        if reason != self.0 {
+            println!("waiting: {}", sanitize(&reason));
+            self.0 = reason;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
