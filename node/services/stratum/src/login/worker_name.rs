@@ -25,8 +25,9 @@ const LOCAL_DOMAINS: [&str; 6] = ["local", "localdomain", "lan", "home", "intern
 
 /// Normalizes a rig name to at most 32 letters, digits and any of `-_.:@`.
 ///
-/// A name that already has this form is unchanged. Whitespace, invisible characters and email
-/// addresses are removed. The result is empty if nothing else remains.
+/// A name that already has this form is unchanged, unless it has only dots, which a URL cannot
+/// name. Whitespace, invisible characters and email addresses are removed. The result is empty if
+/// nothing else remains.
 pub fn worker_name(raw: &str) -> String {
     let is_visible = |c: &char| c.is_whitespace() || !is_hidden(*c);
     let raw: String = raw.chars().take(TEXT_CHARS_MAX).filter(is_visible).collect();
@@ -37,7 +38,8 @@ pub fn worker_name(raw: &str) -> String {
     let raw = strip_emails(&raw);
     let raw = raw.trim_matches(['/', '\\', ',', ';', '|']);
     let name: String = raw.chars().filter(is_allowed).collect();
-    if name.len() == raw.len() && name.len() <= CHARS_MAX {
+    let is_dots = !name.is_empty() && name.bytes().all(|byte| byte == b'.');
+    if name.len() == raw.len() && name.len() <= CHARS_MAX && !is_dots {
         return name;
     }
     let name = strip_emails(&name);
@@ -165,6 +167,16 @@ mod tests {
         assert!(worker_name("rig#5").starts_with("rig5-"));
         assert!(worker_name("Гараж").starts_with("rig-"));
         assert!(worker_name(long).starts_with("ip-10-0-0-1.eu-central-1-"));
+    }
+
+    #[test]
+    fn name_of_dots_gets_a_suffix() {
+        let names = [".", "..", "..."].map(worker_name);
+        assert!(names.iter().all(|name| name.starts_with("rig-")), "{names:?}");
+        assert_eq!(HashSet::<_>::from_iter(&names).len(), names.len());
+        assert_eq!(worker_name("/. ./"), names[1]);
+        assert_eq!(worker_name("..a"), "..a");
+        assert_eq!(former_name(".."), "..");
     }
 
     #[test]
