@@ -29,9 +29,6 @@ const AUTHOR: &str = "demo";
 const REASON: &str = "sample data";
 const ANNOUNCEMENT: &str = "This is a demo on a simulated network. Its first week of history and its price are sample data.";
 
-const BONUS_DEPOSIT_ATOMIC: u64 = 25_000_000;
-/// A block pays about 0.44 XEL.
-const DEPOSIT_BLOCKS: u64 = 15;
 /// Number of other miners' blocks after each pool block. A real week has 120,000, which would take
 /// minutes to produce.
 const FOREIGN_BLOCKS: u64 = 3;
@@ -136,10 +133,12 @@ impl Recorder {
     }
 
     async fn bootstrap(&self, settings: Settings) -> anyhow::Result<()> {
-        // The wallet must cover the deposit. Blocks older than the pool are not reported as stray.
+        // One reward funds the bonus pool. Blocks older than the pool are not reported as stray, but
+        // the audit reports whatever part of the wallet's balance is not deposited.
         let pool = Some(self.pool_address.as_str());
-        self.chain.produce_blocks(DEPOSIT_BLOCKS, pool)?;
+        self.chain.produce_blocks(1, pool)?;
         self.chain.produce_blocks(self.stable_depth, None)?;
+        let (_, amount_atomic) = self.height_and_balance();
         self.clock.advance_to(self.clock.now_ms() + 1);
         self.raft.bootstrap_cluster().await?;
         self.raft.finalize(COMMAND_VERSION, AUTHOR, REASON).await?;
@@ -151,7 +150,7 @@ impl Recorder {
         let deposit = Body::MoveFunds(MoveFunds {
             from: Account::Deposits.into(),
             to: Account::Bonus.into(),
-            amount_atomic: BONUS_DEPOSIT_ATOMIC,
+            amount_atomic,
             reason: REASON.into(),
             ..MoveFunds::default()
         });
