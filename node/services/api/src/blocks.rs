@@ -1,6 +1,7 @@
 //! Blocks that the pool found, and stray blocks that need an operator.
 
 pub(crate) mod admin;
+pub mod counts;
 pub mod delay_types;
 pub(crate) mod distribution;
 pub mod effort_types;

@@ -3,13 +3,14 @@
 use axum::extract::State;
 use raftpool_ledger::view::{self, BlockStatus};
 
+use super::counts::BlockCounts;
 use super::types::{Block, BlockShares, MinerShare};
 use crate::dto::enums::BlockState;
 use crate::dto::{Page, PageBack};
 use crate::http::app::App;
 use crate::http::common::{ApiResult, unknown_block};
 use crate::http::parameters::path_params::{OfBlock, PathParams};
-use crate::http::parameters::shared::{ByName, NewestFirst};
+use crate::http::parameters::shared::{ByName, NewestFirst, SeriesRange};
 use crate::http::parameters::{Address, QueryParams, query_params};
 use crate::http::problem::Problem;
 use crate::http::reading::At;
@@ -64,6 +65,14 @@ pub(crate) async fn blocks(
             })
         })
         .await
+}
+
+pub(crate) async fn block_counts(
+    State(app): State<App>,
+    query: QueryParams<SeriesRange>,
+) -> ApiResult<BlockCounts> {
+    let range = query.params.query();
+    app.reader.read(query.min_index, move |view| BlockCounts::read(view, range)).await
 }
 
 pub(crate) async fn block(

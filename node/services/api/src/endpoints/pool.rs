@@ -1,6 +1,7 @@
 //! Endpoints about the pool as a whole. Anyone may call them.
 
 use crate::audit::incident_types::Incident;
+use crate::blocks::counts::BlockCounts;
 use crate::blocks::delay_types::Lateness;
 use crate::blocks::effort_types::Effort;
 use crate::blocks::types::{Block, BlockShares};
@@ -46,6 +47,10 @@ endpoints! {
 
     /// Get a time series of the pool's work.
     GET "/api/v1/pool/series" => series::public::pool_series, Anyone, indexed::<Series>();
+
+    /// Get the number of blocks that the pool found in each interval of its time series.
+    GET "/api/v1/pool/block-counts" => blocks::public::block_counts, Anyone,
+        indexed::<BlockCounts>();
 
     /// Get the mining endpoints and API URL of every node, and external links.
     ///

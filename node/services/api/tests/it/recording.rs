@@ -34,12 +34,12 @@ const BLOCK: u8 = 10;
 const REWARD_ATOMIC: u64 = 43_867_692;
 
 #[rustfmt::skip]
-const PUBLIC: [&str; 23] = [
+const PUBLIC: [&str; 24] = [
     "pool", "coins", "branding", "payouts", "blocks", "blocks/{hash}", "blocks/{hash}/proof",
     "miners/{address}", "miners/{address}/workers", "miners/{address}/workers/{worker}",
     "miners/{address}/earnings", "miners/{address}/statement", "miners/{address}/rewards",
     "miners/{address}/payouts", "miners/{address}/sales", "miners/{address}/series", "pool/series",
-    "pool/effort", "pool/lateness", "network", "nodes", "connect", "incentives",
+    "pool/effort", "pool/lateness", "network", "nodes", "connect", "incentives", "pool/block-counts",
 ];
 #[rustfmt::skip]
 const PANEL: [&str; 11] = [

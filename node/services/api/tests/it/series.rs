@@ -86,3 +86,29 @@ async fn unknown_miner_worker_or_step_is_named_in_error() -> anyhow::Result<()> 
     pool.problem("/api/v1/pool/series?worker=rig", 400).await?;
     Ok(())
 }
+
+#[tokio::test]
+async fn block_counts_cover_every_block_of_the_requested_intervals() -> anyhow::Result<()> {
+    const HOUR_MS: u64 = 3_600_000;
+    let pool = TestPool::empty().await?;
+    pool.set_up()?;
+    let counts = async |range: &str| {
+        let body = pool.json(&format!("/api/v1/pool/block-counts?step=hour{range}")).await?;
+        anyhow::Ok(body["items"].clone())
+    };
+    assert_eq!(counts("").await?, json!([]));
+
+    let (mut numbers, mut expected) = (1..=u8::MAX, Vec::new());
+    for (hour, blocks) in (0..).zip([3, 0, 1, 150, 2, 0, 0, 17]) {
+        numbers.by_ref().take(blocks).try_for_each(|number| pool.record_block(number))?;
+        if blocks > 0 {
+            expected.push(json!({"start_ms": NOW_MS + hour * HOUR_MS, "blocks": blocks}));
+        }
+        pool.clock.advance(HOUR_MS);
+    }
+    assert_eq!(counts("").await?, json!(expected));
+    let range = format!("&since_ms={}&before_ms={}", NOW_MS + 1, NOW_MS + 4 * HOUR_MS);
+    assert_eq!(counts(&range).await?, json!(expected[1..3]));
+    assert_eq!(counts("&before_ms=0").await?, json!([]));
+    Ok(())
+}
