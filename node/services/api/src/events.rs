@@ -14,6 +14,7 @@
 mod changes;
 mod compact;
 mod hub;
+mod miners;
 pub(crate) mod public;
 mod stream;
 mod topics;

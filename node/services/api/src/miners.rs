@@ -10,4 +10,5 @@ pub mod rejection_types;
 pub mod reward_types;
 pub(crate) mod scheme;
 pub(crate) mod stats;
+pub(crate) mod totals;
 pub mod types;

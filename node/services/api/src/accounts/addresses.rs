@@ -28,14 +28,14 @@ pub(crate) async fn account_addresses(
     params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let (offline, template) = (app.offline_after(), app.live.node().template);
+    let (totals, template) = (app.worker_totals(params.min_index), app.live.node().template);
     let read = caller.read_own(params.min_index, move |view, caller| {
         let mut items = Vec::new();
         for followed in addresses_in(&caller.record, view.coin_id()) {
             items.push(AccountMiner {
                 address: followed.miner.clone(),
                 is_owned: followed.is_owned,
-                miner: MinerDetail::read(view, &followed.miner, offline, template.as_ref())?,
+                miner: MinerDetail::read(view, &followed.miner, &totals, template.as_ref())?,
             });
         }
         Ok(AccountMiners { items })

@@ -110,6 +110,7 @@ async fn stats(State(app): State<App>) -> Reply {
 }
 
 async fn miner_stats(State(app): State<App>, PathParams(address): PathParams<LoginPath>) -> Reply {
+    let totals = app.worker_totals(None);
     read(&app, move |view, now_ms| {
         let is_visible = is_visible(view, &address)?;
         let Some(miner) = view.miner(&address)?.filter(|_| is_visible) else {
@@ -118,13 +119,10 @@ async fn miner_stats(State(app): State<App>, PathParams(address): PathParams<Log
                 "hr_chart": [], "withdrawals": [],
             }));
         };
-        // The ledger limits the number of workers per miner.
-        let workers = view.workers(&address, None, usize::MAX)?;
-        let hashrates = workers.iter().map(|worker| worker.hashrate);
         let chart = Chart::day(now_ms);
         let spans = view.miner_series(&address, chart.query())?;
         Ok(json!({
-            "hashrate": hashrates.fold(0, u64::saturating_add),
+            "hashrate": totals.read(view, &address)?.sums.hashrate,
             "balance": xel(unpaid_atomic(&miner)),
             "balance_pending": xel(view.immature_atomic(&address)?),
             "paid": xel(miner.paid_atomic),

@@ -7,21 +7,20 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use raftpool_ledger::StateError;
 use raftpool_ledger::cluster::ClusterEvent;
-use raftpool_ledger::view::{self, LedgerView};
+use raftpool_ledger::view::LedgerView;
 use raftpool_net::limit::ConnectionLimiter;
 use tokio::sync::{broadcast, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use super::changes::{Change, changes_after};
+use super::miners::WatchedMiner;
 use super::types::MinerUpdate;
 use crate::cluster::control::ClusterControl;
 use crate::cluster::types::Nodes;
 use crate::http::json::to_text;
 use crate::http::reading::{At, Reader};
-use crate::miners::types::Miner;
 use crate::pool::summary::PoolCache;
 use crate::pool::types::{PayoutQueue, Pool};
-use crate::workers::types::Worker;
 
 /// Time between reads, which limits each topic to one message per second.
 const TICK_INTERVAL: Duration = Duration::from_secs(1);
@@ -31,12 +30,6 @@ const NODES_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Number of ticks buffered for slow clients: about one minute.
 const TICKS_KEPT: usize = 64;
-
-/// Maximum number of workers in a miner event.
-const WORKERS_MAX: usize = 100;
-
-/// The first event for a miner includes the workers that had a share within this period.
-const RECENT_SHARE_MS: u64 = 600_000;
 
 /// Length up to which the payout queue is counted for every update.
 const SHORT_QUEUE_MAX: u64 = 100;
@@ -78,14 +71,6 @@ pub(super) struct Tick {
     pub(super) nodes: Option<Arc<str>>,
     /// Updates for watched miners as JSON, by address.
     pub(super) miners: HashMap<String, Arc<str>>,
-}
-
-/// A miner's state at the previous read, used to detect changes.
-#[derive(Clone, PartialEq, Eq)]
-struct MinerSnapshot {
-    shares: u64,
-    amounts: [u64; 4],
-    last_share_ms: u64,
 }
 
 impl Hub {
@@ -175,7 +160,7 @@ impl Hub {
     async fn tick(
         &self,
         position: Option<u64>,
-        known: &mut HashMap<String, MinerSnapshot>,
+        known: &mut HashMap<String, WatchedMiner>,
         nodes: Option<Arc<str>>,
     ) -> Option<u64> {
         let watched: Vec<String> = lock(&self.watched).keys().cloned().collect();
@@ -323,14 +308,14 @@ struct Update {
     changes: Vec<Change>,
     pool: Option<Pool>,
     news: Vec<MinerUpdate>,
-    known: HashMap<String, MinerSnapshot>,
+    known: HashMap<String, WatchedMiner>,
 }
 
 fn read_update(
     view: &LedgerView<'_>,
     from: u64,
     watched: &[String],
-    before: HashMap<String, MinerSnapshot>,
+    before: HashMap<String, WatchedMiner>,
     pool: Option<Pool>,
 ) -> Result<Update, StateError> {
     // This many changes in one second happen only after a snapshot. Streams detect the gap.
@@ -339,23 +324,9 @@ fn read_update(
         None => (view.index()?, Vec::new()),
     };
     let mut update = Update { from, changes, pool, news: Vec::new(), known: before };
-    let window_score = view.totals()?.window_score;
     for address in watched {
-        let Some(miner) = view.miner(address)? else {
-            continue;
-        };
-        let now = MinerSnapshot::of(&miner);
-        let last = update.known.get(address);
-        if last == Some(&now) {
-            continue;
-        }
-        let since_ms = last.map_or_else(
-            || now.last_share_ms.saturating_sub(RECENT_SHARE_MS),
-            |last| last.last_share_ms,
-        );
-        let news = miner_update(view, address, Some(miner), window_score, since_ms)?;
-        update.news.push(news);
-        update.known.insert(address.clone(), now);
+        let known = update.known.entry(address.clone()).or_default();
+        update.news.extend(known.update(view, address)?);
     }
     Ok(update)
 }
@@ -370,52 +341,6 @@ impl Update {
             known: HashMap::new(),
         }
     }
-}
-
-impl MinerSnapshot {
-    fn of(miner: &view::Miner) -> Self {
-        Self {
-            shares: miner.shares,
-            amounts: [
-                miner.balance_atomic,
-                miner.in_flight_atomic,
-                miner.paid_atomic.saturating_add(miner.sold_atomic),
-                miner.earned_atomic,
-            ],
-            last_share_ms: miner.last_share_ms,
-        }
-    }
-}
-
-/// Returns a miner's current state for a newly opened stream.
-pub(super) fn initial_miner_update(
-    view: &LedgerView<'_>,
-    address: &str,
-) -> Result<MinerUpdate, StateError> {
-    let (miner, window_score) = (view.miner(address)?, view.totals()?.window_score);
-    let since_ms = view.time_ms()?.saturating_sub(RECENT_SHARE_MS);
-    miner_update(view, address, miner, window_score, since_ms)
-}
-
-fn miner_update(
-    view: &LedgerView<'_>,
-    address: &str,
-    miner: Option<view::Miner>,
-    window_score: u128,
-    since_ms: u64,
-) -> Result<MinerUpdate, StateError> {
-    // The ledger limits the number of workers per miner, so this read is bounded.
-    let mut workers = view.workers(address, None, usize::MAX)?;
-    workers.retain(|worker| worker.last_share_ms > 0 && worker.last_share_ms >= since_ms);
-    workers.sort_by_key(|worker| std::cmp::Reverse(worker.last_share_ms));
-    workers.truncate(WORKERS_MAX);
-    Ok(MinerUpdate {
-        index: view.index()?,
-        ledger_time_ms: view.time_ms()?,
-        address: address.to_owned(),
-        miner: miner.map(|miner| Miner::new(miner, window_score)),
-        workers: workers.into_iter().map(Worker::from).collect(),
-    })
 }
 
 /// Returns the time at which a stream opened now must close.

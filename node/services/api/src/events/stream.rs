@@ -18,7 +18,8 @@ use tokio::time::Instant;
 
 use super::changes::{Change, ChangeTopic, changes_after};
 use super::compact::Compactor;
-use super::hub::{Hub, Tick, WatchGuard, initial_miner_update, stream_deadline};
+use super::hub::{Hub, Tick, WatchGuard, stream_deadline};
+use super::miners::initial_miner_update;
 use super::topics::Topics;
 use super::types::{Hello, MinerUpdate, Ping, Reset};
 use crate::dto::enums::ResetReason;

@@ -86,7 +86,8 @@ pub struct MinerUpdate {
     pub address: String,
     /// Balances and counters; null until the first share is accepted.
     pub miner: Option<Miner>,
-    /// Workers that have had a share since the previous event or, in the first event, within the
-    /// last ten minutes. Limited to the 100 with the most recent shares.
+    /// Workers that have had a share since they were last listed or, in the first event, within the
+    /// last ten minutes. Limited to the 100 with the most recent shares. For an address with more than
+    /// 250 workers, each list is followed by empty ones for a second per 250.
     pub workers: Vec<Worker>,
 }

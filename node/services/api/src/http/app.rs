@@ -24,6 +24,7 @@ use crate::health::Checks;
 use crate::issuer::TokenIssuer;
 use crate::metrics::{HttpMetrics, MetricsScraper};
 use crate::miners::stats::MinerStatsCache;
+use crate::miners::totals::TotalsReader;
 use crate::pool::summary::PoolCache;
 use crate::site::Site;
 use crate::workers::types::OfflineAfter;
@@ -85,6 +86,10 @@ impl App {
 
     pub(crate) fn offline_after(&self) -> OfflineAfter {
         OfflineAfter::at_interval(self.control.share_interval_ms())
+    }
+
+    pub(crate) fn worker_totals(&self, min_index: Option<u64>) -> TotalsReader {
+        self.miner_stats.totals(self.offline_after(), min_index)
     }
 }
 

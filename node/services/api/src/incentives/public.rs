@@ -98,10 +98,11 @@ pub(crate) async fn miner_incentives(
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
 ) -> ApiResult<MinerIncentives> {
-    let now_ms = app.clock.now_ms();
+    let (now_ms, totals) = (app.clock.now_ms(), app.worker_totals(query.min_index));
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
-            IncentivesReader::read(view, now_ms)?.miner(address)
+            let scheme = totals.read(view, address)?.schemes.main;
+            IncentivesReader::read(view, now_ms)?.miner(address, scheme)
         })
         .await
 }

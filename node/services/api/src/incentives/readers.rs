@@ -63,9 +63,9 @@ impl<'v, 's> IncentivesReader<'v, 's> {
 
     /// Returns a miner's public incentives. A joint status is omitted: it is the same for all of an
     /// account's addresses and would link them.
-    pub(crate) fn miner(&self, address: &str) -> Result<MinerIncentives> {
+    pub(crate) fn miner(&self, address: &str, scheme: Scheme) -> Result<MinerIncentives> {
         let metrics = self.metrics(address)?;
-        let today = self.fee(address, metrics)?;
+        let today = self.fee(address, scheme, metrics)?;
         let is_counted_with_others = metrics.is_some_and(|metrics| metrics.addresses > 1);
         let alone = metrics.filter(|_| !is_counted_with_others);
         let tier_status = alone.map(|metrics| self.tier_status(address, metrics, today.rebate_bps));
@@ -85,9 +85,10 @@ impl<'v, 's> IncentivesReader<'v, 's> {
             let (metrics, until_ms) = (self.metrics(any)?, self.view.bindable_until_ms(any)?);
             tier_status = metrics.map(|metrics| self.tier_status(any, metrics, 0));
             for address in owned {
+                let scheme = SchemesInEffect::read(self.view, address)?.main;
                 addresses.push(OwnedIncentives {
                     address: address.to_owned(),
-                    today: self.fee(address, metrics)?,
+                    today: self.fee(address, scheme, metrics)?,
                     referral: self.referral_until(address, until_ms)?,
                 });
             }
@@ -126,13 +127,18 @@ impl<'v, 's> IncentivesReader<'v, 's> {
         self.settings.incentives.as_ref().map(read).transpose()
     }
 
-    fn fee(&self, address: &str, metrics: Option<incentives::TierMetrics>) -> Result<FeeToday> {
+    fn fee(
+        &self,
+        address: &str,
+        scheme: Scheme,
+        metrics: Option<incentives::TierMetrics>,
+    ) -> Result<FeeToday> {
         let applicable = self.settings.incentives.as_ref().zip(metrics);
         let rebate_bps =
             applicable.map_or(0, |(rules, metrics)| rebate_bps(rules, address, metrics));
         Ok(FeeToday {
             rebate_bps,
-            fee: self.scheme_fee(SchemesInEffect::read(self.view, address)?.main, rebate_bps),
+            fee: self.scheme_fee(scheme, rebate_bps),
             open_fees_atomic: self.view.open_fees_atomic(address)?.into(),
         })
     }

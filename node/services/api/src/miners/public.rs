@@ -87,10 +87,10 @@ pub(crate) async fn miner(
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
 ) -> ApiResult<MinerDetail> {
-    let (wanted, offline) = (address.clone(), app.offline_after());
+    let (wanted, totals) = (address.clone(), app.worker_totals(query.min_index));
     let template = app.live.node().template;
     let found = app.reader.read(query.min_index, move |view| {
-        MinerDetail::read(view, &wanted, offline, template.as_ref())
+        MinerDetail::read(view, &wanted, &totals, template.as_ref())
     });
     found.await?.or_not_found(|| unknown_miner(&address))
 }

@@ -7,16 +7,15 @@ use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::fee_bps;
 use raftpool_ledger::view::{self, LedgerView};
 
-use super::scheme::SchemesInEffect;
 use super::stats::MinerStats;
-use super::types::{Miner, MinerDetail, TopMiner, TopMiners, WorkerSums};
+use super::totals::{TotalsReader, WorkerTotals};
+use super::types::{Miner, MinerDetail, TopMiner, TopMiners};
 use crate::blocks::types::amount_of;
 use crate::dto::Decimal;
 use crate::dto::enums::Ranking;
 use crate::dto::number::blocks_of_work;
 use crate::payouts::admin_types::Preferences;
-use crate::workers::types::OfflineAfter;
-use crate::workers::types::{Hashrates, WorkerCounts, last_day};
+use crate::workers::types::{Hashrates, last_day};
 
 impl TopMiners {
     pub(crate) fn new(census: &MinerStats, by: Ranking, limit: usize) -> Self {
@@ -38,7 +37,7 @@ impl MinerDetail {
     pub(crate) fn read(
         view: &LedgerView<'_>,
         address: &str,
-        offline: OfflineAfter,
+        totals: &TotalsReader,
         template: Option<&TemplateInfo>,
     ) -> Result<Option<Self>, StateError> {
         let Some(miner) = view.miner(address)? else {
@@ -46,11 +45,7 @@ impl MinerDetail {
         };
         let (terms, time_ms) = (view.miner_settings(address)?, view.time_ms()?);
         let settings = view.settings()?;
-        // The ledger limits the workers per miner, so this read is bounded.
-        let workers = view.workers(address, None, usize::MAX)?;
-        let states = WorkerCounts::read(view, address, &workers, time_ms, offline)?;
-        let schemes = SchemesInEffect::new(&workers, terms.scheme);
-        let workers = WorkerSums::of(&workers, states, &view.retired_rejects(address)?);
+        let WorkerTotals { sums: workers, schemes } = totals.read(view, address)?;
         let spans = view.miner_series(address, last_day(time_ms))?;
         let spans = spans.unwrap_or_default();
         let hashrates = Hashrates::new(workers.hashrate, miner.work, &spans, time_ms);

@@ -7,6 +7,7 @@ use raftpool_ledger::command::Scheme;
 use raftpool_ledger::view::{LedgerView, Worker};
 
 /// The schemes of a miner's newest shares.
+#[derive(Clone)]
 pub(crate) struct SchemesInEffect {
     /// The scheme with the most weight.
     pub(crate) main: Scheme,

@@ -10,6 +10,7 @@ use raftpool_ledger::command::Scheme;
 use raftpool_ledger::view::{self, LedgerView};
 
 use super::admin_types::LargestMiner;
+use super::totals::{FarmCache, TotalsReader};
 use crate::http::problem::Problem;
 use crate::http::reading::{At, Reader};
 use crate::http::summary::Summary;
@@ -32,11 +33,15 @@ const RANKING_KEYS: [fn(&Row) -> u128; 3] =
     [|row| row.1.into(), |row| row.0.window_score, |row| row.0.paid_atomic.into()];
 
 /// Shares one scan between all requests.
-pub(crate) struct MinerStatsCache(Summary<MinerStats>);
+pub(crate) struct MinerStatsCache {
+    summary: Summary<MinerStats>,
+    /// A scan refreshes these too, so that a farm's page seldom reads its workers itself.
+    farms: Arc<FarmCache>,
+}
 
 impl Default for MinerStatsCache {
     fn default() -> Self {
-        Self(Summary::new(CACHE_TTL))
+        Self { summary: Summary::new(CACHE_TTL), farms: Arc::default() }
     }
 }
 
@@ -68,11 +73,17 @@ impl MinerStatsCache {
         reader: &Reader,
         offline: OfflineAfter,
     ) -> Result<Arc<At<MinerStats>>, Problem> {
-        self.0.get(reader, None, move |view| compute_stats(view, offline)).await
+        let totals = self.totals(offline, None);
+        self.summary.get(reader, None, move |view| compute_stats(view, &totals)).await
+    }
+
+    /// Returns a reader of worker totals from `min_index` or later.
+    pub(crate) fn totals(&self, offline: OfflineAfter, min_index: Option<u64>) -> TotalsReader {
+        TotalsReader { cache: Arc::clone(&self.farms), offline, min_index }
     }
 }
 
-fn compute_stats(view: &LedgerView<'_>, offline: OfflineAfter) -> Result<MinerStats, StateError> {
+fn compute_stats(view: &LedgerView<'_>, totals: &TotalsReader) -> Result<MinerStats, StateError> {
     let time_ms = view.time_ms()?;
     let mut stats = MinerStats {
         active: Active { miners: 0, workers: 0 },
@@ -93,7 +104,7 @@ fn compute_stats(view: &LedgerView<'_>, offline: OfflineAfter) -> Result<MinerSt
         after = Some(last.address.clone());
         for miner in miners {
             let workers_before = stats.active.workers;
-            let hashrate = stats.count(view, &miner, time_ms, offline)?;
+            let hashrate = stats.count(view, &miner, time_ms, totals)?;
             let workers = stats.active.workers - workers_before;
             stats.rank_for_operators(&miner, hashrate, workers);
             stats.rank(view, (miner, hashrate))?;
@@ -142,13 +153,15 @@ impl MinerStats {
         view: &LedgerView<'_>,
         miner: &view::Miner,
         time_ms: u64,
-        offline: OfflineAfter,
+        totals: &TotalsReader,
     ) -> Result<u64, StateError> {
+        let offline = totals.offline;
         if !offline.is_active(miner.last_share_ms, time_ms) {
             return Ok(0);
         }
         let workers = view.workers(&miner.address, None, usize::MAX)?;
         let counts = WorkerCounts::read(view, &miner.address, &workers, time_ms, offline)?;
+        totals.keep(view, &miner.address, &workers, counts)?;
         self.active.miners += u64::from(counts.active > 0);
         self.active.workers += counts.active;
         let pplns = workers.iter().filter(|it| matches!(it.scheme, None | Some(Scheme::Pplns)));

@@ -139,8 +139,12 @@ pub struct TopMiner {
 }
 
 /// Totals for all workers of a miner.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct WorkerSums {
+    /// The log index at which the workers were read, if it is below the response's; otherwise null.
+    /// The totals of more than 250 workers are reused for a second per 250, unless `min_index` is
+    /// higher.
+    pub index: Option<u64>,
     /// Number of workers that are not retired.
     pub count: u64,
     /// Numbers of online and offline workers.
@@ -187,6 +191,7 @@ impl WorkerSums {
         }
         let add = |sum: u64, worker: &view::Worker| sum.saturating_add(worker.hashrate);
         Self {
+            index: None,
             count: workers.len() as u64,
             states,
             hashrate: workers.iter().fold(0, add),

@@ -120,7 +120,7 @@ pub struct Session {
 }
 
 /// Worker counts by state.
-#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, ToSchema)]
 pub struct WorkerCounts {
     /// Number of online workers: those in the state `ok` or `low`.
     pub active: u64,

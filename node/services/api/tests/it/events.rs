@@ -17,22 +17,26 @@ const DEADLINE: Duration = Duration::from_secs(20);
 
 /// A parsed server-sent event.
 #[derive(Debug)]
-struct Event {
+pub struct Event {
     name: String,
-    data: Value,
+    pub data: Value,
     /// Size on the wire, including the framing of an HTTP chunk.
     bytes: usize,
 }
 
 /// A client that reads a stream and remembers the last event ID, like a browser.
-struct Client {
+pub struct Client {
     response: Response,
     text: String,
     last_id: Option<String>,
 }
 
 impl Client {
-    async fn open(pool: &TestPool, topics: &str, last_id: Option<&str>) -> anyhow::Result<Self> {
+    pub async fn open(
+        pool: &TestPool,
+        topics: &str,
+        last_id: Option<&str>,
+    ) -> anyhow::Result<Self> {
         let path = format!("/api/v1/events?topics={topics}");
         let headers = last_id.map(|id| ("last-event-id", id));
         let headers: Vec<_> = headers.into_iter().collect();
@@ -75,7 +79,7 @@ impl Client {
     }
 
     /// Returns all events up to and including the next one with this name.
-    async fn until(&mut self, name: &str) -> anyhow::Result<Vec<Event>> {
+    pub async fn until(&mut self, name: &str) -> anyhow::Result<Vec<Event>> {
         let mut events = Vec::new();
         loop {
             events.push(self.next().await?);

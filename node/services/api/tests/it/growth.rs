@@ -1,5 +1,7 @@
 //! No request of the site reads more rows in a larger and older pool.
 
+mod farm;
+
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
