@@ -11,13 +11,15 @@ const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const WORKER = "loft";
 /** Longer than the pool waits for the slowest worker. */
 const OFFLINE_AFTER_MS = 30 * 60_000;
+/** As a part of its card's width. */
+const CHART_WIDTH_MIN = 0.9;
 const SCREENS = { desktop: { width: 1366, height: 768 }, phone: { width: 390, height: 844 } };
 
 export function minerTests(fixture) {
   before(() => stopWorker(fixture));
   for (const [view, size] of Object.entries(SCREENS)) {
     const firstScreen = (page) => checkFirstScreen(page, fixture, size);
-    test(`an offline worker and the unpaid balance need no scrolling on a ${view}`, () =>
+    test(`the miner page's first screen has what matters most on a ${view}`, () =>
       visit(fixture, firstScreen, { view }));
   }
   test("a banned worker's page gives the reason and the end", () => visit(fixture, followBan));
@@ -56,9 +58,14 @@ async function checkFirstScreen(page, fixture, size) {
       /^Next payout|^A payout of|^Payouts are|short of a payout$/,
     ),
   };
+  const card = page.getByRole("region", { name: "Hashrate", exact: true });
+  const chart = card.locator(".u-over");
+  if (size === SCREENS.desktop) wanted["the hashrate chart"] = chart;
   for (const [name, element] of Object.entries(wanted)) {
     assert.ok(await element.evaluate(isInView), `${name} is not on the first screen`);
   }
+  const filled = (await chart.boundingBox()).width / (await card.boundingBox()).width;
+  assert.ok(filled >= CHART_WIDTH_MIN, `the chart takes ${filled} of its card's width`);
   const { shift, moved } = await measures(page);
   assert.ok(shift <= SHIFT_MAX, `things moved by ${shift}:\n${moved.join("\n")}`);
   await inspectPage(page, "miner_offline");

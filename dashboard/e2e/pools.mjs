@@ -29,7 +29,7 @@ const EXPECTED = {
     account: MONTHLY,
     payouts: [/Earliest next payout –/],
     settings: [/Mining to an exchange/],
-    miner_payouts: [/Tax report for/],
+    miner_payouts: [/ 20\d\d, \d\d:\d\d 0\.\d{12} XMR/, /Tax report for/],
     block: [/Matches Your browser computed the same amount that your statement shows/],
   },
   fast: {

@@ -24,7 +24,7 @@ async function seeAddress(page, { pool }, size) {
   await page.setViewportSize(size);
   await page.goto(pool.api(1));
   await settled(page);
-  const address = region(page, "Pool address").locator("code");
+  const address = region(page, "Server").locator("code");
   const text = await address.textContent();
   assert.ok([1, 2, 3].map(pool.stratum).includes(text), `${text} is no node's address`);
   assert.ok(await address.evaluate(isUncovered), "the address is not on the first screen");

@@ -151,8 +151,10 @@ function applyPoolEvent(queryClient: QueryClient, update: Partial<Pool>): void {
 }
 
 function applyMinerEvent(queryClient: QueryClient, update: MinerUpdate): void {
-  const previous = minerUpdates.get().get(update.address)?.miner;
-  minerUpdates.set(new Map(minerUpdates.get()).set(update.address, update));
+  const { miner: previous, workers: listed = [] } = minerUpdates.get().get(update.address) ?? {};
+  // Most events of a large farm list no workers.
+  const latest = update.workers.length > 0 ? update : { ...update, workers: listed };
+  minerUpdates.set(new Map(minerUpdates.get()).set(update.address, latest));
   const { queryKey } = minerQuery(update.address);
   if (queryClient.getQueryData(queryKey) === undefined) {
     // The miner was unknown until now.

@@ -6,7 +6,7 @@ import { client, dataOf } from "./client";
 
 const V1 = "/api/v1";
 export const PAGE_ROWS = 25;
-export const RECENT_BLOCKS = 100;
+export const RECENT_BLOCKS = 7;
 
 export type SeriesStep = "ten_minutes" | "hour" | "day";
 export type BlockFilter = "all" | "maturing" | "settled" | "orphaned";
@@ -53,6 +53,15 @@ export const poolSeriesQuery = (step: SeriesStep, length_ms: number) =>
     },
     placeholderData: keepPreviousData,
     refetchInterval: (query) => refreshWhileNew(query),
+  });
+
+export const blockCountsQuery = (step: SeriesStep, length_ms: number) =>
+  queryOptions({
+    queryKey: ["series", "blocks", step, length_ms],
+    queryFn: ({ signal }) => {
+      const query = { step, since_ms: Date.now() - length_ms };
+      return dataOf(client.GET(`${V1}/pool/block-counts`, { params: { query }, signal }));
+    },
   });
 
 export const minerSeriesQuery = (

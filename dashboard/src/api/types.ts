@@ -1,6 +1,7 @@
 // Types of API responses. They derive from the queries, so they match the OpenAPI document.
 
 import type {
+  blockCountsQuery,
   blocksQuery,
   connectQuery,
   incidentsQuery,
@@ -27,6 +28,7 @@ export type Nodes = ResponseOf<typeof nodesQuery>;
 export type PoolNode = Nodes["items"][number];
 export type Blocks = ResponseOf<ReturnType<typeof blocksQuery>>;
 export type Block = Blocks["items"][number];
+export type BlockCounts = ResponseOf<ReturnType<typeof blockCountsQuery>>;
 export type Payouts = ResponseOf<typeof payoutsQuery>;
 export type Payout = Payouts["items"][number];
 export type Miner = Omit<ResponseOf<ReturnType<typeof minerQuery>>, "index" | "ledger_time_ms">;

@@ -4,6 +4,7 @@ import { QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
 import { act, cleanup, render } from "@testing-library/react";
 import { afterEach, expect, test, vi } from "vitest";
+import { RECENT_BLOCKS } from "@/api/queries";
 import { routeTree } from "@/routes";
 import { RECORDED, recorded, recordedResponses } from "@/testing/recorded";
 import { serve } from "@/testing/render";
@@ -53,6 +54,7 @@ function busyPool(workers: number, blocks: number) {
   fill("blocks", blocks, (at) => ({ number: 100 - at }));
   fill("payouts", 25, (at) => ({ id: 100 - at }));
   fill("pool/series", 144);
+  fill("pool/block-counts", 144);
   fill(`${miner}/series`, 144);
   fill(`${miner}/workers`, workers, (at) => ({ name: `rig-${at}` }));
   fill(`${miner}/payouts`, 25, (id) => ({ payout: { ...varied(payout), id } }));
@@ -69,7 +71,7 @@ async function open(path: string, workers = 25): Promise<string[]> {
     toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date"],
   });
   vi.stubGlobal("EventSource", FakeSource);
-  serve(busyPool(workers, path === "/blocks" ? 25 : 100));
+  serve(busyPool(workers, path === "/blocks" ? 25 : RECENT_BLOCKS));
   const respond = fetch;
   const bodies: string[] = [];
   vi.stubGlobal("fetch", async (url: string) => {

@@ -12,6 +12,11 @@ export function checkAddress(typed: string, prefix?: string): AddressCheck {
   return text === "" ? { ok: false, problem: addresses.empty } : adapter.checkAddress(text, prefix);
 }
 
+/** The address in a miner's username, `[SCHEME:]ADDRESS[.WORKER][+DIFFICULTY]`. */
+export function addressOfUsername(typed: string): string {
+  return withoutBlanks(typed).replace(/^(?:pplns|solo|f?pps):|\b[./+].*/gi, "");
+}
+
 /** Shortens an address to its two ends, which are what people compare. */
 export function shortAddress(address: string): string {
   const { leadingChars } = adapter;

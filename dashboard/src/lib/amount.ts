@@ -28,7 +28,7 @@ export function parseAtomic(text: string | number | null | undefined): bigint | 
 }
 
 /**
- * An exact amount in coins, for settings and for what must add up. `isPadded` keeps trailing zeros,
+ * An exact amount in coins, for settings and for lists of money. `isPadded` keeps trailing zeros,
  * so that columns align. `of` is for an amount of another coin than the page's.
  */
 export function formatAmount(
@@ -49,7 +49,7 @@ export function formatAmount(
 }
 
 /**
- * An amount for figures and lists: four significant digits and at least two decimals. It is cut,
+ * An amount for figures and estimates: four significant digits and at least two decimals. It is cut,
  * because rounding up would promise more than is paid.
  */
 export function formatShortAmount(

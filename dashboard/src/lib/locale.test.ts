@@ -31,13 +31,14 @@ test("the site's language decides the locale, and the browser only the region of
 test("a Chinese site has Chinese times", async () => {
   const { formatDuration, formatRelative, formatDay } = await formattersWith(zh);
   expect(plain(formatDuration(7_500_000))).toBe("2 小时 5 分钟");
-  expect(formatRelative(120_000, 0)).toBe("2分钟后");
+  expect(plain(formatRelative(120_000, 0))).toBe("2 分钟后");
   expect(formatDay(1)).toBe("1970年1月2日");
 });
 
 test("a Russian site has Russian numbers and times", async () => {
   const { formatRoughly, formatAhead, formatHashrate, formatPercent } = await formattersWith(ru);
   expect(plain(formatRoughly(7_500_000))).toBe("2 ч");
+  expect(plain(formatRoughly(19_629 * 86_400_000))).toBe("54 года");
   expect(formatAhead(120_000)).toBe("через 2 минуты");
   expect(plain(formatHashrate(12_345))).toBe("12,3 kH/s");
   expect(plain(formatPercent(0.015))).toBe("1,5 %");

@@ -25,10 +25,23 @@ test("an estimate is one rounded unit", () => {
   expect(formatRoughly(Number.POSITIVE_INFINITY)).toBe("–");
 });
 
-test("relative times cover the past and the future", () => {
-  expect(formatRelative(0, 3 * SPAN.MINUTE, "en")).toBe("3 min. ago");
-  expect(formatRelative(2 * SPAN.HOUR, 0, "en")).toBe("in 2 hr.");
-  expect(formatRelative(1_000, 1_000, "en")).toBe("now");
+test("a long estimate is in months or years", () => {
+  const roughly = (days: number) => plain(formatRoughly(days * SPAN.DAY, "en"));
+  expect([99, 100, 700, 800, 19_629, 4_567_890].map(roughly)).toEqual([
+    "99 d",
+    "3 months",
+    "23 months",
+    "2 years",
+    "54 years",
+    "13,000 years",
+  ]);
+});
+
+test("relative times are worded as durations, never as calendar days", () => {
+  expect(plain(formatRelative(0, 2 * SPAN.HOUR + 57 * SPAN.MINUTE))).toBe("2 h 57 min ago");
+  expect(plain(formatRelative(0, 36 * SPAN.HOUR))).toBe("1 d 12 h ago");
+  expect(plain(formatRelative(SPAN.DAY, 0))).toBe("in 1 d");
+  expect(formatRelative(1_000, 1_000)).toBe("now");
 });
 
 test("remaining minutes are rounded up", () => {

@@ -7,6 +7,8 @@ const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
+const YEAR = 365.25 * DAY;
+const MONTH = YEAR / 12;
 
 export const SPAN = { SECOND, MINUTE, HOUR, DAY };
 
@@ -28,23 +30,30 @@ export function formatDuration(ms: number): string {
 }
 
 /** An approximate duration in one rounded unit, for estimates. */
-export function formatRoughly(ms: number): string {
+export function formatRoughly(ms: number, locale = LOCALE): string {
   if (!Number.isFinite(ms)) return "–";
   if (ms < MINUTE) return seconds(Math.max(1, Math.round(ms / SECOND)));
   if (ms < HOUR) return minutes(Math.round(ms / MINUTE));
   if (ms < 2 * DAY) return hours(Math.round(ms / HOUR));
-  return days(Math.round(ms / DAY));
+  if (ms < 100 * DAY) return days(Math.round(ms / DAY));
+  const [unit, length_ms] = ms < 2 * YEAR ? (["month", MONTH] as const) : (["year", YEAR] as const);
+  const format = new Intl.NumberFormat(locale, {
+    style: "unit",
+    unit,
+    unitDisplay: "long",
+    maximumSignificantDigits: 2,
+  });
+  return format.format(Math.round(ms / length_ms));
 }
 
-/** "3 min ago" or "in 2 h", localized; `now_ms` is the pool's clock. */
-export function formatRelative(at_ms: number, now_ms: number, locale = LOCALE): string {
-  const format = new Intl.RelativeTimeFormat(locale, { numeric: "auto", style: "short" });
-  const delta = at_ms - now_ms;
-  const size = Math.abs(delta);
-  if (size < MINUTE) return format.format(Math.trunc(delta / SECOND), "second");
-  if (size < HOUR) return format.format(Math.trunc(delta / MINUTE), "minute");
-  if (size < DAY) return format.format(Math.trunc(delta / HOUR), "hour");
-  return format.format(Math.trunc(delta / DAY), "day");
+/**
+ * "2 h 5 min ago" or "in 3 d", in the words of any other duration and never as a calendar day.
+ * `now_ms` is the pool's clock.
+ */
+export function formatRelative(at_ms: number, now_ms: number): string {
+  const size = Math.abs(at_ms - now_ms);
+  if (size < SECOND) return durations.now;
+  return (at_ms < now_ms ? durations.ago : durations.ahead)(formatDuration(size));
 }
 
 /** "in 24 minutes", rounded up. */

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
 import { poolNow } from "@/lib/clock";
-import { formatAbsolute, formatDuration, formatRelative } from "@/lib/time";
+import { formatAbsolute, formatDuration, formatMoment, formatRelative } from "@/lib/time";
 
 const TICK_MS = 1_000;
 const listeners = new Set<() => void>();
@@ -34,10 +34,23 @@ export function When({ at_ms }: { at_ms: number | null | undefined }) {
     <time
       dateTime={new Date(at_ms).toISOString()}
       title={formatAbsolute(at_ms)}
-      className="whitespace-nowrap"
+      className="sm:whitespace-nowrap"
     >
       {/* A time just ahead of the last tick is shown as "now", not as in the future. */}
       {formatRelative(at_ms, at_ms > now && at_ms < now + 2_000 ? at_ms : now)}
+    </time>
+  );
+}
+
+/** A date and time, for records of money, which people compare with their wallets. */
+export function Moment({ at_ms }: { at_ms: number }) {
+  return (
+    <time
+      dateTime={new Date(at_ms).toISOString()}
+      title={formatAbsolute(at_ms)}
+      className="text-left md:whitespace-nowrap"
+    >
+      {formatMoment(at_ms)}
     </time>
   );
 }

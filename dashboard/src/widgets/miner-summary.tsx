@@ -17,10 +17,12 @@ import { formatFee, formatPercent, hashrate } from "@/lib/number";
 import { formatMoment } from "@/lib/time";
 import { rejectedOf, schemeName } from "@/lib/worker";
 import { Banner } from "@/ui/banner";
+import { RangeButtons } from "@/ui/chart/range";
 import { Breakdown, FigureCard } from "@/ui/figure-card";
 import { AverageRate } from "@/ui/pool/average-rate";
 import { Fiat } from "@/ui/pool/fiat";
 import { fundsOf } from "@/ui/pool/funds";
+import { Stat } from "@/ui/stat";
 import { schemeOf } from "./next-payout";
 import { PoolTrouble, useTrouble } from "./pool-trouble";
 import { UnpaidCard } from "./unpaid-card";
@@ -34,7 +36,15 @@ export function useIsSummaryReady(): boolean {
 }
 
 /** For one address or several: whether the rigs are running, what is owed, and what they earn. */
-export function MinerSummary({ miners, alerts }: { miners: readonly Miner[]; alerts: ReactNode }) {
+export function MinerSummary({
+  miners,
+  alerts,
+  chart,
+}: {
+  miners: readonly Miner[];
+  alerts: ReactNode;
+  chart: ReactNode;
+}) {
   const pool = useQuery(poolQuery).data;
   const isOutage = useTrouble().trouble === "outage";
   const usesReserve = miners.some(
@@ -51,16 +61,24 @@ export function MinerSummary({ miners, alerts }: { miners: readonly Miner[]; ale
           </Banner>
         ) : null,
       )}
-      <div className="grid grid-cols-2 gap-4 max-sm:gap-3 lg:grid-cols-[5fr_7fr_6fr]">
-        <HashrateCard miners={miners} isOutage={isOutage} />
-        <UnpaidCard miners={miners} pool={pool} className="max-lg:order-first max-lg:col-span-2" />
+      <div className="grid gap-4 max-sm:gap-3 md:grid-cols-2 lg:grid-cols-[2fr_minmax(24rem,1fr)]">
+        <UnpaidCard miners={miners} pool={pool} className="lg:col-start-2" />
+        <HashrateCard miners={miners} isOutage={isOutage} chart={chart} />
         <EarnedCard miners={miners} pool={pool} />
       </div>
     </>
   );
 }
 
-function HashrateCard({ miners, isOutage }: { miners: readonly Miner[]; isOutage: boolean }) {
+function HashrateCard({
+  miners,
+  isOutage,
+  chart,
+}: {
+  miners: readonly Miner[];
+  isOutage: boolean;
+  chart: ReactNode;
+}) {
   const { label, hint, online, hour, day, rejected } = messages.hashrate;
   const sum = (of: (miner: Miner) => number) => miners.reduce((all, one) => all + of(one), 0);
   const averages = {
@@ -70,34 +88,47 @@ function HashrateCard({ miners, isOutage }: { miners: readonly Miner[]; isOutage
   };
   const active = sum(({ workers }) => workers.active);
   const rejects = { all: sum(({ shares, workers }) => rejectedOf(shares, workers.rejects).count) };
+  const details = {
+    [hour]: <AverageRate hashrates={averages} period="hour" />,
+    [day]: <AverageRate hashrates={averages} period="day" />,
+    [rejected]: formatPercent(
+      rejectedOf(
+        sum(({ shares }) => shares),
+        rejects,
+      ).part,
+    ),
+  };
   return (
-    <FigureCard
-      label={label}
-      hint={hint}
-      {...hashrate(isOutage ? 0 : sum(({ hashrates }) => hashrates.ten_minutes))}
-      className="justify-between"
-      note={
-        isOutage
-          ? workerStates.outage
-          : online(active, active + sum(({ workers }) => workers.offline))
-      }
+    <section
+      aria-label={label}
+      className="panel flex min-w-0 flex-col gap-2 px-5 pt-4 pb-2 max-sm:px-4 max-sm:pt-3 md:max-lg:col-span-2 lg:col-start-1 lg:row-span-2 lg:row-start-1"
     >
-      <Breakdown
-        rows={[
-          { label: hour, value: <AverageRate hashrates={averages} period="hour" /> },
-          { label: day, value: <AverageRate hashrates={averages} period="day" /> },
-          {
-            label: rejected,
-            value: formatPercent(
-              rejectedOf(
-                sum(({ shares }) => shares),
-                rejects,
-              ).part,
-            ),
-          },
-        ]}
-      />
-    </FigureCard>
+      <div className="flex flex-wrap items-start justify-between gap-x-4 gap-y-2">
+        <dl>
+          <Stat
+            size="lg"
+            label={label}
+            hint={hint}
+            {...hashrate(isOutage ? 0 : sum(({ hashrates }) => hashrates.ten_minutes))}
+            note={
+              isOutage
+                ? workerStates.outage
+                : online(active, active + sum(({ workers }) => workers.offline))
+            }
+          />
+        </dl>
+        <dl className="flex justify-between gap-x-6 max-sm:order-last max-sm:w-full">
+          {Object.entries(details).map(([name, value]) => (
+            <div key={name}>
+              <dt className="eyebrow min-h-5">{name}</dt>
+              <dd className="mt-0.5 font-semibold">{value}</dd>
+            </div>
+          ))}
+        </dl>
+        <RangeButtons />
+      </div>
+      {chart}
+    </section>
   );
 }
 
@@ -112,9 +143,12 @@ function EarnedCard({ miners, pool }: Props) {
       label={label}
       hint={hint}
       value={earned.isPending ? undefined : formatShortAmount(earned.data)}
-      unit={coin.symbol}
-      className="justify-between"
-      note={<Fiat atomic={earned.data} price={price} />}
+      unit={
+        <>
+          {coin.symbol} <Fiat atomic={earned.data} price={price} />
+        </>
+      }
+      className="justify-between md:max-lg:col-start-2 md:max-lg:row-start-1"
     >
       <Breakdown
         rows={[
@@ -136,12 +170,11 @@ function estimateOf(miners: readonly Miner[]): bigint | null {
   return estimates.length === 0 ? null : estimates.reduce((all, one) => all + BigInt(one), 0n);
 }
 
-/** Half of a phone's width has room only for the number. */
 function inCoins(atomic: string | bigint | null, price: Price | null) {
   return (
     <>
       {formatShortAmount(atomic)}{" "}
-      <span className="text-muted max-sm:hidden">
+      <span className="text-muted">
         {coin.symbol} <Fiat atomic={atomic} price={price} />
       </span>
     </>

@@ -1,9 +1,9 @@
-import { Link } from "@tanstack/react-router";
 import type { Worker } from "@/api/types";
 import { miner } from "@/lib/messages";
 import { formatDuration, formatMoment } from "@/lib/time";
 import { NAMES } from "@/lib/worker-order";
 import { Banner } from "@/ui/banner";
+import { WorkerLink } from "@/ui/pool/worker-link";
 import { useNow } from "@/ui/when";
 
 const messages = miner.alerts;
@@ -32,13 +32,13 @@ export function WorkerAlerts({ stopped, count }: { stopped: readonly Stopped[]; 
           const name = worker.private_name ?? worker.name;
           return (
             <li key={`${worker.address}/${worker.name}`}>
-              <Link
-                to="/miner/$address/$worker"
-                params={{ address: worker.address, worker: worker.name }}
-                className="inline-block min-h-6 font-medium text-bad hover:underline"
+              <WorkerLink
+                address={worker.address}
+                worker={worker.name}
+                className="inline-block min-h-6 font-medium text-bad"
               >
                 {isDescribed ? describe({ ...worker, name }, now) : name}
-              </Link>
+              </WorkerLink>
             </li>
           );
         })}

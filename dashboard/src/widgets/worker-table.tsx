@@ -21,10 +21,10 @@ const DETAIL = "text-right max-lg:hidden";
 const LAYOUT: Record<SortKey, string> = {
   name: "max-sm:w-[52%] max-sm:text-left",
   state: "max-sm:w-[48%] max-sm:text-right",
-  rate: cx(FIGURE, "max-sm:w-[26%] max-sm:text-left"),
-  day: cx(FIGURE, "max-sm:w-[26%] max-sm:text-left"),
-  rejected: cx(FIGURE, "max-sm:w-[22%] max-sm:text-left"),
-  last: cx(FIGURE, "max-sm:w-[26%]"),
+  rate: cx(FIGURE, "max-sm:w-[24%] max-sm:text-left"),
+  day: cx(FIGURE, "max-sm:w-[24%] max-sm:text-left"),
+  rejected: cx(FIGURE, "max-sm:w-[21%] max-sm:text-left"),
+  last: cx(FIGURE, "max-sm:w-[31%]"),
 };
 const KEYS = Object.keys(LAYOUT) as SortKey[];
 /** Further columns for wide screens. */

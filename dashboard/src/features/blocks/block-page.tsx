@@ -15,7 +15,7 @@ import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 import { Hash } from "@/ui/pool/hash";
-import { When } from "@/ui/when";
+import { Moment } from "@/ui/when";
 import { OwnRow } from "./own-row";
 import { type Split, splitOf } from "./split";
 import { SplitPanel } from "./split-panel";
@@ -108,7 +108,7 @@ function DetailList({ block, split }: { block: Block; split: Split | null }) {
       )}
       <Breakdown
         rows={[
-          { label: columns.found, value: <When at_ms={block.found_at_ms} /> },
+          { label: columns.found, value: <Moment at_ms={block.found_at_ms} /> },
           { label: columns.finder, value: <Finder block={block} /> },
           { label: columns.scheme, value: schemes.names[block.scheme] ?? block.scheme },
           { label: columns.effort, value: <Effort effort={block.effort} /> },

@@ -47,17 +47,18 @@ test("a maturing block shows its progress and an estimated reward", async () => 
   const row = await show({});
   expect(row.getAllByText("12/24").length).toBeGreaterThan(0);
   expect(row.getAllByRole("progressbar")[0]?.getAttribute("aria-valuenow")).toBe("12");
-  expect(row.getByTitle(/^Estimated reward/).textContent).toMatch(/^≈ 1\.430? XEL$/);
+  expect(row.getByTitle(/^Estimated reward/).textContent).toMatch(/^≈ 1\.43000000 XEL$/);
 });
 
 test("effort is shown unadjusted", async () => {
   expect((await show({})).getByText("348%")).toBeTruthy();
 });
 
-test("a credited block shows what the chain paid", async () => {
+test("a credited block shows its date and exactly what the chain paid", async () => {
   const row = await show({ status: "settled", amount_atomic: "143868079" });
   expect(row.getAllByText("Credited").length).toBeGreaterThan(0);
-  expect(row.getByText(/^1\.438/)).toBeTruthy();
+  row.getByText("1.43868079");
+  row.getByText(/^Nov 1[45], 2023, \d+:\d\d/);
 });
 
 test("an orphaned block pays nothing", async () => {

@@ -10,7 +10,7 @@ import { BlockLink } from "@/ui/pool/block-link";
 import { Hash } from "@/ui/pool/hash";
 import { type ChainTop, Maturity } from "@/ui/pool/maturity";
 import { TableHead } from "@/ui/table-head";
-import { When } from "@/ui/when";
+import { Moment } from "@/ui/when";
 
 /** Found blocks, newest first. A phone leaves the details to each block's page. */
 export function BlocksTable({
@@ -24,48 +24,50 @@ export function BlocksTable({
 }) {
   const { columns } = blocks;
   return (
-    <table className="table table-brief">
-      <TableHead
-        columns={[
-          { name: columns.height },
-          { name: columns.hash },
-          { name: columns.finder },
-          { name: columns.scheme },
-          { name: columns.effort, isNumber: true },
-          { name: columns.reward, isNumber: true },
-          { name: columns.state },
-          { name: columns.found, isNumber: true },
-        ]}
-      />
-      <tbody>
-        {items.map((block) => (
-          <tr key={block.hash}>
-            <td>
-              <BlockLink hash={block.hash} height={block.height} />
-            </td>
-            <td data-detail>
-              <Hash hash={block.hash} url={explorer(block.hash)} kind="block" />
-            </td>
-            <td data-detail>
-              <Finder block={block} />
-            </td>
-            <td data-detail>{schemes.names[block.scheme] ?? block.scheme}</td>
-            <td data-detail data-align="right">
-              <Effort effort={block.effort} />
-            </td>
-            <td data-align="right">
-              <Reward block={block} />
-            </td>
-            <td className="w-44">
-              <BlockState block={block} top={top} />
-            </td>
-            <td data-align="right" className="text-muted">
-              <When at_ms={block.found_at_ms} />
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+    <div className="overflow-x-auto">
+      <table className="table table-brief">
+        <TableHead
+          columns={[
+            { name: columns.height },
+            { name: columns.hash },
+            { name: columns.finder },
+            { name: columns.scheme },
+            { name: columns.effort, isNumber: true },
+            { name: columns.reward, isNumber: true },
+            { name: columns.state },
+            { name: columns.found, isNumber: true },
+          ]}
+        />
+        <tbody>
+          {items.map((block) => (
+            <tr key={block.hash}>
+              <td>
+                <BlockLink hash={block.hash} height={block.height} />
+              </td>
+              <td data-detail>
+                <Hash hash={block.hash} url={explorer(block.hash)} kind="block" />
+              </td>
+              <td data-detail>
+                <Finder block={block} />
+              </td>
+              <td data-detail>{schemes.names[block.scheme] ?? block.scheme}</td>
+              <td data-detail data-align="right">
+                <Effort effort={block.effort} />
+              </td>
+              <td data-align="right">
+                <Reward block={block} />
+              </td>
+              <td className="w-44">
+                <BlockState block={block} top={top} />
+              </td>
+              <td data-align="right" className="text-muted">
+                <Moment at_ms={block.found_at_ms} />
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   );
 }
 
@@ -110,11 +112,11 @@ export function Effort({ effort }: { effort: string | null | undefined }) {
 }
 
 function Reward({ block }: { block: Block }) {
-  if (block.amount_atomic !== null) return <Amount atomic={block.amount_atomic} short />;
+  if (block.amount_atomic !== null) return <Amount atomic={block.amount_atomic} />;
   if (block.status === "orphaned" || block.expected_atomic === null) return <>–</>;
   return (
     <span className="whitespace-nowrap text-muted" title={blocks.expected}>
-      ≈ <Amount atomic={block.expected_atomic} short />
+      ≈ <Amount atomic={block.expected_atomic} />
     </span>
   );
 }

@@ -15,16 +15,15 @@ import { type ChainTop, heightsPassed } from "@/ui/pool/maturity";
 import { When } from "@/ui/when";
 import { useTrouble } from "@/widgets/pool-trouble";
 
-const BLOCKS_SHOWN = 7;
 const TILE =
-  "relative isolate flex h-28 flex-col items-center justify-center overflow-hidden rounded-[10px] border text-center text-[0.82rem]";
+  "relative flex h-28 flex-col items-center justify-center overflow-hidden rounded-[10px] border text-center text-[0.82rem]";
 const LOOKS = {
   maturing: "border-accent bg-surface",
   settled: "border-line bg-surface",
   orphaned: "border-bad bg-bad-soft text-bad",
 };
 
-/** The current round, then the newest blocks, each of which fills up as it is confirmed. */
+/** The current round, then the newest blocks, each with a bar that grows as it is confirmed. */
 export function BlockRow({ pool }: { pool: Pool | undefined }) {
   const recent = useQuery(recentBlocksQuery);
   return (
@@ -39,7 +38,7 @@ export function BlockRow({ pool }: { pool: Pool | undefined }) {
         {({ items }) => (
           <ol className="-mx-1 grid auto-cols-[minmax(7.6rem,calc((100%-7*0.6rem)/8))] grid-flow-col gap-[0.6rem] overflow-x-auto px-1 pt-2 pb-1 [scrollbar-width:none]">
             <Round pool={pool} />
-            {items.slice(0, BLOCKS_SHOWN).map((block) => (
+            {items.map((block) => (
               <li key={block.hash}>
                 <Tile block={block} top={pool?.node} />
               </li>
@@ -76,8 +75,8 @@ function Tile({ block, top }: { block: Block; top: ChainTop | undefined }) {
     >
       {passed !== null && top && (
         <span
-          className="absolute inset-x-0 bottom-0 -z-10 bg-accent/20 transition-[height] duration-700"
-          style={{ height: `${(passed / top.stability_heights) * 100}%` }}
+          className="absolute bottom-0 left-0 h-1.5 bg-accent transition-[width] duration-700"
+          style={{ width: `${(passed / top.stability_heights) * 100}%` }}
         />
       )}
       <span className="figure mb-1 text-[1.1rem]">{formatCount(block.height)}</span>

@@ -7,8 +7,8 @@ import { endpointsOf, hostPort } from "@/lib/programs";
 import { CopyLine } from "@/ui/copy";
 import { Loaded } from "@/ui/panel";
 
-/** One address to point a miner at. The start page lists them all. */
-export function PoolAddress() {
+/** One server to point a miner at. The start page lists them all. */
+export function Server() {
   const query = useQuery(connectQuery);
   const endpoint = query.data && recommended(query.data);
   const { connect } = home;

@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import { poolSeriesQuery, recentBlocksQuery } from "@/api/queries";
+import { blockCountsQuery, poolSeriesQuery } from "@/api/queries";
 import { home } from "@/lib/messages";
 import { useRange } from "@/ui/chart/range";
 import { blockMarkers } from "@/ui/pool/markers";
@@ -8,6 +8,6 @@ import { RatePanel } from "@/ui/pool/rate-chart";
 export function HashratePanel() {
   const { step, length_ms } = useRange();
   const series = useQuery(poolSeriesQuery(step, length_ms));
-  const recent = useQuery(recentBlocksQuery);
-  return <RatePanel title={home.chart} query={series} markers={blockMarkers(recent.data)} />;
+  const blocks = useQuery(blockCountsQuery(step, length_ms));
+  return <RatePanel title={home.chart} query={series} markers={blockMarkers(blocks.data)} />;
 }

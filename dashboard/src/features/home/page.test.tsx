@@ -36,7 +36,7 @@ test("the terms cover every scheme's fee, and name PayPal only if the pool has a
   await screen.findByText("1% to 2.5% fee · PPLNS, Solo · Payouts from 0.50 XEL · No registration");
 });
 
-test("the figures include the price, PayPal payments and the earnings after the fee", async () => {
+test("the figures include PayPal payments and the earnings after the fee", async () => {
   const accounts = { ...POOL.accounts, paid_atomic: "10000000000", sold_atomic: "2500000000" };
   const network = {
     hashrate: "2000000",
@@ -49,7 +49,23 @@ test("the figures include the price, PayPal payments and the earnings after the 
   expect(figure(home.stats.earnings)).toContain("99.00XEL");
   expect(figure(home.stats.hashrate)).toContain("25% of the network");
   expect(figure(home.stats.paid)).toContain("125.00XEL≈ $6.25");
-  expect(figure(home.stats.price)).toContain("$0.05");
+});
+
+test("the network's figures are shown beside a price", async () => {
+  const template = {
+    height: 3_400_001,
+    network_difficulty: "8640000",
+  };
+  const node = { ...POOL.node, template } as Pool["node"];
+  await open(
+    { price: PRICE, node },
+    {},
+    { "/api/v1/network": { ...recorded("/api/v1/network"), hashrate: "2000000" } },
+  );
+  await screen.findByText("2.00 MH/s");
+  await screen.findByText("3,400,000");
+  expect(figure(home.network.difficulty)).toContain("8.64\u00a0M");
+  expect(figure("XEL price")).toContain("$0.05");
 });
 
 test("the address is that of a serving node, on a port with the default scheme", async () => {
@@ -73,12 +89,12 @@ test("another coin's card has that coin's figures", async () => {
   expect(card.getAttribute("href")).toBe("/coins/dozen/");
 });
 
-test("a block fills up with its confirmations, and links to its page", async () => {
+test("a block's bar grows with its confirmations, and links to its page", async () => {
   const block = { ...recorded("/api/v1/blocks/{hash}"), status: "maturing", height: 100 };
   const node = { ...POOL.node, stability_heights: 24, template: { height: 107 } } as Pool["node"];
   await open({ node }, {}, { "/api/v1/blocks": { items: [block] } });
   const tile = await screen.findByRole("link", { name: /^100.*Confirming/ });
-  await waitFor(() => expect(tile.querySelector("span")?.style.height).toBe("25%"));
+  await waitFor(() => expect(tile.querySelector("span")?.style.width).toBe("25%"));
   expect(tile.getAttribute("href")).toBe(`/blocks/${block.hash}`);
 });
 

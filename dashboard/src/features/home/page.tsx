@@ -13,8 +13,9 @@ import { AddressSearch } from "@/ui/pool/address-search";
 import { PoolTrouble } from "@/widgets/pool-trouble";
 import { BlockRow } from "./block-row";
 import { CoinCards, CoinNames } from "./coin-cards";
-import { PoolAddress } from "./connect";
+import { Server } from "./connect";
 import { HashratePanel } from "./hashrate-panel";
+import { NetworkRow } from "./network-row";
 import { PoolStats } from "./pool-stats";
 import { Terms } from "./terms";
 
@@ -47,11 +48,12 @@ export default function HomePage() {
           </div>
         </div>
         <div className="panel panel-primary flex min-w-0 flex-col gap-3 px-5 py-4 max-sm:px-4">
-          <PoolAddress />
+          <Server />
           <AddressSearch prefix={prefix} coins={coins} />
         </div>
       </div>
       <PoolStats pool={pool} />
+      <NetworkRow pool={pool} />
       {/* The cards would push down whatever is drawn before the coins are known. */}
       {!list.isPending && (
         <>

@@ -4,14 +4,14 @@ import type { Network, Pool } from "@/api/types";
 import { formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { dailyEarnings } from "@/lib/earnings";
-import { currentPrice, formatPrice } from "@/lib/fiat";
+import { currentPrice } from "@/lib/fiat";
 import { home } from "@/lib/messages";
 import { formatCount, formatPercent, hashrate, toNumber } from "@/lib/number";
 import { Fiat } from "@/ui/pool/fiat";
 import { StatSheet, type StatValue } from "@/ui/stat";
 import { useNow, When } from "@/ui/when";
 
-/** Always six figures, so that the columns do not move when the data arrives. */
+/** Always five figures, so that the columns do not move when the data arrives. */
 export function PoolStats({ pool }: { pool: Pool | undefined }) {
   const { data: network, isPending } = useQuery(networkQuery);
   const price = currentPrice(pool?.price, useNow());
@@ -19,7 +19,6 @@ export function PoolStats({ pool }: { pool: Pool | undefined }) {
   const rate = pool && hashrate(pool.hashrate);
   const whole = toNumber(network?.hashrate);
   const paid = pool && BigInt(pool.accounts.paid_atomic) + BigInt(pool.accounts.sold_atomic);
-  const { value, unit } = hashrate(whole);
   return (
     <StatSheet
       stats={[
@@ -45,9 +44,6 @@ export function PoolStats({ pool }: { pool: Pool | undefined }) {
           unit: coin.symbol,
           note: <Fiat atomic={paid} price={price} />,
         },
-        price
-          ? { label: stats.price, value: formatPrice(price), note: stats.perCoin }
-          : { label: stats.network, value: isPending ? undefined : value, unit, note: "" },
         earningsStat(isPending ? undefined : pool, network),
       ]}
     />

@@ -47,6 +47,14 @@ test("the page names the workers that are offline or banned", async () => {
   expect(screen.queryByText(/^rig-\d (has|is)|not mining/)).toBeNull();
 });
 
+test("a worker whose name no URL can have is named without a link", async () => {
+  const items = stopped.map((one) => ({ ...one, name: one.ban ? "." : ".." }));
+  open({ [`${PATH}/workers`]: { ...WORKERS, items } });
+  const alert = await screen.findByText(/^\.\. has been offline/);
+  const names = [alert, await screen.findByText(".."), screen.getByText(".")];
+  expect(names.map((name) => name.closest("a"))).toEqual([null, null, null]);
+});
+
 test.each([
   ["counted if they cannot be listed", 400, ["Workers not mining: 2."]],
   ["not reported once they are back", { items: [], next_after: null }, []],
@@ -74,6 +82,13 @@ test("the cards show all unpaid funds, the next payout and a day's earnings", as
   expect(unpaid.textContent).toContain("Confirming1.00Ready2.00Sending7.00");
   const earned = await card("Earned in 24 h");
   await waitFor(() => expect(earned.querySelector(".figure")?.textContent).toBe("1.234"));
+});
+
+test("each day's earnings are listed exactly", async () => {
+  const items = [{ start_ms: Date.UTC(2026, 11, 28), earned_atomic: "905034239" }];
+  open({ [`${PATH}/earnings`]: { last_day_atomic: "0", items } });
+  const day = await screen.findByText("Dec 28, 2026", { selector: "dt" });
+  expect(day.nextElementSibling?.textContent).toBe("9.05034239 XEL");
 });
 
 test("a balance that waits after a reset says where it will go, and when", async () => {

@@ -6,7 +6,7 @@ import { useCoins } from "@/api/coins";
 import { useLinks } from "@/api/links";
 import { minerQuery, workersQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
-import { checkAddress } from "@/lib/address";
+import { addressOfUsername, checkAddress } from "@/lib/address";
 import { prefixOf } from "@/lib/coin";
 import { useForeignAddress } from "@/lib/foreign-address";
 import { miner } from "@/lib/messages";
@@ -35,7 +35,7 @@ const TABS = {
 const route = getRouteApi("/miner/$address");
 
 export default function MinerPage() {
-  const { address } = route.useParams();
+  const address = addressOfUsername(route.useParams().address);
   const { prefix } = useLinks();
   const check = checkAddress(address, prefix);
   if (!check.ok) return <InvalidMiner typed={address} problem={check.problem} />;
@@ -86,6 +86,7 @@ function ValidMiner({ address }: { address: string }) {
               {data.on_hold && <Banner tone="warn">{miner.onHold}</Banner>}
               <MinerSummary
                 miners={[data]}
+                chart={<MinerChart address={address} />}
                 alerts={
                   <WorkerAlerts
                     stopped={stopped}
@@ -125,12 +126,7 @@ function Details({ address }: { address: string }) {
       <div id="tabs" className="scroll-mt-20">
         <Tabs label={miner.tabList} value={tab} onChange={open} tabs={tabs} />
       </div>
-      {tab === "workers" && (
-        <div className="grid gap-4 max-sm:gap-3 lg:grid-cols-[7fr_3fr]">
-          <MinerChart address={address} />
-          <DailyEarnings address={address} />
-        </div>
-      )}
+      {tab === "workers" && <DailyEarnings address={address} />}
     </>
   );
 }

@@ -35,7 +35,15 @@ test("payouts and gateway payments form one history, which has no gaps between p
   expect(column("Method")).toEqual(["Wallet", "PayPal", "Wallet"]);
   fireEvent.click(older);
   await waitFor(() => expect(column("Method").slice(3)).toEqual(["Wallet", "Stripe"]));
-  expect(column("Amount")).toEqual([5, 4, 3, 2, 1].map((coins) => `${coins}.00 XEL`));
+  expect(column("Amount")).toEqual([5, 4, 3, 2, 1].map((coins) => `${coins}.00000000 XEL`));
+});
+
+test("a payout has its date and its exact amount", async () => {
+  const at_ms = new Date(2026, 11, 28, 16, 13).getTime();
+  const items = [{ ...payout(at_ms), transfer_atomic: "905034239" }];
+  show({ items, next_before: null }, { items: [], next_before: null });
+  await screen.findByText("9.05034239");
+  screen.getByText("Dec 28, 2026, 4:13 PM");
 });
 
 test("half of a history is not shown as the whole", async () => {

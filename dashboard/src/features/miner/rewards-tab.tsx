@@ -9,7 +9,7 @@ import { Amount } from "@/ui/pool/amount";
 import { BlockLink } from "@/ui/pool/block-link";
 import { Maturity } from "@/ui/pool/maturity";
 import { type ColumnOf, PagedRows } from "@/ui/rows";
-import { When } from "@/ui/when";
+import { Moment } from "@/ui/when";
 import { CsvLinks } from "./csv-links";
 
 const messages = miner.rewards;
@@ -25,7 +25,7 @@ export function RewardsTab({ address }: { address: string }) {
         <BlockLink hash={block_hash} height={height} miner={address} />
       ),
     },
-    { name: messages.columns.found, cell: ({ found_at_ms }) => <When at_ms={found_at_ms} /> },
+    { name: messages.columns.found, cell: ({ found_at_ms }) => <Moment at_ms={found_at_ms} /> },
     {
       name: messages.columns.scheme,
       isDetail: true,
@@ -43,7 +43,7 @@ export function RewardsTab({ address }: { address: string }) {
       cell: ({ is_expected, amount_atomic }) => (
         <span className={is_expected ? "text-muted" : undefined}>
           {is_expected && "≈\u00a0"}
-          <Amount atomic={amount_atomic} short />
+          <Amount atomic={amount_atomic} />
         </span>
       ),
     },

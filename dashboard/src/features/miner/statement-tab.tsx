@@ -12,7 +12,7 @@ import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 import { BlockLink } from "@/ui/pool/block-link";
 import { type ColumnOf, Rows } from "@/ui/rows";
-import { When } from "@/ui/when";
+import { Moment } from "@/ui/when";
 import { byYear, CsvLinks } from "./csv-links";
 import { type StatementRow, statementRows } from "./statement";
 
@@ -74,7 +74,7 @@ function columnsOf(address: string, hasFees: boolean): ColumnOf<StatementRow>[] 
   const { entry, time, amount, balance } = messages.columns;
   return [
     { name: entry, cell: ({ line }) => <Entry line={line} address={address} /> },
-    { name: time, cell: ({ line }) => <When at_ms={line.time_ms} /> },
+    { name: time, cell: ({ line }) => <Moment at_ms={line.time_ms} /> },
     ...(hasFees ? [FEE] : []),
     {
       name: amount,

@@ -1,7 +1,7 @@
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
-import { Link } from "@tanstack/react-router";
 import { minerQuery, workersQuery } from "@/api/queries";
 import type { Worker } from "@/api/types";
+import { WorkerLink } from "@/ui/pool/worker-link";
 import { useWorkerFilter, WorkerList } from "@/widgets/worker-list";
 import { WorkerTable } from "@/widgets/worker-table";
 
@@ -34,13 +34,13 @@ export function WorkersTab({ address }: { address: string }) {
 function Name({ address, worker }: { address: string; worker: Worker }) {
   return (
     <span translate="no" className="[overflow-wrap:anywhere]">
-      <Link
-        to="/miner/$address/$worker"
-        params={{ address, worker: worker.name }}
-        className="mr-2 font-semibold hover:text-accent hover:underline"
+      <WorkerLink
+        address={address}
+        worker={worker.name}
+        className="mr-2 font-semibold [&:any-link:hover]:text-accent"
       >
         {worker.name}
-      </Link>
+      </WorkerLink>
       {worker.label && <span className="text-muted">{worker.label}</span>}
     </span>
   );

@@ -82,7 +82,7 @@ function Sum({
   const sum = parts?.reduce((all, { atomic }) => all + atomic, 0n);
   const rows = (parts ?? [])
     .filter(({ atomic }) => atomic !== 0n)
-    .map(({ label, atomic }) => ({ label, value: <Amount atomic={atomic} short /> }));
+    .map(({ label, atomic }) => ({ label, value: <Amount atomic={atomic} /> }));
   return (
     <FigureCard {...texts} {...figureOf(sum, price)}>
       {rows.length > 0 && <Breakdown rows={rows} />}

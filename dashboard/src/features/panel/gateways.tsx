@@ -15,7 +15,7 @@ import { TextField } from "@/ui/field";
 import { Form, Warning } from "@/ui/form";
 import { Panel } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
-import { When } from "@/ui/when";
+import { Moment, When } from "@/ui/when";
 import { ChangeButton, useOperator } from "./change";
 import { MovedFunds } from "./moved";
 import { Code, DetailItem, MinerLink } from "./parts";
@@ -37,7 +37,7 @@ const COLUMNS: Column<Sale>[] = [
   { name: columns.state, cell: (sale) => <SaleState sale={sale} /> },
   { name: columns.amount, isNumber: true, cell: (sale) => <Amount atomic={sale.amount_atomic} /> },
   { name: messages.payment, isNumber: true, cell: paymentOf },
-  { name: columns.when, isNumber: true, cell: (sale) => <When at_ms={sale.changed_at_ms} /> },
+  { name: columns.when, isNumber: true, cell: (sale) => <Moment at_ms={sale.changed_at_ms} /> },
 ];
 
 type Status = Read<"/gateways">;

@@ -75,11 +75,19 @@ function Days({ days }: { days: Day[] }) {
   const keys = COLUMNS.filter((key) => key === "net_atomic" || days.some((day) => day[key] !== 0n));
   const rows: Row[] = active.map((day) => ({ ...day, name: formatDay(day.day) })).reverse();
   const cellOf = (atomic: bigint) =>
-    atomic === 0n ? "–" : <span title={formatAmount(atomic)}>{formatShortAmount(atomic)}</span>;
+    atomic === 0n ? (
+      "–"
+    ) : (
+      <span className="whitespace-nowrap">{formatAmount(atomic, { isPadded: true })}</span>
+    );
   return (
     <Disclosure title={messages.byDay} className="mt-2">
       <p className="text-sm text-muted">{messages.note}</p>
-      <div className="-mx-5 max-sm:-mx-4">
+      <section
+        tabIndex={0}
+        aria-label={messages.byDay}
+        className="-mx-5 overflow-x-auto max-sm:-mx-4"
+      >
         <Table<Row>
           rows={[{ ...total(days), name: messages.total }, ...rows]}
           keyOf={(row) => row.name}
@@ -92,7 +100,7 @@ function Days({ days }: { days: Day[] }) {
             })),
           ]}
         />
-      </div>
+      </section>
     </Disclosure>
   );
 }

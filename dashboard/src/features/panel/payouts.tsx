@@ -8,7 +8,7 @@ import { State } from "@/ui/badge";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
-import { When } from "@/ui/when";
+import { Moment, When } from "@/ui/when";
 import { ChangeButton, ShowButton, useOperator } from "./change";
 import { Gateways, hasGateways, PaymentDecisions } from "./gateways";
 import { ChallengeExpiry } from "./holds";
@@ -176,7 +176,7 @@ function History() {
           {
             name: columns.when,
             isNumber: true,
-            cell: (row) => <When at_ms={row.reserved_at_ms} />,
+            cell: (row) => <Moment at_ms={row.reserved_at_ms} />,
           },
         ]}
       />

@@ -5,7 +5,7 @@ import { Amount } from "@/ui/pool/amount";
 import { Hash } from "@/ui/pool/hash";
 import { PayoutState } from "@/ui/pool/payout-state";
 import { TableHead } from "@/ui/table-head";
-import { When } from "@/ui/when";
+import { Moment } from "@/ui/when";
 
 /** Payouts, newest first. */
 export function PayoutsTable({
@@ -21,48 +21,50 @@ export function PayoutsTable({
   const { columns } = payouts;
   const numbers = [columns.payees, columns.fee, columns.confirmations, columns.amount];
   return (
-    <table className="table table-brief">
-      <TableHead
-        columns={[
-          { name: columns.transaction },
-          ...numbers.map((name) => ({ name, isNumber: true })),
-          { name: columns.state },
-          { name: columns.time, isNumber: true },
-        ]}
-      />
-      <tbody>
-        {items.map((payout) => (
-          <tr key={payout.id}>
-            <td className="whitespace-nowrap">
-              <span className="inline-block font-semibold sm:mr-2 sm:min-w-10">
-                {payouts.number(formatCount(payout.id))}
-              </span>
-              {payout.tx_hash && (
-                <Hash hash={payout.tx_hash} url={explorer(payout.tx_hash)} kind="transaction" />
-              )}
-            </td>
-            <td data-detail data-align="right">
-              {formatCount(payout.payees)}
-            </td>
-            <td data-detail data-align="right">
-              {payout.fee_atomic === null ? "–" : <Amount atomic={payout.fee_atomic} short />}
-            </td>
-            <td data-detail data-align="right">
-              {formatCount(confirmationsOf(payout, top))}
-            </td>
-            <td data-align="right">
-              <Amount atomic={payout.transfer_atomic} short />
-            </td>
-            <td>
-              <PayoutState payout={payout} />
-            </td>
-            <td data-align="right" className="text-muted">
-              <When at_ms={payout.reserved_at_ms} />
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+    <div className="overflow-x-auto">
+      <table className="table table-brief">
+        <TableHead
+          columns={[
+            { name: columns.transaction },
+            ...numbers.map((name) => ({ name, isNumber: true })),
+            { name: columns.state },
+            { name: columns.time, isNumber: true },
+          ]}
+        />
+        <tbody>
+          {items.map((payout) => (
+            <tr key={payout.id}>
+              <td className="whitespace-nowrap">
+                <span className="inline-block font-semibold sm:mr-2 sm:min-w-10">
+                  {payouts.number(formatCount(payout.id))}
+                </span>
+                {payout.tx_hash && (
+                  <Hash hash={payout.tx_hash} url={explorer(payout.tx_hash)} kind="transaction" />
+                )}
+              </td>
+              <td data-detail data-align="right">
+                {formatCount(payout.payees)}
+              </td>
+              <td data-detail data-align="right">
+                {payout.fee_atomic === null ? "–" : <Amount atomic={payout.fee_atomic} />}
+              </td>
+              <td data-detail data-align="right">
+                {formatCount(confirmationsOf(payout, top))}
+              </td>
+              <td data-align="right">
+                <Amount atomic={payout.transfer_atomic} />
+              </td>
+              <td>
+                <PayoutState payout={payout} />
+              </td>
+              <td data-align="right" className="text-muted">
+                <Moment at_ms={payout.reserved_at_ms} />
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   );
 }
 

@@ -31,7 +31,7 @@ test("incidents are described with the pause reason and the payout", async () =>
   expect(await screen.findByText("Payouts paused")).toBeTruthy();
   screen.getByText("the daemon is on a fork");
   screen.getByText(/Payout 7/);
-  expect(screen.getAllByText("2 min. ago")).toHaveLength(2);
+  expect(screen.getAllByText("2 min ago")).toHaveLength(2);
 });
 
 test("a settings change says what changed", async () => {

@@ -11,8 +11,8 @@ export const charts = {
   asChart: "Show as chart",
   time: "Time",
   block: "block",
-  latestBlocks: (count: number) => `latest ${count} blocks`,
   payout: "payout",
+  latestPayouts: (count: number) => `latest ${count} payouts`,
   hashrate: "Hashrate",
   shares: "Shares",
   refused: "Rejected",
@@ -20,6 +20,6 @@ export const charts = {
   summary: (low: string, high: string, mean: string, span: string) =>
     `Between ${low} and ${high} over ${span}, ${mean} on average.`,
   average: (mean: string, span: string) => `${mean} on average over ${span}.`,
-  blockAt: (height: string) => `Block ${height}`,
+  blocksFound: (count: string) => `Pool blocks: ${count}`,
   payoutOf: (amount: string) => `Payout of ${amount} ${coin.symbol}`,
 } as const;

@@ -51,6 +51,9 @@ export const durations = {
   minutes: (count: number) => `${count}\u00a0min`,
   hours: (count: number) => `${count}\u00a0h`,
   days: (count: number) => `${count}\u00a0d`,
+  now: "now",
+  ago: (duration: string) => `${duration} ago`,
+  ahead: (duration: string) => `in ${duration}`,
 } as const;
 
 export const numbers = {

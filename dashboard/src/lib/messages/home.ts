@@ -11,10 +11,10 @@ export const home = {
   },
   start: "Start mining",
   connect: {
-    title: "Pool address",
+    title: "Server",
     more: "All regions",
     user: "Username: YOUR_ADDRESS.rig1",
-    copy: "Copy pool address",
+    copy: "Copy server",
     none: "The pool has not published its connection details. Contact the pool operator.",
   },
   stats: {
@@ -25,13 +25,14 @@ export const home = {
     lastBlock: "Last block",
     found: (count: string) => `${count} found in total`,
     paid: "Total paid",
-    price: "Price",
-    get perCoin() {
-      return `per ${coin.symbol}`;
-    },
-    network: "Network hashrate",
     earnings: "Daily earnings",
     perRate: (unit: string) => `per ${unit}`,
+  },
+  network: {
+    hashrate: "Network hashrate",
+    difficulty: "Network difficulty",
+    height: "Block height",
+    price: (symbol: string) => `${symbol} price`,
   },
   blocks: "Recent blocks",
   round: {

@@ -33,8 +33,8 @@ export const miner = {
     label: "Hashrate",
     hint: "Estimated from the shares of the last 10 minutes, so it varies around what your miner reports.",
     online: (online: number, all: number) => `${online} of ${all} online`,
-    hour: "1 h",
-    day: "24 h",
+    hour: "1 h average",
+    day: "24 h average",
     rejected: "Rejected",
   },
   unpaid: {
@@ -76,7 +76,6 @@ export const miner = {
     note: "Confirmed earnings, by UTC day",
     empty: "No earnings in this period.",
   },
-  chart: "Hashrate history",
   payouts: {
     empty: "No payouts yet",
     emptyText: "Your balance is paid once it reaches the minimum payout.",

@@ -1,8 +1,6 @@
 // The first page of an account.
 
 export const overview = {
-  chart: "Hashrate history",
-  chartNote: "The total for all addresses in this account.",
   earningsNote: "Mining rewards, rebates and bonuses credited each day (UTC).",
   payouts: "Recent payouts",
   otherCoins: "This account also has addresses in:",

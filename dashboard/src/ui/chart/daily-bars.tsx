@@ -29,7 +29,7 @@ export function DailyBars({
   const percent = (amount: bigint) => `${(toCoins(amount) / toCoins(high - low)) * 100}%`;
   const shown = pointed === null ? undefined : days[pointed];
   return (
-    <figure aria-label={label} className="flex h-48 flex-col text-[0.8rem] text-muted">
+    <figure aria-label={label} className="flex min-h-48 flex-col text-[0.8rem] text-muted">
       <p aria-hidden className="border-b border-dashed border-line">
         {inCoins(high)}
       </p>

@@ -15,10 +15,14 @@ type Colours = { accent: string; muted: string; line: string; surface: string };
 type Pointer = { index: number; at: number };
 
 const MARKERS_LISTED = 3;
-/** Markers that are closer than this many pixels are drawn as one, with their count. */
-const MARKER_GAP = 34;
+const MARKER_SIZE = 3.5;
+/** Markers that are closer than this many pixels, plus the width of their count, are drawn as one. */
+const MARKER_GAP = 20;
+/** In pixels. A time label that is closer to an edge than half of its width would be cut. */
+const TIME_LABEL_WIDTH = 56;
+const LABEL_HEIGHT = 14;
 
-export default function Plot({ data, height }: { data: ChartData; height: number }) {
+export default function Plot({ data }: { data: ChartData }) {
   const host = useRef<HTMLDivElement>(null);
   const [hovered, setHovered] = useState<Pointer | null>(null);
   const newest = useRef(data);
@@ -30,13 +34,13 @@ export default function Plot({ data, height }: { data: ChartData; height: number
     if (!element) return;
     const make = () => {
       plot.current?.destroy();
-      const options = optionsFor(element, height, () => newest.current, setHovered);
+      const options = optionsFor(element, () => newest.current, setHovered);
       plot.current = new uPlot(options, valuesOf(newest.current), element);
       followFingers(plot.current);
     };
     make();
     const resize = new ResizeObserver(() => {
-      plot.current?.setSize({ width: element.clientWidth, height });
+      plot.current?.setSize({ width: element.clientWidth, height: element.clientHeight });
     });
     resize.observe(element);
     const unfollow = onThemeChange(make);
@@ -46,15 +50,15 @@ export default function Plot({ data, height }: { data: ChartData; height: number
       plot.current?.destroy();
       plot.current = null;
     };
-  }, [height]);
+  }, []);
 
   useEffect(() => {
     plot.current?.setData(valuesOf(data));
   }, [data]);
 
   return (
-    <div className="relative">
-      <div ref={host} aria-hidden style={{ height }} className="w-full overflow-hidden" />
+    <div>
+      <div ref={host} aria-hidden className="size-full overflow-hidden" />
       {hovered && <Readout data={data} {...hovered} />}
     </div>
   );
@@ -115,7 +119,6 @@ function coloursOf(element: HTMLElement): Colours {
 
 function optionsFor(
   element: HTMLElement,
-  height: number,
   data: () => ChartData,
   onHover: (pointer: Pointer | null) => void,
 ): uPlot.Options {
@@ -129,11 +132,11 @@ function optionsFor(
       ? new Date(at_s * 1000).toLocaleTimeString(LOCALE)
       : formatClock(at_s * 1000);
   };
+  let levels: number[] = [];
   return {
     width: element.clientWidth,
-    height,
-    // Half of the last time label lies to the right of its tick.
-    padding: [26, 30, 0, 0],
+    height: element.clientHeight,
+    padding: [28, 0, 0, 0],
     legend: { show: false },
     cursor: {
       y: false,
@@ -150,19 +153,25 @@ function optionsFor(
         font,
         grid: { show: false },
         ticks: { stroke: colours.line, size: 4 },
-        space: element.clientWidth < 500 ? 76 : 90,
+        space: element.clientWidth < 500 ? 64 : 90,
         size: 30,
-        values: (_, splits, _axis, _space, step_s) => splits.map((at) => timeLabel(at, step_s)),
+        values: (plot, splits, _axis, _space, step_s) =>
+          splits.map((at) => {
+            const x = plot.valToPos(at, "x");
+            const isCut = Math.min(x, plot.width - x) < TIME_LABEL_WIDTH / 2;
+            return isCut ? null : timeLabel(at, step_s);
+          }),
       },
       {
-        stroke: colours.muted,
-        font,
-        size: 74,
-        gap: 8,
+        // Its labels are drawn inside the plot, which leaves a phone's whole width to the line.
+        size: 0,
         space: 46,
         grid: { stroke: colours.line, width: 1 },
         ticks: { show: false },
-        values: (_, splits) => splits.map(format),
+        values: (_, splits) => {
+          levels = splits;
+          return [];
+        },
       },
     ],
     series: [
@@ -176,7 +185,16 @@ function optionsFor(
     ],
     hooks: {
       setCursor: [(plot) => onHover(pointerOf(plot))],
-      draw: [(plot) => drawMarkers(plot, data().markers ?? [], colours, font)],
+      draw: [
+        (plot) => {
+          plot.ctx.save();
+          plot.ctx.scale(devicePixelRatio, devicePixelRatio);
+          Object.assign(plot.ctx, { font, textAlign: "left", fillStyle: colours.muted });
+          drawLevels(plot, levels, format, colours);
+          drawMarkers(plot, data().markers ?? [], colours);
+          plot.ctx.restore();
+        },
+      ],
     },
   };
 }
@@ -194,41 +212,56 @@ function fade(plot: uPlot, colour: string): CanvasGradient {
   return gradient;
 }
 
-/** The positions of the visible markers of one kind, with those that would overlap merged. */
-function groupsOf(plot: uPlot, markers: Marker[], kind: Marker["kind"]) {
-  const { left, width } = plot.bbox;
-  const positions = markers
-    .filter((marker) => marker.kind === kind)
-    .map(({ at_ms }) => Math.round(plot.valToPos(at_ms / 1000, "x", true)))
-    .filter((x) => x >= left && x <= left + width)
-    .sort((a, b) => a - b);
+/** Labels each grid line above its left end, with an outline that keeps it legible on the line. */
+function drawLevels(
+  plot: uPlot,
+  levels: number[],
+  format: (value: number) => string,
+  colours: Colours,
+): void {
+  const { ctx } = plot;
+  Object.assign(ctx, {
+    textBaseline: "bottom",
+    strokeStyle: colours.surface,
+    lineWidth: 3,
+    lineJoin: "round",
+  });
+  for (const level of levels) {
+    if (level === 0 || plot.valToPos(level, "y") < LABEL_HEIGHT) continue;
+    const y = plot.valToPos(level, "y", true) / devicePixelRatio - 2;
+    ctx.strokeText(format(level), 0, y);
+    ctx.fillText(format(level), 0, y);
+  }
+}
+
+/** The positions of the markers, inside the plot and with those that would overlap merged. */
+function groupsOf(plot: uPlot, markers: Marker[]) {
+  const total = markers.reduce((sum, { count }) => sum + count, 0);
+  const gap = MARKER_GAP + plot.ctx.measureText(String(total)).width;
   const groups: { x: number; count: number }[] = [];
-  for (const x of positions) {
+  for (const { at_ms, count } of markers.toSorted((a, b) => a.at_ms - b.at_ms)) {
+    const position = plot.valToPos(at_ms / 1000, "x");
+    const x = Math.max(MARKER_SIZE + 1, Math.min(position, plot.width - gap + MARKER_GAP / 2));
     const last = groups.at(-1);
-    if (last && x - last.x < MARKER_GAP * devicePixelRatio) last.count += 1;
-    else groups.push({ x, count: 1 });
+    if (last && x - last.x < gap) last.count += count;
+    else groups.push({ x, count });
   }
   return groups;
 }
 
 /** Blocks are dots and payouts diamonds, each on a line of its own above the values. */
-function drawMarkers(plot: uPlot, markers: Marker[], colours: Colours, font: string): void {
+function drawMarkers(plot: uPlot, markers: Marker[], colours: Colours): void {
   const { ctx } = plot;
-  const size = 3.5;
-  ctx.save();
-  ctx.scale(devicePixelRatio, devicePixelRatio);
-  ctx.font = font;
-  ctx.textAlign = "left";
-  ctx.textBaseline = "middle";
-  ctx.fillStyle = colours.muted;
-  ctx.strokeStyle = colours.muted;
-  ctx.lineWidth = 1.5;
+  const size = MARKER_SIZE;
+  Object.assign(ctx, { textBaseline: "middle", strokeStyle: colours.muted, lineWidth: 1.5 });
   for (const [kind, y] of [
     ["payout", 7],
     ["block", 20],
   ] as const) {
-    for (const group of groupsOf(plot, markers, kind)) {
-      const x = group.x / devicePixelRatio;
+    for (const { x, count } of groupsOf(
+      plot,
+      markers.filter((marker) => marker.kind === kind),
+    )) {
       ctx.beginPath();
       if (kind === "block") {
         ctx.arc(x, y, size, 0, 2 * Math.PI);
@@ -241,10 +274,9 @@ function drawMarkers(plot: uPlot, markers: Marker[], colours: Colours, font: str
         ctx.closePath();
         ctx.stroke();
       }
-      if (group.count > 1) ctx.fillText(String(group.count), x + size + 2, y);
+      if (count > 1) ctx.fillText(String(count), x + size + 2, y);
     }
   }
-  ctx.restore();
 }
 
 /** One finger moves the crosshair; moving it up or down still scrolls the page. */

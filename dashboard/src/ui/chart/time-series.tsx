@@ -9,13 +9,11 @@ import type { ChartData, Line, Marker } from "./types";
 // The plotting library is a third of all code, and no page needs it before its data.
 const Plot = lazy(preloadable(() => import("./plot")));
 
-/** With the axis below it, in pixels. */
-export const CHART_SPACE = 264;
 const TABLE_ROWS_MAX = 200;
 
 /**
- * A time-series chart with a summary for screen readers and a table view. `empty` replaces it, at
- * the same height, while there are too few points to draw.
+ * A time-series chart with a summary for screen readers and a table view, which fills a flex
+ * column. `empty` replaces it while there are too few points to draw.
  */
 export function TimeSeries({
   data,
@@ -31,17 +29,19 @@ export function TimeSeries({
   const drawn = stretched(data);
   const isEmpty = drawn.times.length < 2;
   return (
-    <figure aria-labelledby={summaryId} className="m-0">
-      {isTable ? (
-        <SeriesTable data={data} />
-      ) : isEmpty ? (
-        <ChartNote>{empty}</ChartNote>
-      ) : (
-        <Suspense fallback={<ChartSkeleton />}>
-          <Plot data={drawn} height={CHART_SPACE} />
-        </Suspense>
-      )}
-      <figcaption className="mt-2 flex min-h-10 items-center justify-end">
+    <figure aria-labelledby={summaryId} className="m-0 flex flex-1 flex-col">
+      <div className="relative flex-1 *:absolute *:inset-0">
+        {isTable ? (
+          <SeriesTable data={data} />
+        ) : isEmpty ? (
+          <ChartNote>{empty}</ChartNote>
+        ) : (
+          <Suspense fallback={<span className="skeleton" />}>
+            <Plot data={drawn} />
+          </Suspense>
+        )}
+      </div>
+      <figcaption className="mt-1 flex min-h-10 items-center justify-end">
         <span id={summaryId} className="sr-only">
           {summary}
         </span>
@@ -49,7 +49,7 @@ export function TimeSeries({
           <Legend markers={data.markers} />
           <Button
             kind="quiet"
-            className="min-h-8 px-2"
+            className="min-h-8 shrink-0 px-2"
             onClick={() => setTable(!isTable)}
             disabled={isEmpty}
           >
@@ -76,44 +76,34 @@ function stretched(data: ChartData): ChartData {
   };
 }
 
-/** A placeholder of the chart's size. */
 export function ChartSkeleton() {
-  return (
-    <div style={{ height: CHART_SPACE }} className="flex flex-col justify-end gap-2">
-      <span className="skeleton w-full flex-1" />
-    </div>
-  );
+  return <span className="skeleton h-70 w-full max-sm:h-60" />;
 }
 
 function ChartNote({ children }: { children: string }) {
   return (
-    <div
-      style={{ height: CHART_SPACE }}
-      className="grid place-items-center rounded-lg border border-dashed border-line-strong px-6 text-center text-sm text-muted"
-    >
+    <div className="grid place-items-center rounded-lg border border-dashed border-line-strong px-6 text-center text-sm text-muted">
       <p className="max-w-sm">{children}</p>
     </div>
   );
 }
 
-function Legend({ markers }: { markers: Marker[] | undefined }) {
-  const kinds = new Set(markers?.map((marker) => marker.kind));
-  const blocks = markers?.find((marker) => marker.legend)?.legend ?? charts.block;
-  return (
-    <>
-      {kinds.has("block") && (
-        <span className="flex items-center gap-1.5 text-[0.8rem] text-muted">
-          <span aria-hidden className="size-2 rounded-full bg-muted" /> {blocks}
-        </span>
-      )}
-      {kinds.has("payout") && (
-        <span className="flex items-center gap-1.5 text-[0.8rem] text-muted">
-          <span aria-hidden className="size-2 rotate-45 border-[1.5px] border-muted" />{" "}
-          {charts.payout}
-        </span>
-      )}
-    </>
-  );
+const SYMBOLS = {
+  block: "rounded-full bg-muted",
+  payout: "rotate-45 border-[1.5px] border-muted",
+};
+
+function Legend({ markers = [] }: { markers: Marker[] | undefined }) {
+  return (["block", "payout"] as const).map((kind) => {
+    const shown = markers.filter((marker) => marker.kind === kind);
+    if (shown.length === 0) return null;
+    return (
+      <span key={kind} className="flex items-center gap-1.5 text-[0.8rem] leading-tight text-muted">
+        <span aria-hidden className={`size-2 shrink-0 ${SYMBOLS[kind]}`} />
+        {shown.find(({ legend }) => legend)?.legend ?? charts[kind]}
+      </span>
+    );
+  });
 }
 
 function SeriesTable({ data }: { data: ChartData }) {
@@ -127,7 +117,6 @@ function SeriesTable({ data }: { data: ChartData }) {
     <section
       tabIndex={0}
       aria-label={charts.asTable}
-      style={{ height: CHART_SPACE }}
       className="overflow-y-auto rounded-lg border border-line"
     >
       <table className="table">

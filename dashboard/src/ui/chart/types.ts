@@ -1,8 +1,10 @@
 export type Marker = {
   at_ms: number;
   kind: "block" | "payout";
+  /** The number of events that it stands for. */
+  count: number;
   label: string;
-  /** Replaces the legend's name for blocks while this marker is in the chart. */
+  /** Replaces the legend's name for its kind while this marker is in the chart. */
   legend?: string | undefined;
 };
 

@@ -13,8 +13,12 @@ async function submit(text: string) {
   return { ...page, field };
 }
 
-test("a valid address opens its page", async () => {
-  const { router } = await submit(`  ${GOOD} `);
+test.each([
+  ["a valid address", `  ${GOOD} `],
+  ["a username with a worker", `${GOOD}.rig1`],
+  ["a username with a scheme and a difficulty", `solo:${GOOD}+5000.rig.1`],
+])("%s opens the miner's page", async (_, typed) => {
+  const { router } = await submit(typed);
   await waitFor(() =>
     expect(decodeURIComponent(router.state.location.pathname)).toBe(`/miner/${GOOD}`),
   );

@@ -1,7 +1,7 @@
 import { useNavigate } from "@tanstack/react-router";
 import { ArrowRight } from "lucide-react";
 import { type FormEvent, useState } from "react";
-import { checkAddress, shortAddress } from "@/lib/address";
+import { addressOfUsername, checkAddress, shortAddress } from "@/lib/address";
 import { adapter, type Coin, prefixOf } from "@/lib/coin";
 import { findForeignAddress } from "@/lib/foreign-address";
 import { addresses } from "@/lib/messages";
@@ -9,7 +9,7 @@ import { clearAddresses, useRecentAddresses } from "@/lib/recent";
 import { Button } from "../button";
 import { TextField } from "../field";
 
-/** Validates an address and opens its page. Remembers the last five. */
+/** Opens the page of a valid address or miner's username. Remembers the last five. */
 export function AddressSearch({
   prefix,
   coins = [],
@@ -28,9 +28,10 @@ export function AddressSearch({
     check ? check.onAddress(address) : navigate({ to: "/miner/$address", params: { address } });
   const submit = async (event: FormEvent) => {
     event.preventDefault();
-    const result = checkAddress(typed, prefix);
+    const text = addressOfUsername(typed);
+    const result = checkAddress(text, prefix);
     if (result.ok) return open(result.address);
-    const foreign = await findForeignAddress(typed, coins);
+    const foreign = await findForeignAddress(text, coins);
     if (foreign) location.assign(`${prefixOf(foreign.coin.name)}/miner/${foreign.address}`);
     else setProblem(result.problem);
   };

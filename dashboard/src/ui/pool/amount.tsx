@@ -1,7 +1,7 @@
 import { formatAmount, formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 
-/** An amount with its symbol: exact to the atomic unit, unless it is `short`. */
+/** An amount with its symbol: exact to the atomic unit, unless it is a `short` estimate. */
 export function Amount({ atomic, short = false }: { atomic: string | bigint; short?: boolean }) {
   const exact = formatAmount(atomic, { isPadded: true });
   return (

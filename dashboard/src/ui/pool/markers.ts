@@ -1,25 +1,28 @@
-import type { Blocks, MinerPayout } from "@/api/types";
-import { formatShortAmount } from "@/lib/amount";
+import type { BlockCounts, MinerPayout } from "@/api/types";
+import { formatAmount } from "@/lib/amount";
 import { charts } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
 import type { Marker } from "../chart/types";
 
-/** If older blocks are missing, the oldest marker says so in the legend. */
-export function blockMarkers(page: Blocks | undefined): Marker[] {
-  const blocks = page?.items ?? [];
-  const oldest = page?.next_before ? blocks.at(-1) : undefined;
-  return blocks.map((block) => ({
-    at_ms: block.found_at_ms,
+/** One marker in the middle of each interval with blocks. */
+export function blockMarkers(counts: BlockCounts | undefined): Marker[] {
+  if (!counts) return [];
+  return counts.items.map(({ start_ms, blocks }) => ({
+    at_ms: start_ms + counts.step_ms / 2,
     kind: "block",
-    label: charts.blockAt(formatCount(block.height)),
-    legend: block === oldest ? charts.latestBlocks(blocks.length) : undefined,
+    count: blocks,
+    label: charts.blocksFound(formatCount(blocks)),
   }));
 }
 
-export function payoutMarkers(payouts: readonly MinerPayout[]): Marker[] {
-  return payouts.map(({ payout, transfer_atomic }) => ({
+/** If older payouts are missing, the oldest marker says so in the legend. */
+export function payoutMarkers(payouts: readonly MinerPayout[], hasOlder: boolean): Marker[] {
+  return payouts.map(({ payout, transfer_atomic }, index) => ({
     at_ms: payout.reserved_at_ms,
     kind: "payout",
-    label: charts.payoutOf(formatShortAmount(transfer_atomic)),
+    count: 1,
+    label: charts.payoutOf(formatAmount(transfer_atomic)),
+    legend:
+      hasOlder && index === payouts.length - 1 ? charts.latestPayouts(payouts.length) : undefined,
   }));
 }

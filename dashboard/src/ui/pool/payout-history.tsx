@@ -8,7 +8,7 @@ import { PROVIDERS } from "@/lib/sale";
 import { LoadMore } from "../load-more";
 import { Loaded, RowsSkeleton } from "../panel";
 import { type Paged, Rows } from "../rows";
-import { When } from "../when";
+import { Moment } from "../when";
 import { Amount } from "./amount";
 import { Hash } from "./hash";
 import { PayoutState, SaleState } from "./payout-state";
@@ -105,11 +105,11 @@ export function PayoutRows<Sale extends MinerSale>({
             </span>
           ),
         },
-        { name: messages.time, cell: ({ at_ms }) => <When at_ms={at_ms} /> },
+        { name: messages.time, cell: ({ at_ms }) => <Moment at_ms={at_ms} /> },
         {
           name: messages.amount,
           isNumber: true,
-          cell: (row) => <Amount atomic={row.atomic} short />,
+          cell: (row) => <Amount atomic={row.atomic} />,
         },
         {
           name: messages.status,

@@ -2,7 +2,7 @@ import { act, render, screen } from "@testing-library/react";
 import { expect, test, vi } from "vitest";
 import { recorded } from "@/testing/recorded";
 import type { ChartData } from "../chart/types";
-import { blockMarkers } from "./markers";
+import { blockMarkers, payoutMarkers } from "./markers";
 import { RateChart } from "./rate-chart";
 
 const STEP = 600_000;
@@ -11,7 +11,10 @@ const first = { start_ms: NOW, shares: 7, work: "120000", rejects: {} };
 
 vi.mock("../chart/plot", () => ({
   default: ({ data }: { data: ChartData }) => (
-    <p>{`${data.times.map((time) => time - NOW)}: ${data.lines[0]?.values}`}</p>
+    <>
+      <p>{`${data.times.map((time) => time - NOW)}: ${data.lines[0]?.values}`}</p>
+      <p>{data.markers?.map(({ at_ms, count }) => `${count} at ${at_ms - NOW}`).join(", ")}</p>
+    </>
   ),
 }));
 
@@ -45,23 +48,27 @@ test("no line is drawn without a share", () => {
   expect(screen.getByText("No shares in this period.")).toBeTruthy();
 });
 
+test("every interval's blocks are marked on the line, also those of the newest", async () => {
+  const items = [-1, 0, 1, 2].map((step) => ({ start_ms: NOW + step * STEP, blocks: 150 + step }));
+  const counts = { ...recorded("/api/v1/pool/block-counts"), step_ms: STEP, items };
+  vi.useFakeTimers({ now: NOW + 2 * STEP + 1_000, toFake: ["Date"] });
+  render(<RateChart items={[first]} step_ms={STEP} markers={blockMarkers(counts)} />);
+  vi.useRealTimers();
+  await act(() => vi.dynamicImportSettled());
+  screen.getByText("150 at 300000, 151 at 900000, 152 at 900000");
+});
+
 test.each([
-  ["latest 2 blocks", 5, [NOW, NOW]],
-  ["block", null, [NOW]],
-  ["block", 5, [NOW, 0]],
-])("the legend reads %s if older blocks start at %s", (legend, next_before, times) => {
-  const page = recorded("/api/v1/blocks");
-  const items = times.flatMap((found_at_ms) =>
-    page.items.slice(0, 1).map((block) => ({ ...block, found_at_ms })),
+  ["latest 2 payouts", true, [NOW, NOW]],
+  ["payout", false, [NOW]],
+  ["payout", true, [NOW, 0]],
+])("the legend reads %s (older payouts: %s)", (legend, hasOlder, times) => {
+  const [newest] = recorded("/api/v1/miners/{address}/payouts").items;
+  const payouts = times.flatMap((reserved_at_ms) =>
+    newest ? { ...newest, payout: { ...newest.payout, reserved_at_ms } } : [],
   );
   vi.useFakeTimers({ now: NOW + 420_000, toFake: ["Date"] });
-  render(
-    <RateChart
-      items={[first]}
-      step_ms={STEP}
-      markers={blockMarkers({ ...page, items, next_before })}
-    />,
-  );
+  render(<RateChart items={[first]} step_ms={STEP} markers={payoutMarkers(payouts, hasOlder)} />);
   vi.useRealTimers();
   expect(screen.getByText(legend)).toBeTruthy();
 });

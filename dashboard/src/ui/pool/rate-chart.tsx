@@ -4,7 +4,7 @@ import { formatCount, formatHashrate } from "@/lib/number";
 import { type RatePoints, rates, type Span } from "@/lib/series";
 import { formatDuration } from "@/lib/time";
 import { RangeButtons } from "../chart/range";
-import { CHART_SPACE, ChartSkeleton, TimeSeries } from "../chart/time-series";
+import { ChartSkeleton, TimeSeries } from "../chart/time-series";
 import type { Marker } from "../chart/types";
 import { Loaded, type Loading, Panel } from "../panel";
 
@@ -15,28 +15,25 @@ type Series = {
   first_share_ms?: number | null;
 };
 
-/** A hashrate chart with its range buttons. It keeps its height while it loads and if it fails. */
-export function RatePanel({
-  title,
-  note,
-  query,
-  markers = [],
-}: {
-  title: string;
-  note?: string;
-  query: Loading<Series> & { dataUpdatedAt?: number };
-  markers?: readonly Marker[];
-}) {
+type Props = { query: Loading<Series>; markers?: readonly Marker[] };
+
+/** A hashrate chart with its title and range buttons. */
+export function RatePanel({ title, note, ...chart }: Props & { title: string; note?: string }) {
   return (
     <Panel title={title} note={note} actions={<RangeButtons />}>
-      <div style={{ minHeight: `calc(${CHART_SPACE}px + 3rem)` }}>
-        <Loaded query={query} skeleton={<ChartSkeleton />}>
-          {(series) => (
-            <RateChart {...series} markers={markers} loadedAt_ms={query.dataUpdatedAt} />
-          )}
-        </Loaded>
-      </div>
+      <LoadedRateChart {...chart} />
     </Panel>
+  );
+}
+
+/** It keeps its height while it loads and if it fails, and grows to fill a flex column. */
+export function LoadedRateChart({ query, markers = [] }: Props) {
+  return (
+    <div className="flex min-h-82 flex-1 flex-col max-sm:min-h-72">
+      <Loaded query={query} skeleton={<ChartSkeleton />}>
+        {(series) => <RateChart {...series} markers={markers} loadedAt_ms={query.dataUpdatedAt} />}
+      </Loaded>
+    </div>
   );
 }
 
@@ -51,7 +48,12 @@ export function RateChart({
   // The time since the series was loaded has no data yet, and would show as a drop.
   const age_ms = loadedAt_ms ? Date.now() - loadedAt_ms : 0;
   const points = rates(items, step_ms, poolNow() - age_ms, first_share_ms);
-  const [from = 0] = points.times;
+  const [first = 0] = points.times;
+  const last = points.times.at(-1) ?? 0;
+  // The line runs from the middle of the first interval to the middle of the last.
+  const shown = markers
+    .filter(({ at_ms }) => at_ms >= (items[0]?.start_ms ?? Number.POSITIVE_INFINITY))
+    .map((marker) => ({ ...marker, at_ms: Math.min(Math.max(marker.at_ms, first), last) }));
   const lines = [
     {
       name: charts.hashrate,
@@ -71,7 +73,7 @@ export function RateChart({
         step_ms,
         lines,
         counts,
-        markers: markers.filter((marker) => marker.at_ms >= from - step_ms),
+        markers: shown,
       }}
       summary={summaryOf(points)}
       empty={charts.none}

@@ -112,6 +112,7 @@ function Actions({ address, is_owned, onProve }: FollowedAddress & { onProve: ()
             to="/miner/$address"
             params={{ address }}
             search={{ tab: "settings" }}
+            hash="tabs"
             aria-label={`${messages.settings} ${short}`}
             className={buttonClass()}
           >

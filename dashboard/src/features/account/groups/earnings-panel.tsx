@@ -1,7 +1,10 @@
 import type { Earnings } from "@/api/groups";
+import { charts } from "@/lib/messages";
 import { groups } from "@/lib/messages/groups";
 import { SPAN } from "@/lib/time";
 import { DailyBars } from "@/ui/chart/daily-bars";
+import { DailyList } from "@/ui/chart/daily-list";
+import { Disclosure } from "@/ui/disclosure";
 import { Loaded, type Loading, Panel } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
 
@@ -11,7 +14,7 @@ const messages = groups.earnings;
 export function EarningsPanel({ query, note }: { query: Loading<Earnings>; note: string }) {
   return (
     <Panel title={messages.title} note={note}>
-      <Loaded query={query} skeleton={<span className="skeleton h-56 w-full" />}>
+      <Loaded query={query} skeleton={<span className="skeleton h-63 w-full" />}>
         {({ items, is_shortened }) => {
           const days = items.toReversed().map(({ start_ms, earned_atomic }) => ({
             day: Math.floor(start_ms / SPAN.DAY),
@@ -22,8 +25,13 @@ export function EarningsPanel({ query, note }: { query: Loading<Earnings>; note:
               <DailyBars days={days} label={messages.title} empty={messages.none} />
               <p className="mt-2 flex justify-between gap-4 font-medium">
                 {messages.sum}
-                <Amount atomic={days.reduce((sum, { amount }) => sum + amount, 0n)} short />
+                <Amount atomic={days.reduce((sum, { amount }) => sum + amount, 0n)} />
               </p>
+              {days.some(({ amount }) => amount !== 0n) && (
+                <Disclosure title={charts.asTable} className="-mb-2">
+                  <DailyList days={days} />
+                </Disclosure>
+              )}
               {is_shortened && <p className="mt-2 text-sm text-warn">{messages.shortened}</p>}
             </>
           );

@@ -1,4 +1,3 @@
-import { Link } from "@tanstack/react-router";
 import { Pencil } from "lucide-react";
 import { useState } from "react";
 import { useAction } from "@/api/action";
@@ -10,6 +9,7 @@ import { IconButton } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
+import { WorkerLink } from "@/ui/pool/worker-link";
 import type { SortedWorkers } from "@/widgets/worker-list";
 import { WorkerTable } from "@/widgets/worker-table";
 import { useAddresses } from "./addresses";
@@ -99,13 +99,13 @@ function Names({
   ];
   return (
     <div translate="no" className="min-w-0 [overflow-wrap:anywhere]">
-      <Link
-        to="/miner/$address/$worker"
-        params={{ address, worker: name }}
-        className="font-semibold hover:text-accent hover:underline"
+      <WorkerLink
+        address={address}
+        worker={name}
+        className="font-semibold [&:any-link:hover]:text-accent"
       >
         {private_name ?? nameOf(worker)}
-      </Link>
+      </WorkerLink>
       <p className="text-[0.82rem] font-normal text-muted">{below.filter(Boolean).join(" · ")}</p>
     </div>
   );

@@ -2,7 +2,7 @@ import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { useCoins } from "@/api/coins";
 import { type Contact, contactsQuery, type Notice, notificationsQuery } from "@/api/notifications";
 import { shortAddress } from "@/lib/address";
-import { formatShortAmount } from "@/lib/amount";
+import { formatAmount } from "@/lib/amount";
 import { type Coin, defaultCoin } from "@/lib/coin";
 import { notices } from "@/lib/messages/notifications";
 import { formatCount } from "@/lib/number";
@@ -10,7 +10,7 @@ import { State } from "@/ui/badge";
 import { LoadMore } from "@/ui/load-more";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { TableHead } from "@/ui/table-head";
-import { When } from "@/ui/when";
+import { Moment, When } from "@/ui/when";
 import { kindName } from "./kinds";
 
 const messages = notices.history;
@@ -63,7 +63,7 @@ function aboutOf({ subjects, more, amount_atomic, coin }: Notice, coins: readonl
   );
   // The history has the notifications of all coins, whichever the page shows.
   const of = coin ? coins.find(({ name }) => name === coin) : defaultCoin;
-  const amount = amount_atomic && of && `${formatShortAmount(amount_atomic, { of })} ${of.symbol}`;
+  const amount = amount_atomic && of && `${formatAmount(amount_atomic, { of })} ${of.symbol}`;
   return [amount, ...new Set(names), more > 0 && messages.more(formatCount(more))]
     .filter(Boolean)
     .join(", ");
@@ -97,7 +97,7 @@ function Row({ notice, contacts }: { notice: Notice; contacts: Contact[] }) {
         </div>
       </td>
       <td data-label={columns.when} data-align="right">
-        <When at_ms={notice.raised_at_ms} />
+        <Moment at_ms={notice.raised_at_ms} />
       </td>
     </tr>
   );

@@ -57,7 +57,7 @@ test("the totals cover all addresses, including funds in open payouts", async ()
   expect(["Confirming", "Ready", "Sending"].map(row)).toEqual(["0.00", "0.20", "3.47"]);
   expect(row("Daily estimate")).toContain("0.25 XEL");
   expect(screen.getAllByText("1.835 XEL")).toHaveLength(2);
-  await screen.findByTitle("1.25000000");
+  await screen.findAllByText("1.25000000");
 });
 
 test("the totals have fiat values", async () => {
@@ -76,8 +76,8 @@ test("recent payouts show the account's amounts, with PayPal among them by time"
   await screen.findAllByText("PayPal");
   const rows = within(screen.getByRole("region", { name: "Recent payouts" })).getAllByRole("row");
   expect(rows.slice(1).map(({ textContent }) => textContent)).toEqual([
-    expect.stringMatching(/^PayPal.*0\.50 XELPaid$/),
-    expect.stringMatching(/^Wallet.*3\.46 XELAwaiting approval$/),
+    expect.stringMatching(/^PayPal.*0\.50000000 XELPaid$/),
+    expect.stringMatching(/^Wallet.*3\.46000000 XELAwaiting approval$/),
     expect.stringMatching(/^PayPal/),
   ]);
   expect(requests.filter(({ path }) => path.endsWith("/sales"))).toHaveLength(1);

@@ -1,24 +1,22 @@
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { lazy, Suspense } from "react";
 import { addressesQuery } from "@/api/account";
-import { accountEarningsQuery } from "@/api/account-overview";
 import { accountWorkersQuery } from "@/api/groups";
 import { useInvitation } from "@/api/invitation";
 import { useAllPages } from "@/api/paging";
 import { useIsReadOnly } from "@/api/private";
-import { overview as messages } from "@/lib/messages/overview";
 import { preloadable } from "@/lib/preload";
 import { MinerSummary, useIsSummaryReady } from "@/widgets/miner-summary";
 import { WorkerAlerts } from "@/widgets/worker-alerts";
 import { AddressesPanel } from "../addresses/panels";
 import { useAddresses } from "../groups/addresses";
-import { EarningsPanel } from "../groups/earnings-panel";
 import { AccountChart } from "./chart";
 import { OtherCoins } from "./other-coins";
-import { RecentPayouts } from "./payouts";
 
 // Few visitors have a referral code.
 const Invited = lazy(preloadable(() => import("../addresses/invited")));
+// It is below the first screen.
+const History = lazy(preloadable(() => import("./history")));
 // It comes last, so nothing moves when it arrives.
 const FollowPanel = lazy(preloadable(() => import("../addresses/follow-panel")));
 
@@ -35,11 +33,9 @@ export default function OverviewPage() {
       {hasAddresses && (
         <>
           <Summary />
-          <AccountChart />
-          <div className="grid gap-5 max-sm:gap-4 lg:grid-cols-[2fr_3fr]">
-            <Earnings />
-            <RecentPayouts />
-          </div>
+          <Suspense fallback={<span className="skeleton h-88 w-full rounded-[10px]" />}>
+            <History />
+          </Suspense>
         </>
       )}
       <AddressesPanel />
@@ -58,10 +54,10 @@ function Summary() {
   const miners = addresses.data?.items.flatMap(({ miner }) => miner ?? []) ?? [];
   if (miners.length === 0) return null;
   return (
-    <MinerSummary miners={miners} alerts={<WorkerAlerts stopped={items} count={items.length} />} />
+    <MinerSummary
+      miners={miners}
+      chart={<AccountChart />}
+      alerts={<WorkerAlerts stopped={items} count={items.length} />}
+    />
   );
-}
-
-function Earnings() {
-  return <EarningsPanel query={useQuery(accountEarningsQuery)} note={messages.earningsNote} />;
 }

@@ -51,6 +51,9 @@ export const durations = {
   minutes: (count) => `${count}\u00a0мин`,
   hours: (count) => `${count}\u00a0ч`,
   days: (count) => `${count}\u00a0д`,
+  now: "сейчас",
+  ago: (duration) => `${duration} назад`,
+  ahead: (duration) => `через ${duration}`,
 } satisfies Translation<typeof english.durations>;
 
 export const numbers = {

@@ -14,10 +14,10 @@ export const home = {
   },
   start: "Начать майнинг",
   connect: {
-    title: "Адрес пула",
+    title: "Сервер",
     more: "Все регионы",
     user: "Логин: YOUR_ADDRESS.rig1",
-    copy: "Копировать адрес пула",
+    copy: "Копировать сервер",
     none: "Пул не опубликовал данные для подключения. Обратитесь к оператору пула.",
   },
   stats: {
@@ -28,13 +28,14 @@ export const home = {
     lastBlock: "Последний блок",
     found: (count) => `всего найдено: ${count}`,
     paid: "Выплачено",
-    price: "Курс",
-    get perCoin() {
-      return `за ${coin.symbol}`;
-    },
-    network: "Хешрейт сети",
     earnings: "Доход в день",
     perRate: (unit) => `на 1 ${unit}`,
+  },
+  network: {
+    hashrate: "Хешрейт сети",
+    difficulty: "Сложность сети",
+    height: "Высота блока",
+    price: (symbol) => `Курс ${symbol}`,
   },
   blocks: "Последние блоки",
   round: {

@@ -33,8 +33,8 @@ export const miner = {
     label: "Хешрейт",
     hint: "Оценка по шарам за последние 10 минут, поэтому она колеблется вокруг значения в вашем майнере.",
     online: (online, all) => `${online} из ${all} онлайн`,
-    hour: "1 ч",
-    day: "24 ч",
+    hour: "За 1 ч",
+    day: "За 24 ч",
     rejected: "Отклонено",
   },
   unpaid: {
@@ -51,7 +51,7 @@ export const miner = {
     },
     next: {
       between: (low, high) => `Выплата через ${low} – ${high}`,
-      within: (duration) => `Выплата в течение ${duration}`,
+      within: (duration) => `Выплата не позже чем через ${duration}`,
       approval: (amount) => `Выплата ${amount} ${coin.symbol} ждёт одобрения`,
       sending: (amount) => `Выплата ${amount} ${coin.symbol} в пути`,
       outage: "Пока пул недоступен, выплат нет",
@@ -76,7 +76,6 @@ export const miner = {
     note: "Подтверждённый доход, сутки по UTC",
     empty: "За этот период дохода нет.",
   },
-  chart: "График хешрейта",
   payouts: {
     empty: "Выплат пока нет",
     emptyText: "Баланс будет выплачен, когда достигнет минимальной выплаты.",

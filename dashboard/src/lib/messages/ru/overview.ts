@@ -2,8 +2,6 @@ import type { Translation } from "../../translation";
 import type * as english from "../overview";
 
 export const overview = {
-  chart: "График хешрейта",
-  chartNote: "Сумма по всем адресам аккаунта.",
   earningsNote: "Награды за майнинг, возвраты комиссии и бонусы по дням (UTC).",
   payouts: "Последние выплаты",
   otherCoins: "В аккаунте также есть адреса других монет:",

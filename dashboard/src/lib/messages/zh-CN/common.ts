@@ -50,6 +50,9 @@ export const durations = {
   minutes: (count) => `${count}\u00a0分钟`,
   hours: (count) => `${count}\u00a0小时`,
   days: (count) => `${count}\u00a0天`,
+  now: "现在",
+  ago: (duration) => `${duration}前`,
+  ahead: (duration) => `${duration}后`,
 } satisfies Translation<typeof english.durations>;
 
 export const numbers = {

@@ -13,10 +13,10 @@ export const home = {
   },
   start: "开始挖矿",
   connect: {
-    title: "矿池地址",
+    title: "服务器",
     more: "全部地区",
     user: "用户名：YOUR_ADDRESS.rig1",
-    copy: "复制矿池地址",
+    copy: "复制服务器",
     none: "矿池尚未公布连接信息，请联系矿池运营方。",
   },
   stats: {
@@ -27,13 +27,14 @@ export const home = {
     lastBlock: "上次爆块",
     found: (count) => `累计 ${count} 个`,
     paid: "累计支付",
-    price: "币价",
-    get perCoin() {
-      return `每 ${coin.symbol}`;
-    },
-    network: "全网算力",
     earnings: "日收益",
     perRate: (unit) => `每 ${unit}`,
+  },
+  network: {
+    hashrate: "全网算力",
+    difficulty: "全网难度",
+    height: "区块高度",
+    price: (symbol) => `${symbol} 币价`,
   },
   blocks: "最新区块",
   round: {

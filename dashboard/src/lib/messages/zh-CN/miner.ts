@@ -33,8 +33,8 @@ export const miner = {
     label: "算力",
     hint: "根据最近 10 分钟的份额估算，因此会在挖矿软件显示的数值上下波动。",
     online: (online, all) => `${online}/${all} 台在线`,
-    hour: "1 小时",
-    day: "24 小时",
+    hour: "1 小时平均",
+    day: "24 小时平均",
     rejected: "拒绝率",
   },
   unpaid: {
@@ -72,7 +72,6 @@ export const miner = {
     fee: "您的费率",
   },
   daily: { title: "每日收益", note: "已确认的收益，按 UTC 日期统计", empty: "此期间没有收益。" },
-  chart: "算力走势",
   payouts: {
     empty: "暂无支付记录",
     emptyText: "余额达到起付额后即会发放。",

@@ -2,8 +2,6 @@ import type { Translation } from "../../translation";
 import type * as english from "../overview";
 
 export const overview = {
-  chart: "算力走势",
-  chartNote: "此账户所有地址的合计。",
   earningsNote: "每日（UTC）入账的挖矿收益、费用返还和奖金。",
   payouts: "最近支付",
   otherCoins: "此账户还有以下币种的地址：",
