@@ -62,8 +62,13 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
     /// section is present.
     fn defaults(&self) -> &'static str;
 
-    /// Returns the URL of a daemon that runs on the same host with its default port.
-    fn local_daemon_url(&self) -> &'static str;
+    /// Returns the URL of a daemon that runs on the same host with the network's default port.
+    fn local_daemon_url(&self, network: &str) -> &'static str;
+
+    /// Returns the network's public block explorer, if it has a well-known one.
+    fn explorer(&self, _network: &str) -> Option<Explorer> {
+        None
+    }
 
     /// Returns the JSON schema of `[coins.NAME.options]`, if the coin has its own keys. See
     /// [`ChainConfig::options`].
@@ -120,6 +125,17 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
     /// Starts following the chain, without waiting for a daemon. A node without the coin's section
     /// has no daemon URLs and no wallet, and relies on its peers.
     fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>>;
+}
+
+/// A public block explorer. Its paths have the placeholders of the `public.explorer_*` keys.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Explorer {
+    /// The scheme and host, without a trailing slash.
+    pub origin: &'static str,
+    pub block_path: &'static str,
+    pub transaction_path: &'static str,
+    /// `None` if the chain does not reveal addresses.
+    pub address_path: Option<&'static str>,
 }
 
 /// A node's access to one coin's daemons and wallets. Dropping it stops its tasks.

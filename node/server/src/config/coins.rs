@@ -156,7 +156,10 @@ impl RawConfig {
 }
 
 impl CoinConfig {
-    fn new(kind: &'static dyn CoinKind, sections: CoinSections) -> Self {
+    fn new(kind: &'static dyn CoinKind, mut sections: CoinSections) -> Self {
+        if let Some(explorer) = kind.explorer(&sections.pool.network) {
+            sections.public.default_to(explorer);
+        }
         Self { kind, sections, wallet_password: None, written_settings: Vec::new() }
     }
 

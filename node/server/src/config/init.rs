@@ -8,7 +8,7 @@ use raftpool_config::forms;
 use raftpool_ledger::settings::NETWORKS;
 use toml::Value;
 
-use super::{Config, ConfigError};
+use super::{Config, ConfigError, MAINNET};
 use crate::coins::{self, CoinKind};
 
 const HEADER: &str = "\
@@ -60,7 +60,8 @@ impl NewNode {
     /// Generates and validates the text of the configuration file. `path` is used only in errors;
     /// nothing is written.
     pub fn to_text(&self, path: &Path) -> Result<String, ConfigError> {
-        let mut text = self.sections(self.coin()?);
+        let kind = self.coin()?;
+        let mut text = self.sections(kind, &self.network_of(kind)?);
         // Skip the secrets, because the operator has not created the password file yet.
         let raw = Config::parse_without_secrets(path, &text, [])?.raw;
         let listen = Vec::from_iter(raw.stratum.listen.iter().map(ToString::to_string));
@@ -78,11 +79,8 @@ impl NewNode {
     fn coin(&self) -> Result<&'static dyn CoinKind, ConfigError> {
         let mut problems = Vec::new();
         for kind in coins::built_in() {
-            let check = |network: &str| {
-                kind.addresses(network)?.canonical(trimmed(&self.pool_address)).map(drop)
-            };
-            match check(&forms::name(&self.network)) {
-                Err(problem) if NETWORKS.iter().all(|network| check(network).is_err()) => {
+            match self.check_address(kind, &forms::name(&self.network)) {
+                Err(problem) if self.networks_of_address(kind).is_empty() => {
                     problems.push(format!("for {}, {problem}", kind.coin().display_name));
                 }
                 _ => return Ok(kind),
@@ -91,7 +89,36 @@ impl NewNode {
         Err(ConfigError::value("pool.address", problems.join("; ")))
     }
 
-    fn sections(&self, kind: &dyn CoinKind) -> String {
+    /// Returns the ledger's name for the network. Fails if the address is for another one.
+    fn network_of(&self, kind: &dyn CoinKind) -> Result<String, ConfigError> {
+        let name = forms::name(&self.network);
+        let network = kind.network(&name).map_err(|it| ConfigError::value("pool.network", it))?;
+        let mut fitting = self.networks_of_address(kind);
+        if fitting.contains(&network.as_str()) {
+            return Ok(network);
+        }
+        // A private chain may use mainnet's addresses, but is not what their owner means.
+        if fitting.contains(&MAINNET) {
+            fitting = vec![MAINNET];
+        }
+        let options = Vec::from_iter(fitting.iter().map(|it| format!("`--network {it}`")));
+        let problem = format!(
+            "this {} address is not for {name}: use {}, or the address of a {name} wallet",
+            kind.coin().display_name,
+            options.join(" or ")
+        );
+        Err(ConfigError::value("pool.address", problem))
+    }
+
+    fn networks_of_address(&self, kind: &dyn CoinKind) -> Vec<&'static str> {
+        NETWORKS.into_iter().filter(|network| self.check_address(kind, network).is_ok()).collect()
+    }
+
+    fn check_address(&self, kind: &dyn CoinKind, network: &str) -> Result<(), String> {
+        kind.addresses(network)?.canonical(trimmed(&self.pool_address)).map(drop)
+    }
+
+    fn sections(&self, kind: &dyn CoinKind, network: &str) -> String {
         let coin = kind.coin();
         // Releases before 0.4.0 reject the key, so it is omitted where it is not needed.
         let name = (!coin.params.is_implicit()).then(|| ("coin", coin.name.as_str().into()));
@@ -100,7 +127,13 @@ impl NewNode {
             ("address", self.pool_address.as_str().into()),
         ];
         let mut text = HEADER.to_owned();
-        text += &section("pool", "", name.into_iter().chain(pool));
+        let comment = kind.explorer(network).map_or_else(String::new, |explorer| {
+            format!(
+                "The site links to {}, unless `public.default_explorer` is false.",
+                explorer.origin
+            )
+        });
+        text += &section("pool", &comment, name.into_iter().chain(pool));
         let directory = self.data_directory.as_str().into();
         let id = i64::from(self.id).into();
         text += &section("node", "", [("id", id), ("data_directory", directory)]);
@@ -113,7 +146,7 @@ impl NewNode {
             text += &section("cluster", "", keys);
         }
         let urls = if self.daemons.is_empty() {
-            vec![kind.local_daemon_url().to_owned()]
+            vec![kind.local_daemon_url(network).to_owned()]
         } else {
             self.daemons.clone()
         };
@@ -162,10 +195,15 @@ mod tests {
 
     use super::*;
 
+    const XELIS_MAINNET: &str = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
+    const XELIS_TESTNET: &str = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
+    const MONERO_TESTNET: &str = "A1fwLpsKAv71UNmsb3peF2c6nQmPArUeVAv1Q3DeWfmMLTep7jurWZTg7HgGLpDxaGYbsFNZsEQVpRck5W5mNscKDFCTVSc";
+    const MONERO_STAGENET: &str = "54dJd4cEUBV2iG1SJcLUD7Y7WPHzks8dmZCDN86zs67aKEsXDZRaL21fneGS27MGuWGbG11GS1Mfy9khumPvDf1RQFDZhRH";
+
     fn node() -> NewNode {
         NewNode {
             network: "mainnet".into(),
-            pool_address: "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz".into(),
+            pool_address: XELIS_MAINNET.into(),
             id: 2,
             data_directory: "/var/lib/raftpool".into(),
             daemons: vec!["http://127.0.0.1:8080".into(), "http://10.0.0.9:8080".into()],
@@ -214,13 +252,37 @@ mod tests {
 
     #[test]
     fn address_selects_the_coin_and_its_defaults() {
-        let xelis = config_of(&NewNode { daemons: Vec::new(), ..node() });
-        assert_eq!(xelis.daemon.urls, ["http://127.0.0.1:8080"]);
         let pool_address = regtest::address(1).to_string();
         let monero = config_of(&NewNode { pool_address, daemons: Vec::new(), ..node() });
-        assert_eq!(monero.daemon.urls, ["http://127.0.0.1:18081"]);
         assert_eq!(monero.stratum.listen[0].port(), 3333);
         assert_eq!((monero.pool.coin.as_str(), monero.coin_configs().len()), ("monero", 1));
+    }
+
+    #[test]
+    fn daemon_port_and_explorer_follow_the_network() {
+        let monero = regtest::address(1).to_string();
+        for (network, address, port, explorer) in [
+            ("mainnet", XELIS_MAINNET, 8080, Some("explorer.xelis.io")),
+            ("testnet", XELIS_TESTNET, 8080, Some("testnet-explorer.xelis.io")),
+            ("stagenet", XELIS_TESTNET, 8080, None),
+            ("devnet", XELIS_TESTNET, 8080, None),
+            ("mainnet", monero.as_str(), 18081, Some("xmrchain.net")),
+            ("testnet", MONERO_TESTNET, 28081, Some("testnet.xmrchain.net")),
+            (" Stagenet", MONERO_STAGENET, 38081, Some("stagenet.xmrchain.net")),
+            ("regtest", monero.as_str(), 18081, None),
+        ] {
+            let membership = Membership { address: "node-2:5078".into(), peers: Vec::new() };
+            for (membership, is_container) in [(None, false), (Some(membership), true)] {
+                let (network, pool_address, daemons) = (network.into(), address.into(), Vec::new());
+                let node =
+                    NewNode { network, pool_address, daemons, membership, is_container, ..node() };
+                let sections = config_of(&node).default_coin().sections;
+                assert_eq!(sections.daemon.urls, [format!("http://127.0.0.1:{port}")], "{node:?}");
+                let url = |path| explorer.map(|host| format!("https://{host}/{path}/{{hash}}"));
+                assert_eq!(sections.public.explorer_block_url, url("block"), "{node:?}");
+                assert_eq!(sections.public.explorer_transaction_url, url("tx"), "{node:?}");
+            }
+        }
     }
 
     #[test]
@@ -236,8 +298,17 @@ mod tests {
         assert_rejected(NewNode { pool_address, ..node() }, "pool.address");
         let id = 0;
         assert_rejected(NewNode { id, ..node() }, "node.id: must be at least 1");
-        let (network, pool_address) = ("stagenet".into(), regtest::address(1).to_string());
-        assert_rejected(NewNode { network, pool_address, ..node() }, "address: invalid Monero");
+        let monero = regtest::address(1).to_string();
+        for (network, address, advice) in [
+            ("stagenet", monero.as_str(), "not for stagenet: use `--network mainnet`, or"),
+            ("mainnet", MONERO_STAGENET, "not for mainnet: use `--network stagenet`, or"),
+            ("regtest", MONERO_TESTNET, "not for regtest: use `--network testnet`, or"),
+            ("mainnet", XELIS_TESTNET, "use `--network testnet` or `--network stagenet` or"),
+            ("testnet", XELIS_MAINNET, "use `--network mainnet`, or"),
+        ] {
+            let (network, pool_address) = (network.into(), address.into());
+            assert_rejected(NewNode { network, pool_address, ..node() }, advice);
+        }
         let daemons = vec!["ftp://host".into()];
         assert_rejected(NewNode { daemons, ..node() }, "daemon.urls");
     }

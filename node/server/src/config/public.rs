@@ -1,10 +1,12 @@
 //! The `[public]` section: information about this node and the pool that is shown to everyone.
 
+use anyhow::{Context, ensure};
+use raftpool_adapter::Explorer;
 use raftpool_config::{forms, require};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::ConfigError;
+use super::{Config, ConfigError, environment};
 
 /// Maximum length of a name or URL in this section.
 const TEXT_BYTES_MAX: usize = 256;
@@ -26,11 +28,15 @@ pub struct PublicSection {
     /// another node's `api_url`.
     pub main_site_url: Option<String>,
     /// Host name or IP address at which miners reach this node. Defaults to the listen address,
-    /// unless that is a wildcard address.
+    /// unless that is a wildcard address. Give each node of a cluster its own, so that the site can
+    /// offer backups.
     #[serde(deserialize_with = "forms::host")]
     pub miner_host: Option<String>,
     /// URL for contacting the pool's operator.
     pub contact_url: Option<String>,
+    /// Whether to link to the network's public block explorer if no explorer URL is set. Enabled by
+    /// default.
+    pub default_explorer: Option<bool>,
     /// Block explorer URL for a block. `{hash}` is replaced with the block hash.
     pub explorer_block_url: Option<String>,
     /// Block explorer URL for a transaction. `{hash}` is replaced with the transaction hash.
@@ -54,7 +60,23 @@ impl PublicSection {
             main_site_url: self.main_site_url.or(node.main_site_url),
             miner_host: self.miner_host.or(node.miner_host),
             contact_url: self.contact_url.or(node.contact_url),
+            default_explorer: self.default_explorer.or(node.default_explorer),
             ..self
+        }
+    }
+
+    /// Links to `explorer`, unless the operator has declined it or chosen another one.
+    pub(super) fn default_to(&mut self, explorer: Explorer) {
+        let mut urls = [
+            (&mut self.explorer_block_url, Some(explorer.block_path)),
+            (&mut self.explorer_transaction_url, Some(explorer.transaction_path)),
+            (&mut self.explorer_address_url, explorer.address_path),
+        ];
+        if self.default_explorer == Some(false) || urls.iter().any(|(url, _)| url.is_some()) {
+            return;
+        }
+        for (url, path) in &mut urls {
+            **url = path.map(|path| format!("{}{path}", explorer.origin));
         }
     }
 
@@ -95,6 +117,25 @@ impl PublicSection {
             )?;
         }
         Ok(())
+    }
+}
+
+impl Config {
+    /// Adds `public.miner_host` to `text`, a version of this file that lacks it, and keeps the
+    /// comments. Fails if the file writes the section in a form that cannot be extended.
+    pub fn text_with_miner_host(&self, text: &str, host: &str) -> anyhow::Result<String> {
+        let key = format!("miner_host = {}\n", toml::Value::from(host));
+        let mut lines = Vec::from_iter(text.split_inclusive('\n'));
+        let is_header = |line: &&str| line.split('#').next().map(str::trim) == Some("[public]");
+        match lines.iter().position(is_header) {
+            Some(header) => lines.insert(header + 1, &key),
+            None => lines.extend(["\n[public]\n", key.as_str()]),
+        }
+        let text = lines.concat();
+        let advice = || format!("cannot add public.miner_host: set it in {}", self.file.display());
+        let edited = Self::parse_without_secrets(&self.file, &text, environment()?);
+        ensure!(edited.with_context(advice)?.raw.public.miner_host.is_some(), advice());
+        Ok(text)
     }
 }
 

@@ -29,7 +29,7 @@ const COINS: &str = "
 The top-level sections configure the default coin, `pool.coin`, with the defaults and the `[options]` that are listed for it below.
 Each other coin has the sections `pool`, `daemon`, `wallet`, `stratum`, `payout`, `settings`, `price` and `public` below `[coins.NAME]`, with the same keys; `pool` and `daemon` are required.
 Amounts are in the coin's own atomic unit, and some defaults depend on the coin.
-A coin inherits nothing from the top-level sections, except `pool_name`, `miner_host` and `contact_url` from `[public]`.
+A coin inherits nothing from the top-level sections, except `pool_name`, `miner_host`, `contact_url` and `default_explorer` from `[public]`.
 `public.node_name`, `public.region`, `public.api_url`, `settings.registration` and `settings.operator_second_factor` exist only at the top level.
 ";
 

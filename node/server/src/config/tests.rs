@@ -9,6 +9,7 @@ mod gateways;
 mod location;
 mod monero;
 mod price;
+mod public;
 mod test_modes;
 
 use std::path::Path;

@@ -24,12 +24,12 @@ use anyhow::{Context, ensure};
 use raftpool_adapter::clock::ChainClock;
 use raftpool_adapter::config::ChainConfig;
 use raftpool_adapter::finding::Finding;
-use raftpool_adapter::{Chain, ChainConstants, ChainDeps, CoinKind};
+use raftpool_adapter::{Chain, ChainConstants, ChainDeps, CoinKind, Explorer};
 use raftpool_coin_traits::Addresses;
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::Coin;
-use raftpool_monero_chain::{MoneroAddresses, TARGET_BLOCK_TIME};
+use raftpool_monero_chain::{MoneroAddresses, Network, TARGET_BLOCK_TIME};
 use raftpool_monero_payout::{BLOCK_STABILITY_BLOCKS, PAYEES_PER_TRANSACTION};
 use raftpool_monero_randomx::Launcher;
 use schemars::schema_for;
@@ -68,8 +68,27 @@ impl CoinKind for Monero {
         Some(schema_for!(Options).to_value())
     }
 
-    fn local_daemon_url(&self) -> &'static str {
-        "http://127.0.0.1:18081"
+    fn local_daemon_url(&self, network: &str) -> &'static str {
+        match parse_network(network) {
+            Ok(Network::Testnet) => "http://127.0.0.1:28081",
+            Ok(Network::Stagenet) => "http://127.0.0.1:38081",
+            Ok(Network::Mainnet | Network::Regtest) | Err(_) => "http://127.0.0.1:18081",
+        }
+    }
+
+    fn explorer(&self, network: &str) -> Option<Explorer> {
+        let origin = match parse_network(network).ok()? {
+            Network::Mainnet => "https://xmrchain.net",
+            Network::Testnet => "https://testnet.xmrchain.net",
+            Network::Stagenet => "https://stagenet.xmrchain.net",
+            Network::Regtest => return None,
+        };
+        Some(Explorer {
+            origin,
+            block_path: "/block/{hash}",
+            transaction_path: "/tx/{hash}",
+            address_path: None,
+        })
     }
 
     fn network(&self, name: &str) -> Result<String, String> {

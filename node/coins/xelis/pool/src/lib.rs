@@ -26,7 +26,7 @@ use anyhow::Context;
 use raftpool_adapter::clock::ChainClock;
 use raftpool_adapter::config::ChainConfig;
 use raftpool_adapter::finding::Finding;
-use raftpool_adapter::{Chain, ChainConstants, ChainDeps, CoinKind, Recipient};
+use raftpool_adapter::{Chain, ChainConstants, ChainDeps, CoinKind, Explorer, Recipient};
 use raftpool_coin_traits::Addresses;
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
@@ -65,8 +65,23 @@ impl CoinKind for Xelis {
         self.defaults
     }
 
-    fn local_daemon_url(&self) -> &'static str {
+    fn local_daemon_url(&self, _: &str) -> &'static str {
+        // The daemon has the same default on every network.
         "http://127.0.0.1:8080"
+    }
+
+    fn explorer(&self, network: &str) -> Option<Explorer> {
+        let origin = match parse_network(network).ok()? {
+            Network::Mainnet => "https://explorer.xelis.io",
+            Network::Testnet => "https://testnet-explorer.xelis.io",
+            Network::Stagenet | Network::Devnet => return None,
+        };
+        Some(Explorer {
+            origin,
+            block_path: "/block/{hash}",
+            transaction_path: "/tx/{hash}",
+            address_path: Some("/account/{address}"),
+        })
     }
 
     fn network(&self, name: &str) -> Result<String, String> {
