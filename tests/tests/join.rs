@@ -19,6 +19,7 @@ use serde_json::Value;
 /// A stalled process must not cause an election. Joining nodes inherit the value.
 const PATIENT: [(&str, &str); 1] = [("RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS", "1000")];
 
+const MINER_HOST: &str = "--miner-host=one.pool.example";
 const LIST: &[&str] = &["cluster", "invitation", "list"];
 const CANCEL: &[&str] = &["cluster", "invitation", "cancel"];
 
@@ -26,7 +27,7 @@ const CANCEL: &[&str] = &["cluster", "invitation", "cancel"];
 async fn start_cluster(address: &str) -> Result<(Pool, Vec<String>)> {
     let pool = Pool::start(PoolOptions::default()).await?;
     ensure_contains(&pool.node.cli_error(&["cluster", "invite"], &[])?, "add `--address")?;
-    let invitations = invite(&pool.node, &["--address", address, "--count", "2"])?;
+    let invitations = invite(&pool.node, &["--address", address, "--count", "2", MINER_HOST])?;
     ensure!(pool.node.stop().await);
     pool.node.start(&PATIENT).await?;
     Ok((pool, invitations))
@@ -50,15 +51,19 @@ fn address() -> Result<String> {
     Ok(free_address().to_string())
 }
 
-/// Returns each member's ID, and whether it is a voter.
-async fn members(node: &NodeProcess) -> Result<Vec<(u64, bool)>> {
+fn cluster_status(node: &NodeProcess) -> Result<Value> {
     let output = raftpool_tests::command::run(&[
         Path::new("cluster"),
         Path::new("status"),
         &node.config_file(),
         Path::new("--output=json"),
     ])?;
-    let status: Value = serde_json::from_slice(&output.stdout)?;
+    Ok(serde_json::from_slice(&output.stdout)?)
+}
+
+/// Returns each member's ID, and whether it is a voter.
+async fn members(node: &NodeProcess) -> Result<Vec<(u64, bool)>> {
+    let status = cluster_status(node)?;
     let member = |node: &Value| Some((node["id"].as_u64()?, node["is_voter"].as_bool()?));
     Ok(status["nodes"].as_array().context("nodes")?.iter().filter_map(member).collect())
 }
@@ -89,12 +94,21 @@ async fn nodes_join_in_any_order_and_a_dead_one_is_replaced_at_its_address() -> 
     let (second, third) = (new_host(&pool, "second")?, new_host(&pool, "third")?);
     let second_address = address()?;
     ensure_contains(&join(&second, &invitations[0], &second_address)?, "for node 2")?;
-    ensure_contains(&join(&third, &invitations[1], &address()?)?, "for node 3")?;
+    let named =
+        [invitations[1].as_str(), "--address", &address()?, "--miner-host=3.example", "--no-start"];
+    ensure_contains(&third.run_cli(&["cluster", "join"], &named)?, "for node 3")?;
     third.start(&[]).await?;
     third.wait_for_probe("/readyz?for=stratum", 200).await?;
     wait_for_members(&pool.node, &[(1, true), (2, false), (3, false)]).await?;
     second.start(&[]).await?;
     wait_for_members(&pool.node, &[(1, true), (2, true), (3, true)]).await?;
+    wait::until_ok("miners are offered each node's own name", || async {
+        let status = cluster_status(&pool.node)?;
+        let hosts = [0, 1, 2].map(|node| &status["nodes"][node]["public"]["endpoints"][0]["host"]);
+        ensure!(hosts == ["one.pool.example", "127.0.0.1", "3.example"], "{status}");
+        Ok(())
+    })
+    .await?;
 
     let fourth = new_host(&pool, "fourth")?;
     ensure_contains(&third.cli_error(&["cluster", "invite"], &["--replace=9"])?, "not a voter")?;

@@ -97,9 +97,9 @@ export function passwordOf({ difficulty, scheme, referral }: Login): string {
   return options.filter(Boolean).join(",") || "x";
 }
 
-/** Host and port, with the brackets an IPv6 address needs. */
+/** Host and port, with the brackets an IPv6 address needs. A URL's host already has them. */
 export function hostPort({ host, port }: Endpoint): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return host.includes(":") && host[0] !== "[" ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /**

@@ -8,20 +8,20 @@ import { Tag } from "@/ui/badge";
 import { CopyButton } from "@/ui/copy";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { TableHead } from "@/ui/table-head";
+import { distinctNodes } from "./nodes";
 
 /** Every port of every node, with its initial settings. */
 export function EndpointsPanel({ query }: { query: UseQueryResult<Connect> }) {
   const { columns } = start.endpoints;
+  const nodes = distinctNodes(query.data?.nodes ?? [], location.hostname);
   return (
     <Panel
       title={start.endpoints.title}
-      note={
-        query.data?.nodes.length === 1 ? start.endpoints.introSingleNode : start.endpoints.intro
-      }
+      note={nodes.length > 1 ? start.endpoints.intro : start.endpoints.introSingleNode}
       flush
     >
       <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
-        {({ nodes }) => {
+        {() => {
           const rows = nodes.flatMap((node) =>
             endpointsOf(node, location.hostname).map((endpoint) => ({ node, endpoint })),
           );

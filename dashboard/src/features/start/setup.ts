@@ -12,6 +12,7 @@ import { start } from "@/lib/messages";
 import { type Device, endpointFor, endpointsOf, isWorkerName, type Login } from "@/lib/programs";
 import { providerNames } from "@/lib/sale";
 import { trimmed, typedWhole } from "@/lib/typed";
+import { distinctNodes } from "./nodes";
 
 const DIFFICULTY = /^[1-9]\d{0,11}$/;
 const WORKER = "rig1";
@@ -47,7 +48,7 @@ export function useSetup(address: string) {
   const check = checkAddress(fields.address, prefix);
   const foreign = useForeignAddress(fields.address, useCoins());
   const miners = useCoinPart("miners");
-  const nodes = connect.data?.nodes ?? [];
+  const nodes = distinctNodes(connect.data?.nodes ?? [], location.hostname);
   const endpoints = nodes.flatMap((node) => endpointsOf(node, location.hostname));
   const served = miners?.programs.filter((program) => endpointFor(program, endpoints)) ?? [];
   const runningOn = (wanted: Device) =>

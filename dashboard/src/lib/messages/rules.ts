@@ -52,7 +52,7 @@ export const rules = {
   proof:
     "Yes. Open any block on the Blocks page: your browser recomputes your reward from the published weights and says whether it matches. This also works if your address is hidden. Your miner page has an itemised statement, and the API has the full journal.",
   nodeDies:
-    "Your miner reconnects to another node within seconds. It keeps its difficulty and reputation, and is not penalised. Configure your miner with the addresses of two nodes. This site gets its data from another node automatically. If you cannot reload it, open it on another node.",
+    "Your miner reconnects to another node within seconds. It keeps its difficulty and reputation, and is not penalised. If the pool lists the addresses of several nodes, configure your miner with two. This site gets its data from another node automatically. If you cannot reload it, open it on another node.",
   lostShare:
     "No. The pool accepts a share only after a majority of the nodes has written it to disk. An accepted share is credited even if a node fails afterwards.",
   singleNode: {

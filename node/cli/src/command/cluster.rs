@@ -6,6 +6,7 @@ mod invitation;
 mod invite;
 mod join;
 mod members;
+mod miner_host;
 mod status;
 
 use std::process::ExitCode;

@@ -44,7 +44,7 @@ pub(super) const CONFIG_CHECK: &str = r"Examples:
 pub(super) const CLUSTER_INVITE: &str = r"Examples:
   # Expand a standalone node to three nodes
   raftpool cluster invite raftpool.toml --count 2 \
-    --address node-1.pool.example:5078
+    --address node-1.pool.example:5078 --miner-host node-1.pool.example
 
   # Invite a replacement for node 3
   raftpool cluster invite raftpool.toml --replace 3
@@ -54,11 +54,12 @@ pub(super) const CLUSTER_INVITE: &str = r"Examples:
 
 pub(super) const CLUSTER_JOIN: &str = r"Examples:
   # Join, and run the node as a systemd service
-  raftpool cluster join /etc/raftpool/raftpool.toml INVITATION
+  raftpool cluster join /etc/raftpool/raftpool.toml INVITATION \
+    --miner-host node-2.pool.example
 
   # Join under a host name, and run the node in this terminal
   raftpool cluster join raftpool.toml INVITATION \
-    --address node-2.pool.example:5078";
+    --address node-2.pool.example:5078 --miner-host node-2.pool.example";
 
 pub(super) const CLUSTER_INIT: &str = r"Examples:
   # Bootstrap the cluster; run this on the first node only

@@ -96,6 +96,7 @@ fn cluster_findings(status: &ClusterStatus) -> Vec<Finding> {
     }
     findings.extend(latency_finding(status));
     findings.extend(key_finding(status));
+    findings.extend(public_name_finding(status));
     findings
 }
 
@@ -140,6 +141,14 @@ fn key_finding(status: &ClusterStatus) -> Option<Finding> {
     let fault = own.fault(AlarmKind::AccountsKey)?;
     let advice = "see `raftpool help AccountsKeyMismatch`";
     Some(Finding::problem("accounts", fault.detail.clone(), advice))
+}
+
+fn public_name_finding(status: &ClusterStatus) -> Option<Finding> {
+    let problems = status.public_name_problems();
+    let advice = "set `miner_host` in [public] to each node's own name and restart it, so that the \
+                  site can offer it to miners as a backup";
+    (!problems.is_empty())
+        .then(|| Finding::warning("public.miner_host", problems.join("; "), advice))
 }
 
 /// Reports round-trip times to the other nodes, which limit how quickly a leader failure can be

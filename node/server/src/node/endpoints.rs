@@ -8,8 +8,8 @@ use raftpool_stratum::{Encryption, Listener};
 
 use crate::config::{CoinConfig, ConfigError, mining_listeners};
 
-/// Returns an endpoint for each mining listener, in configuration order. Fails if a listener names
-/// an unknown scheme.
+/// Returns the distinct endpoints of the mining listeners, in configuration order. Fails if a
+/// listener names an unknown scheme.
 pub(super) fn advertised(
     config: &CoinConfig,
     addresses: &[SocketAddr],
@@ -30,7 +30,14 @@ pub(super) fn advertised(
         starting_difficulty: listener.starting_difficulty.unwrap_or(starting_difficulty),
         default_scheme: listener.default_scheme.map_or("", scheme_name).into(),
     };
-    Ok(listeners.zip(addresses).map(endpoint).collect())
+    let mut endpoints = Vec::new();
+    for endpoint in listeners.zip(addresses).map(endpoint) {
+        // Listeners on several interfaces can share a port, and then have the same public address.
+        if !endpoints.contains(&endpoint) {
+            endpoints.push(endpoint);
+        }
+    }
+    Ok(endpoints)
 }
 
 /// Returns the configured host, or else the listen address. A wildcard address cannot be connected

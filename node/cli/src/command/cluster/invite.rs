@@ -17,6 +17,8 @@ use raftpool_server::service;
 use raftpool_server::system::now_ms;
 use raftpool_store::stored_identity;
 
+use super::miner_host;
+
 /// Which invitations to create.
 #[derive(Debug, Args)]
 pub(crate) struct InviteArgs {
@@ -25,6 +27,10 @@ pub(crate) struct InviteArgs {
     /// Address at which other nodes reach this node; required if it is standalone
     #[arg(long, value_name = "HOST:PORT", value_parser = crate::arguments::peer_address)]
     address: Option<String>,
+    /// Host name or IP address at which miners reach this node, if it is standalone; the site
+    /// publishes it
+    #[arg(long, value_name = "HOST", value_parser = miner_host::parse)]
+    miner_host: Option<String>,
     /// Number of invitations, one for each new node
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=8))]
     count: u8,
@@ -53,7 +59,7 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
     ensure!(is_service || !args.restart, "cannot use --restart: the node is not a systemd service");
     let address = own_address(&config, args.address.as_deref())?;
     let new_text = config.raw.cluster.is_none().then(|| config.text_with_cluster(&address));
-    let new_text = new_text.transpose()?;
+    let new_text = miner_host::add_to(new_text.transpose()?, &config, args.miner_host.as_deref())?;
     let existing = config.raw.cluster.as_ref().map(|cluster| load_authority(&config, cluster));
     let existing = existing.transpose()?;
 
@@ -66,6 +72,7 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
         raftpool_server::files::write(&args.config, text.as_bytes())
             .with_context(|| format!("cannot write {}", args.config.display()))?;
         eprintln!("created the cluster's CA, and added [cluster] to {}", args.config.display());
+        miner_host::warn_if_unreachable(&config, args.miner_host.as_deref());
     }
     let inviter = Inviter {
         address,
@@ -77,7 +84,7 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
     }
     eprintln!(
         "Each invitation admits one node within {}. Keep it secret, and run this on the new host:\n  \
-         raftpool cluster join CONFIG INVITATION",
+         raftpool cluster join CONFIG INVITATION --miner-host ITS_PUBLIC_NAME",
         humantime::format_duration(Duration::from_millis(args.expires_in))
     );
     match (new_text, args.restart, is_service) {

@@ -23,6 +23,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::time::{Instant, sleep};
 
+use super::miner_host;
 use crate::arguments::peer_address;
 use crate::command::{TestHooksLoader, run};
 use crate::doctor::examine_chain;
@@ -49,6 +50,10 @@ pub(crate) struct JoinArgs {
     /// Local address to listen on for other nodes, if NAT forwards --address to another port
     #[arg(long, value_name = "IP:PORT")]
     listen: Option<SocketAddr>,
+    /// Host name or IP address at which miners reach this node; the site publishes it, and offers the
+    /// node as a backup
+    #[arg(long, value_name = "HOST", value_parser = miner_host::parse, conflicts_with = "keep_config")]
+    miner_host: Option<String>,
     /// URL of this host's daemon, if it differs from the inviting node's; repeat for several
     #[arg(long, value_name = "URL", value_parser = url)]
     daemon: Vec<String>,
@@ -201,6 +206,7 @@ async fn enroll(args: &JoinArgs, invitation: &Invitation) -> anyhow::Result<Conf
     })?;
     let created = if args.keep_config { &certificates } else { &args.config };
     println!("created {} for node {node_id} at {address}", created.display());
+    miner_host::warn_if_unreachable(&config, None);
     Ok(config)
 }
 
@@ -231,6 +237,9 @@ fn apply_options(
         host.set("cluster", "listen", listen.to_string());
     }
     host.set_address(&address);
+    if let Some(name) = &args.miner_host {
+        host.set("public", "miner_host", name.as_str());
+    }
     if !args.daemon.is_empty() {
         host.set("daemon", "urls", args.daemon.clone());
     }

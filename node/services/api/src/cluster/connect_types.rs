@@ -34,7 +34,8 @@ pub struct ConnectNode {
     pub api_url: Option<String>,
     /// Whether the node is currently serving miners.
     pub serving: bool,
-    /// The node's mining endpoints; empty if it does not respond.
+    /// The node's mining endpoints; empty if it does not respond. An address that several nodes
+    /// share is listed for only one of them.
     pub endpoints: Vec<Endpoint>,
 }
 
@@ -55,7 +56,9 @@ pub struct Links {
 }
 
 impl Connect {
-    pub(crate) fn new(about: &PoolMetadata, status: ClusterStatus) -> Self {
+    /// Describes the nodes of `status` to the public.
+    pub fn new(about: &PoolMetadata, mut status: ClusterStatus) -> Self {
+        status.remove_repeated_endpoints();
         let node = |node: super::types::ClusterNode| {
             let public = node.public.unwrap_or_default();
             ConnectNode {
