@@ -21,9 +21,10 @@ export function useLinks(): Links {
   const { data } = useQuery(connectQuery);
   const fill = (template: string | null | undefined) => (hash: string) =>
     webUrl(template)?.replace("{hash}", hash) ?? null;
+  const contact = data?.links.contact_url;
   return {
     prefix: data?.address_prefix || undefined,
-    contact: webUrl(data?.links.contact_url),
+    contact: contact?.startsWith("mailto:") ? contact : webUrl(contact),
     mainSite: webUrl(data?.links.main_site_url)?.replace(/\/$/, "") ?? null,
     block: fill(data?.links.explorer_block_url),
     transaction: fill(data?.links.explorer_transaction_url),

@@ -18,6 +18,8 @@ export function renderPanel(
   const operator = {
     ...recorded("/admin/v1/operator"),
     has_second_factor: true,
+    blocked_by_second_factor: [],
+    has_contact: true,
     ...options.operator,
   };
   const view = renderPage(

@@ -344,7 +344,9 @@ async fn start_panel(
     };
     let embedded = crate::embedded::get();
     let runbooks = embedded.runbooks.iter().map(|page| (page.topic, page.text)).collect();
-    let deps = PanelDeps { admin, site: embedded.dashboard.clone(), runbooks, tls };
+    let has_contact_url = config.raw.public.contact_url.is_some();
+    let deps =
+        PanelDeps { admin, site: embedded.dashboard.clone(), runbooks, has_contact_url, tls };
     let started = PanelServer::start(section.clone(), deps).await;
     Ok(Some(started.context("cannot start the admin panel")?))
 }

@@ -10,7 +10,7 @@ import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { ColourField, LinksField, LogoField } from "./branding-fields";
 import { Preview } from "./branding-preview";
-import { ChangeButton, useMay } from "./change";
+import { BlockedNotice, ChangeButton, useMay } from "./change";
 
 type TextName = "name" | "accent_colour" | "headline" | "announcement" | "terms";
 type Values = Record<TextName | "logo_url", string> & { links: Schemas["BrandLink"][] };
@@ -21,6 +21,7 @@ export function Branding() {
   return (
     <>
       <PageTitle title={messages.title} intro={messages.intro} />
+      <BlockedNotice path="/branding" />
       <Loaded query={query} skeleton={<RowsSkeleton rows={8} cells={1} />}>
         {(stored) => <Editor stored={stored} />}
       </Loaded>

@@ -24,6 +24,7 @@ import { Dialog } from "@/ui/dialog";
 import { TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { Code } from "./parts";
+import { SecondFactorNotice } from "./second-factor";
 
 const CONFIRMATION_MS = 5_000;
 
@@ -105,18 +106,30 @@ export function Changes({
 }
 
 export function ChangeButton<P extends ChangePath>(props: Props<P>) {
-  const { show } = useChangeControls();
+  const { operator, show } = useChangeControls();
   const { path, label, title = label, kind, wide = false } = props;
+  const isBlocked = useIsBlocked(path);
   if (!useMay(path)) return null;
+  const content = isBlocked ? (
+    <SecondFactorNotice operator={operator} />
+  ) : (
+    <ChangeForm {...props} />
+  );
   return (
     <Button
       kind={kind === "primary" ? kind : "plain"}
       disabled={props.disabled}
-      onClick={() => show({ title, wide, content: <ChangeForm {...props} /> })}
+      onClick={() => show({ title, wide, content })}
     >
       {label}
     </Button>
   );
+}
+
+/** Says that a change needs 2FA, if it does. A page that is itself the form shows this at its top. */
+export function BlockedNotice({ path }: { path: ChangePath }) {
+  const operator = useOperator();
+  return useIsBlocked(path) ? <SecondFactorNotice operator={operator} /> : null;
 }
 
 /** Opens a read-only dialog. */
@@ -143,6 +156,8 @@ export function ShowButton({
 
 export const useOperator = () => useChangeControls().operator;
 export const useMay = (path: ChangePath) => useOperator().may_post.includes(ADMIN + path);
+const useIsBlocked = (path: ChangePath) =>
+  useOperator().blocked_by_second_factor?.includes(ADMIN + path);
 
 function useChangeControls(): ChangeControls {
   const controls = useContext(ChangeControlsContext);

@@ -1,10 +1,11 @@
-import { act, screen, waitFor, within } from "@testing-library/react";
+import { act, fireEvent, screen, waitFor, within } from "@testing-library/react";
 import { expect, test } from "vitest";
+import { todo } from "@/lib/messages/panel-overview";
 import { SPAN } from "@/lib/time";
 import { renderPanel } from "@/testing/panel";
 import { recorded } from "@/testing/recorded";
 import { Overview } from "./overview";
-import { findingTasks } from "./tasks";
+import { findingTasks, setupTasks } from "./tasks";
 
 const GATEWAYS = recorded("/admin/v1/gateways");
 const QUIET = {
@@ -75,6 +76,37 @@ test("what awaits approval in any coin is listed once, with its amount and a lin
   };
   for (const [text, target] of Object.entries(tasks)) expect(await targetOf(text)).toBe(target);
   expect((await region("To do")).getAllByRole("listitem")).toHaveLength(5);
+});
+
+test("a new pool's missing steps each lead to where they are done", async () => {
+  const nodes = [
+    {
+      id: 1,
+      role: "leader",
+      vitals: { daemons: [], gauges: { certificates: [], backup_at_ms: 1 } },
+    },
+  ];
+  const public_name_problems = ["node 2 has no public name"];
+  const health = { findings: [], cluster: { nodes }, public_name_problems };
+  const operator = { has_contact: false };
+  renderPanel(<Overview />, { ...QUIET, "/admin/v1/health": health }, { operator });
+  expect(await targetOf(todo.contact)).toBe("/panel/branding");
+  const keys = { [todo.publicNames]: /miner_host =/, [todo.remoteBackups]: /\[backup\.remote\]/ };
+  for (const [title, key] of Object.entries(keys)) {
+    fireEvent.click((await task(title)).getByText("Show steps"));
+    await screen.findByText(key);
+  }
+});
+
+test.each([
+  [[{ backup_at_ms: 1 }, {}], ["remote backups"]],
+  [[{ backup_at_ms: 1 }, { backup_at_ms: 1, backup_copied_at_ms: 1 }], []],
+  [[{ backup_at_ms: 1, backup_copy_failures: 1 }], []],
+  [[{ backup_at_ms: 1 }, null], []],
+  [[{}], []],
+])("nodes whose backups are %j give the tasks %j", (all, keys) => {
+  const cluster = { nodes: all.map((gauges) => ({ vitals: gauges && { gauges } })) };
+  expect(setupTasks({ cluster } as never).map(({ key }) => key)).toEqual(keys);
 });
 
 test.each([

@@ -60,7 +60,7 @@ export function SectionLink({
   ...rest
 }: {
   section: string;
-  tab?: string;
+  tab?: string | undefined;
   coinName: string | null | undefined;
   className: string;
   children: ReactNode;

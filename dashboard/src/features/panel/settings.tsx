@@ -12,7 +12,7 @@ import { Dialog } from "@/ui/dialog";
 import { Problem, Warning } from "@/ui/form";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
-import { ChangeButton, useMay } from "./change";
+import { BlockedNotice, ChangeButton, useMay } from "./change";
 import { draftOf, isOn, type RulesDraft, rulesOf } from "./incentive-fields";
 import { Cost, IncentivesEditor } from "./incentives";
 import { SectionTabs } from "./section-tabs";
@@ -28,6 +28,7 @@ export function Settings() {
   return (
     <>
       <PageTitle title={messages.title} />
+      <BlockedNotice path="/settings" />
       <Loaded query={useRead("/settings")} skeleton={<RowsSkeleton rows={8} cells={1} />}>
         {({ settings }) =>
           settings ? <Editor inForce={settings} /> : <Empty title={messages.notSetUp} />

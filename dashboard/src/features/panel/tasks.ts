@@ -7,13 +7,20 @@ import { payouts } from "@/lib/messages/panel";
 import { todo as messages, nodes } from "@/lib/messages/panel-overview";
 import { formatMoney, PROVIDERS } from "@/lib/sale";
 import { type Moves, movedTotal } from "./moved";
+import { secondFactorAdvice } from "./second-factor";
 import { fixed } from "./units";
 
-export type Target = { section: string; tab?: string };
+export type Target = { section: string; tab?: string; label?: string };
+/** An edit of the configuration file, and the manual's topic about it. */
+export type Steps = { title: string; text: string; keys: string; topic: string };
 export type Task = {
   key: string;
   severity: Schemas["Severity"];
   title: string;
+  /** What to do, if the title does not say it, and a command for that. */
+  remedy?: string;
+  command?: string | undefined;
+  steps?: Steps;
   /** Technical text, which is folded away. */
   detail?: string;
   runbook?: string | null;
@@ -113,11 +120,41 @@ export function accountTasks({ items, next_after }: Read<"/users">): Task[] {
   return [{ key: "accounts", severity: "info", title, target }];
 }
 
-export function operatorTasks({ has_second_factor, site_url }: Read<"/operator">): Task[] {
-  if (has_second_factor) return [];
-  const texts = { title: messages.secondFactor, detail: messages.secondFactorText };
-  const target = site_url
-    ? { href: `${site_url}/account/settings`, label: messages.setUp }
-    : undefined;
-  return [{ key: "second factor", severity: "warning", ...texts, target }];
+export function operatorTasks(operator: Read<"/operator">): Task[] {
+  const tasks: Task[] = [];
+  const advice = secondFactorAdvice(operator);
+  if (advice) {
+    const { problem: title, link: target, ...rest } = advice;
+    tasks.push({ key: "second factor", severity: "warning", title, target, ...rest });
+  }
+  // A node of an earlier release does not say.
+  if (operator.has_contact === false) {
+    const target = { section: "branding", label: messages.addContact };
+    tasks.push({ key: "contact", severity: "info", title: messages.contact, target });
+  }
+  return tasks;
+}
+
+/** What the nodes' configuration files lack, although nothing has failed yet. */
+export function setupTasks({ cluster, public_name_problems = [] }: Read<"/health">): Task[] {
+  const tasks: Task[] = [];
+  if (public_name_problems.length > 0) {
+    tasks.push({
+      key: "public names",
+      severity: "info",
+      title: messages.publicNames,
+      detail: public_name_problems.join("; "),
+      steps: messages.publicNamesSteps,
+    });
+  }
+  // A missing backup and a failing copy are findings, and a silent node may be the one that copies.
+  const gauges = cluster.nodes.map((node) => node.vitals?.gauges);
+  const isUncopied = gauges.every(
+    (it) => it && !it.backup_copied_at_ms && !it.backup_copy_failures,
+  );
+  if (isUncopied && gauges.some((it) => it?.backup_at_ms)) {
+    const texts = { title: messages.remoteBackups, steps: messages.remoteBackupsSteps };
+    tasks.push({ key: "remote backups", severity: "info", ...texts });
+  }
+  return tasks;
 }

@@ -3,9 +3,10 @@
 import { useQueries } from "@tanstack/react-query";
 import { type Read, readQuery, useRead } from "@/api/panel";
 import type { Coin } from "@/lib/coin";
-import { todo as messages } from "@/lib/messages/panel-overview";
+import { todo as messages, secondFactor } from "@/lib/messages/panel-overview";
 import { State, Tag } from "@/ui/badge";
 import { buttonClass } from "@/ui/button";
+import { CopyButton, CopyLine } from "@/ui/copy";
 import { Disclosure } from "@/ui/disclosure";
 import { Panel } from "@/ui/panel";
 import { ShowButton, useOperator } from "./change";
@@ -17,6 +18,8 @@ import {
   operatorTasks,
   paymentTasks,
   payoutTasks,
+  type Steps,
+  setupTasks,
   type Task,
 } from "./tasks";
 
@@ -47,6 +50,7 @@ export function Todo({ coins }: { coins: readonly Coin[] }) {
     ...(health.data ? findingTasks(health.data) : []),
     ...(accounts.data ? accountTasks(accounts.data) : []),
     ...operatorTasks(operator),
+    ...(health.data ? setupTasks(health.data) : []),
   ];
   const sorted = Object.keys(TONES).flatMap((is) => tasks.filter((task) => task.severity === is));
   return (
@@ -80,7 +84,7 @@ export function Todo({ coins }: { coins: readonly Coin[] }) {
 }
 
 function Row({ task, of }: { task: Task; of: Coin | undefined }) {
-  const { severity, title, detail, runbook, coinName, target } = task;
+  const { severity, title, remedy, command, steps, detail, runbook, coinName, target } = task;
   return (
     <li className="flex flex-wrap items-start gap-x-3 px-5 py-1.5 max-sm:px-4">
       <State tone={TONES[severity]} className="min-h-10">
@@ -90,6 +94,12 @@ function Row({ task, of }: { task: Task; of: Coin | undefined }) {
         <p className="py-2 first-letter:uppercase">
           {inline(title)} {of && <Tag>{of.display_name}</Tag>}
         </p>
+        {remedy && <p className="-mt-1.5 basis-full pb-2 text-sm text-muted">{remedy}</p>}
+        {command && (
+          <div className="min-w-0 basis-full pb-2">
+            <CopyLine text={command} label={secondFactor.copy} wrap />
+          </div>
+        )}
         {detail && (
           <Disclosure title={messages.details} className="open:basis-full open:pb-2">
             <p className="text-sm text-muted [overflow-wrap:anywhere]">{inline(detail)}</p>
@@ -102,6 +112,11 @@ function Row({ task, of }: { task: Task; of: Coin | undefined }) {
             <Runbook name={runbook} />
           </ShowButton>
         )}
+        {steps && (
+          <ShowButton label={messages.showSteps} title={steps.title}>
+            <ConfigurationSteps {...steps} />
+          </ShowButton>
+        )}
         {target &&
           ("href" in target ? (
             <a href={target.href} className={buttonClass()}>
@@ -109,14 +124,33 @@ function Row({ task, of }: { task: Task; of: Coin | undefined }) {
             </a>
           ) : (
             <SectionLink
-              {...target}
+              section={target.section}
+              tab={target.tab}
               coinName={coinName}
               className={buttonClass(severity === "info" ? "plain" : "primary")}
             >
-              {messages.review}
+              {target.label ?? messages.review}
             </SectionLink>
           ))}
       </div>
     </li>
+  );
+}
+
+function ConfigurationSteps({ text, keys, topic }: Steps) {
+  return (
+    <div className="flex flex-col gap-3">
+      <p>{inline(text)}</p>
+      <div className="flex items-start gap-2 rounded-lg border border-line bg-raised p-1.5 pl-3">
+        <pre
+          translate="no"
+          className="min-w-0 flex-1 whitespace-pre-wrap py-1 font-mono text-[0.84rem] [overflow-wrap:anywhere]"
+        >
+          {keys}
+        </pre>
+        <CopyButton text={keys} label={messages.copyKeys} />
+      </div>
+      <p className="text-sm text-muted">{inline(messages.manual(topic))}</p>
+    </div>
   );
 }

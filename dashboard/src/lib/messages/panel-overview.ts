@@ -43,10 +43,32 @@ export const todo = {
       : `${hasMore ? "At least " : ""}${number} accounts need approval.`,
   offline: (id: number, isMining: boolean) =>
     `Node ${id} is offline.${isMining ? " Mining continues." : ""}`,
-  secondFactor: "Your account is protected only by a password.",
-  secondFactorText:
-    "Set up two-factor authentication (2FA) in your account’s settings on the public site. Where 2FA is required, a first method counts after 48 hours, or once “raftpool account role” confirms it.",
-  setUp: "Set up 2FA",
+  showSteps: "Show steps",
+  contact: "Miners cannot contact you. Add your email address or chat as a footer link.",
+  addContact: "Add link",
+  publicNames: "Miners lack a backup address. Give each node its own public name.",
+  publicNamesSteps: {
+    title: "Public names",
+    text: "On each node, set the name or IP address at which miners reach it, and restart the node.",
+    keys: '[public]\nminer_host = "node-1.pool.example"',
+    topic: "clusters",
+  },
+  remoteBackups: "No backup has been copied off the pool’s hosts. Add a remote location.",
+  remoteBackupsSteps: {
+    title: "Remote backups",
+    text: "On each node, name an S3-compatible bucket and the file with its secret key, and restart the node. `raftpool doctor` tests the bucket.",
+    keys: [
+      "[backup.remote]",
+      'url = "https://s3.eu-central-1.amazonaws.com"',
+      'region = "eu-central-1"',
+      'bucket = "raftpool-backups"',
+      'key_id = "ACCESS_KEY_ID"',
+      'secret_key_file = "/etc/raftpool/secrets/backup-secret-key"',
+    ].join("\n"),
+    topic: "backups",
+  },
+  copyKeys: "Copy configuration",
+  manual: (topic: string) => `For details, run \`raftpool help ${topic}\`.`,
   /** By runbook, for findings whose own summary is technical. */
   findings: {
     DaemonUnhealthy: "A daemon is not in use.",
@@ -63,6 +85,20 @@ export const todo = {
     WalletBelowLiabilities: "The wallet holds less than the pool owes.",
     LedgerMismatch: "The ledger differs from the chain or the wallet.",
   } as Record<string, string>,
+};
+
+export const secondFactor = {
+  optional: "Your account is protected only by a password.",
+  required: "Changes need two-factor authentication (2FA), which your account lacks.",
+  where: "Log in to the public site with the same password, and add it under Account > Settings.",
+  delay:
+    "If your account is more than an hour old, changes then wait 48 hours, unless a command on a node ends the wait.",
+  setUp: "Set up 2FA",
+  waiting: (time: string) => `Your 2FA is new, so you can make changes only from ${time}.`,
+  endWait: "If you added it yourself, end the wait with this command on a node:",
+  command: (name: string, role: string) =>
+    `raftpool account role CONFIG ${name} ${role} --reason "2FA verified"`,
+  copy: "Copy command",
 };
 
 export const nodes = {

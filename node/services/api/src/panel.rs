@@ -66,6 +66,8 @@ pub struct PanelDeps<'a> {
     pub site: Vec<SiteFile>,
     /// The runbooks that findings link to.
     pub runbooks: Runbooks,
+    /// Whether `public.contact_url` is set.
+    pub has_contact_url: bool,
     /// TLS settings, or `None` for plain HTTP.
     pub tls: Option<ApiTls>,
 }
@@ -130,10 +132,11 @@ fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, Pa
     let guard = Arc::new(Guard::new(config, Arc::clone(&default.control))?);
     let site = Arc::new(Site::new(deps.site.clone(), &default.coins.default));
     let runbooks = Arc::new(deps.runbooks.clone());
+    let contact = routes::HasContactUrl(deps.has_contact_url);
     let routers = admins.iter().cloned().map(|mut admin| {
         admin.reader = reader.for_cluster(&admin.cluster);
         let (id, service) = (admin.coin_id, service.for_coin(&admin.cluster, &admin.issuer));
-        let mut router = routes::router(admin, Arc::clone(&site), Arc::clone(&runbooks));
+        let mut router = routes::router(admin, Arc::clone(&site), Arc::clone(&runbooks), contact);
         if let Some(tls) = &deps.tls {
             router = https::with_https_policy(router, tls, &config.proxied_from);
         }

@@ -34,11 +34,21 @@ use crate::site::{self, Site};
 /// Path prefix of the panel's pages.
 const PAGES: &str = "/panel";
 
+/// Whether the node's configuration has `public.contact_url`.
+#[derive(Clone, Copy)]
+pub(crate) struct HasContactUrl(pub(super) bool);
+
 /// Returns the routes for the admin API, login and the pages.
-pub(super) fn router(admin: Admin, site: Arc<Site>, runbooks: Arc<Runbooks>) -> Router {
+pub(super) fn router(
+    admin: Admin,
+    site: Arc<Site>,
+    runbooks: Arc<Runbooks>,
+    contact: HasContactUrl,
+) -> Router {
     endpoint::router(ENDPOINTS.iter())
         .route_layer(middleware::from_fn(permissions::authorize))
         .route_layer(Extension(runbooks))
+        .route_layer(Extension(contact))
         .merge(crate::endpoints::login_router())
         .merge(accounts::invitee::router::<Admin>())
         .fallback(move |method, OriginalUri(uri): OriginalUri, headers| {
@@ -52,25 +62,39 @@ pub(super) fn router(admin: Admin, site: Arc<Site>, runbooks: Arc<Runbooks>) -> 
 pub(crate) async fn operator(
     State(admin): State<Admin>,
     Extension(caller): Extension<Arc<Caller>>,
+    Extension(HasContactUrl(has_contact_url)): Extension<HasContactUrl>,
 ) -> Result<Json<Operator>, Problem> {
     let role = caller.record.role();
-    let has_price = admin.reader.read(None, |view| view.is_price_set_in_panel());
-    let has_price = has_price.await?.value;
+    let read = admin.reader.read(None, |view| {
+        let needs_factor =
+            view.operators_need_second_factor(&view.settings()?.unwrap_or_default())?;
+        let branding = view.in_coin(CoinId::DEFAULT, |view| view.branding())?;
+        Ok((view.is_price_set_in_panel()?, needs_factor, !branding.links.is_empty()))
+    });
+    let (has_price, needs_factor, has_links) = read.await?.value;
     let mut allowed: Vec<_> = permissions::permissions()
         .filter(|(_, permission)| permission.effect != Effect::Read && permission.role <= role)
         .filter(|(path, _)| has_price || *path != paths::CHANGE_PRICE.path())
         .collect();
     allowed.sort_by_key(|(_, permission)| permission.role);
+    let (has_factor, now_ms) = (has_second_factor(&caller.record), admin.now_ms());
+    let counts_from_ms = caller.record.factor_counts_from_ms;
+    let is_blocked = needs_factor && (!has_factor || now_ms < counts_from_ms);
+    let blocked = allowed.iter().filter(|(_, it)| is_blocked && it.effect == Effect::Change);
+    let blocked = Vec::from_iter(blocked.map(|(path, _)| (*path).to_owned()));
     let accounts = admin.accounts.as_ref();
     Ok(Json(Operator {
         name: caller.name.clone(),
         role: role.into(),
-        has_second_factor: has_second_factor(&caller.record),
+        has_second_factor: has_factor,
+        second_factor_counts_from_ms: (has_factor && !blocked.is_empty()).then_some(counts_from_ms),
+        blocked_by_second_factor: blocked,
+        has_contact: has_contact_url || has_links,
         may_post: allowed.into_iter().map(|(path, _)| path.to_owned()).collect(),
         setting_fields: crate::settings::types::fields(&admin.coins.get(admin.coin_id)?.params),
         whole_currencies: WHOLE_CURRENCIES.to_vec(),
         site_url: accounts.and_then(|it| it.site_url()).map(str::to_owned),
-        now_ms: admin.now_ms(),
+        now_ms,
     }))
 }
 
@@ -87,7 +111,8 @@ pub(crate) async fn health(
     };
     let cluster = admin.status_of_all_coins(amend).await;
     let findings = cluster.findings.clone();
-    Ok(pauses.map(|_| PoolHealth { findings, cluster }))
+    let public_name_problems = cluster.public_name_problems();
+    Ok(pauses.map(|_| PoolHealth { findings, cluster, public_name_problems }))
 }
 
 /// Returns the pause reason of each coin whose payouts are paused.

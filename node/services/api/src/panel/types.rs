@@ -30,6 +30,12 @@ pub struct Operator {
     /// The endpoints to which the role may send POST requests. The price's is omitted while the
     /// price can be changed only on the command line.
     pub may_post: Vec<String>,
+    /// The endpoints of `may_post` that reject this operator until their 2FA is set up and counts.
+    pub blocked_by_second_factor: Vec<String>,
+    /// When the operator's first 2FA method starts to count; null unless changes wait for that.
+    pub second_factor_counts_from_ms: Option<u64>,
+    /// Whether miners can contact the pool: it has `public.contact_url` or a footer link.
+    pub has_contact: bool,
     /// Form fields for the settings that this node supports.
     pub setting_fields: Vec<SettingField>,
     /// The currencies whose amounts have no decimals; all others have two.
@@ -62,6 +68,9 @@ pub struct PoolHealth {
     pub findings: Vec<HealthFinding>,
     /// Status of the cluster and its nodes.
     pub cluster: ClusterStatus,
+    /// Describes each node whose public name is missing or repeated.
+    #[serde(default)]
+    pub public_name_problems: Vec<String>,
 }
 
 /// Severity of a finding. The most severe sorts first.

@@ -10,6 +10,7 @@ mod listener;
 mod overview;
 mod permissions;
 mod search;
+mod setup;
 
 use raftpool_testkit::assert_up_to_date;
 

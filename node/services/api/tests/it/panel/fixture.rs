@@ -64,7 +64,13 @@ impl PanelFixture {
         let admin = socket.server.as_ref().context("a socket")?;
         let runbooks = ["NodeDown", "PayoutsPaused"]
             .map(|name| (name, &*repository_file(&format!("ops/runbooks/{name}.md")).leak()));
-        let deps = PanelDeps { admin, site: Vec::new(), runbooks: runbooks.into(), tls };
+        let deps = PanelDeps {
+            admin,
+            site: Vec::new(),
+            runbooks: runbooks.into(),
+            has_contact_url: false,
+            tls,
+        };
         let panel = PanelServer::start(config, deps).await?;
         Ok(Self { pool, socket, panel, cluster })
     }
