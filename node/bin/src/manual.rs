@@ -32,6 +32,7 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "demo-pool", "setup/demo.md", "a complete pool on one machine";
         "install", "setup/install.md", "install Raftpool";
         "one-node", "setup/single-node.md", "run a single-node pool";
+        "rehearsal", "setup/rehearsal.md", "from a test network to a first real payout";
         "first-cluster", "setup/first-cluster.md", "set up a three-node cluster";
         "second-region", "setup/second-region.md", "add a mining-only server in another region";
         "https", "setup/https.md", "certificates and reverse proxies";

@@ -70,12 +70,12 @@ pub(crate) struct InitArgs {
     /// Data directory for the ledger, relative to the configuration file
     #[arg(long, value_name = "DIRECTORY", default_value = "data")]
     data_directory: String,
-    /// URL of a daemon; repeat for several, in order of preference; defaults to
-    /// http://127.0.0.1:8080 for XELIS and http://127.0.0.1:18081 for Monero
+    /// URL of a daemon; repeat for several, in order of preference; defaults to this host with
+    /// the network's port: 8080 for XELIS; for Monero 18081, 28081 on testnet and 38081 on stagenet
     #[arg(long, value_name = "URL")]
     daemon: Vec<String>,
-    /// RPC URL of the payout wallet, such as http://127.0.0.1:8081; without a wallet, the node
-    /// sends no payouts
+    /// RPC URL of the payout wallet, such as http://127.0.0.1:8081; wallets have no default port, and
+    /// without this option the node sends no payouts
     #[arg(long, value_name = "URL")]
     wallet: Option<String>,
     /// Username for the wallet's RPC server
@@ -220,6 +220,7 @@ fn print_next_steps(arguments: &InitArgs, file: &Path, is_service: bool) {
             "- issue the node's certificate: `raftpool cluster issue {id} --ca CA --out \
              {directory} --with-ca`"
         );
+        println!("- set `miner_host` in [public] to the name at which miners reach this node");
     }
     println!("- check the setup: `raftpool doctor {shown}`");
     println!("- start the node: `{}`", service::start_command(file));
@@ -235,5 +236,25 @@ fn print_next_steps(arguments: &InitArgs, file: &Path, is_service: bool) {
              replace this file and all of these steps."
         ),
         NodeKind::Edge => println!("- on a cluster member, run {add}; do not promote this node"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use crate::command::Cli;
+
+    #[test]
+    fn rehearsal_commands_parse() {
+        let page = raftpool_testkit::repository_file("docs/setup/rehearsal.md");
+        let blocks = page.split("```").skip(1).step_by(2);
+        let lines = blocks.flat_map(str::lines).map(str::trim);
+        let lines = Vec::from_iter(lines.filter(|line| line.starts_with("raftpool ")));
+        assert!(lines.len() > 12, "only {lines:?}");
+        for line in lines {
+            let parsed = Cli::try_parse_from(line.split(' '));
+            assert!(parsed.is_ok(), "{line}: {}", parsed.unwrap_err());
+        }
     }
 }
