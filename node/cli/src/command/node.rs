@@ -10,7 +10,7 @@ use raftpool_api::dto::enums::DrainPhase;
 use raftpool_api::dto::open_enum::OpenEnum;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
-use raftpool_server::formatting::pluralize;
+use raftpool_server::formatting::{pluralize, sanitize};
 use raftpool_server::system::user_name;
 
 use super::examples;
@@ -113,9 +113,12 @@ fn describe(status: &DrainStatus) -> String {
     let id = status.node_id;
     let leader_note = if status.is_leader { "; it is the leader" } else { "" };
     let miners = pluralize(status.connections, "miner connection");
+    let reasons = status.rejection_reasons.iter();
+    let reasons: String =
+        reasons.map(|it| format!("\n  rejects miners: {}", sanitize(it))).collect();
     match &status.drain_phase {
-        None if status.serving => format!("node {id} is serving {miners}{leader_note}"),
-        None => format!("node {id} is not serving miners yet{leader_note}"),
+        None if status.serving => format!("node {id} is serving {miners}{leader_note}{reasons}"),
+        None => format!("node {id} is not serving miners{leader_note}{reasons}"),
         Some(OpenEnum::Known(DrainPhase::Waiting)) => {
             format!(
                 "node {id} reports not ready and is waiting for load balancers and DNS resolvers; \

@@ -180,13 +180,25 @@ impl Drainer {
         let leadership = self.raft.leadership();
         let exits = self.exits();
         let state = self.state.get();
+        let coins = self.cluster_admin.coins.iter().filter(|coin| coin.config.is_some());
+        let mut is_available = false;
+        let mut rejection_reasons = Vec::new();
+        for coin in coins.clone() {
+            match coin.availability(&self.raft) {
+                Ok(()) => is_available = true,
+                Err(reason) if coins.clone().count() == 1 => rejection_reasons.push(reason),
+                Err(reason) => rejection_reasons.push(format!("{}: {reason}", coin.name())),
+            }
+        }
+        let is_closed = matches!(state, Some((Phase::Leaving | Phase::Drained, _)));
         DrainStatus {
             node_id: leadership.node_id,
             drain_phase: state.map(|(phase, _)| phase.into()),
             since_ms: state.map(|(_, since_ms)| since_ms),
             connections: exits.iter().map(|exit| exit.connections() as u64).sum(),
             is_leader: leadership.is_leader(),
-            serving: !exits.is_empty(),
+            serving: is_available && !is_closed,
+            rejection_reasons,
         }
     }
 }

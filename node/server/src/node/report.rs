@@ -373,7 +373,7 @@ fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> (Vec<Daemon>
     });
     report.daemons = reports.collect();
     if !daemons.is_empty() && !daemons.iter().any(|daemon| daemon.healthy) {
-        let error = "no local daemon is usable; falling back to the daemons of other nodes";
+        let error = "no local daemon is usable";
         report.errors.push(error.into());
         alarms.push(Alarm::new(AlarmKind::NoDaemon, error));
     }

@@ -40,6 +40,7 @@ pub use crate::branding::types as branding;
 pub use crate::cluster::connect_types as connect;
 pub use crate::cluster::drain;
 pub use crate::cluster::node_types as node;
+pub use crate::cluster::service;
 pub use crate::cluster::types as cluster;
 pub use crate::coins::types as coin;
 pub use crate::events::types as event;

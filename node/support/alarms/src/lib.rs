@@ -82,11 +82,20 @@ pub enum Scope {
     Pool,
 }
 
-/// What the public status tells miners while an alert is active.
+/// What a problem does to mining and to payouts on the chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Effect {
     NoEffect,
+    /// No payout is sent, or none completes.
     DelaysPayouts,
+    /// The node cannot sign. Payouts are delayed once every voter is affected.
+    DisablesWallet,
+    /// The node depends on the daemons of other nodes. Once every voter is affected, payouts are
+    /// delayed and miners are released.
+    DisablesDaemons,
+    /// The node can stop admitting miners, and its report says whether it has.
+    ReleasesMiners,
+    /// The same, and the public health is "degraded" even while the node admits miners.
     DegradesService,
     /// The cluster cannot commit, so its health is "no quorum".
     StopsCluster,
@@ -116,6 +125,17 @@ impl Alarm {
 }
 
 impl AlarmKind {
+    /// Returns the kind with this name, if this release knows it.
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|kind| kind.as_str() == name)
+    }
+
+    /// Returns the kind's own effect, or else that of its alert.
+    pub fn effect(self) -> Effect {
+        let of_alert = self.alert().map(|alert| alert.row().effect);
+        self.own_effect().or(of_alert).unwrap_or(Effect::NoEffect)
+    }
+
     /// Returns the kinds that a component raises.
     pub fn raised_by(source: Source) -> impl Iterator<Item = Self> {
         Self::ALL.iter().copied().filter(move |kind| kind.source() == source)
@@ -145,8 +165,7 @@ impl Alert {
     /// Returns the alert for a kind in the report of a node of any release, or `None` if the
     /// alarm's own text says what to do.
     pub fn for_reported_kind(name: &str) -> Option<Self> {
-        let kind = AlarmKind::ALL.iter().find(|kind| kind.as_str() == name);
-        kind.map_or(Some(Self::FOR_UNKNOWN_KINDS), |kind| kind.alert())
+        AlarmKind::from_name(name).map_or(Some(Self::FOR_UNKNOWN_KINDS), AlarmKind::alert)
     }
 
     /// Returns the alerts that a health finding can have.

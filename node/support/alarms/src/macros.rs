@@ -34,7 +34,7 @@ macro_rules! alerts {
 
 macro_rules! kinds {
     ($($source:ident {
-        $($(#[$doc:meta])+ $kind:ident $name:literal => $alert:expr;)+
+        $($(#[$doc:meta])+ $kind:ident $name:literal => $alert:expr $(, $effect:ident)?;)+
     })+) => {
         /// The condition that an alarm reports.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -66,6 +66,13 @@ macro_rules! kinds {
                 use Alert::*;
                 match self {
                     $($(Self::$kind => $alert.into(),)+)+
+                }
+            }
+
+            pub(crate) fn own_effect(self) -> Option<crate::Effect> {
+                match self {
+                    $($($(Self::$kind => Some(crate::Effect::$effect),)?)+)+
+                    _ => None,
                 }
             }
         }

@@ -26,7 +26,7 @@ alerts! {
         LeaderChangesOften: Warning, Node, NoEffect, Handwritten;
         FollowerLags: Warning, Node, DegradesService, Handwritten;
         MixedVersions: Info, Pool, NoEffect, Handwritten;
-        DrainedTooLong: Info, Node, NoEffect, Handwritten;
+        DrainedTooLong: Info, Node, ReleasesMiners, Handwritten;
     }
     "Disks and ledger" {
         DiskFull: Critical, Node, DegradesService,
@@ -52,7 +52,7 @@ alerts! {
     }
     "Daemons and blocks" {
         TemplateStale: Critical, Coin, DegradesService, Handwritten;
-        JobsStopped: Critical, Coin, NoEffect, Handwritten;
+        JobsStopped: Critical, Coin, ReleasesMiners, Handwritten;
         DaemonUnhealthy: Warning, Coin, NoEffect, Handwritten;
         DaemonsApart: Warning, Coin, NoEffect, Handwritten;
         ForkAhead: Warning, Coin, NoEffect,
@@ -81,7 +81,7 @@ alerts! {
             Generated("2m", "the ledger differs from the chain or the wallet ({kind})");
         ForeignSpend: Critical, Coin, DelaysPayouts,
             Generated("0m", "the wallet spent funds that are not recorded in the ledger ({kind})");
-        ReserveExhausted: Critical, Coin, NoEffect,
+        ReserveExhausted: Critical, Coin, ReleasesMiners,
             Generated("5m", "the PPS and FPPS reserve is exhausted");
         ReserveLow: Warning, Coin, NoEffect,
             Generated("1h", "the PPS and FPPS reserve is low");
@@ -91,7 +91,7 @@ alerts! {
         WalletLimitReached: Warning, Coin, DelaysPayouts,
             Generated("1m", "the daily limit of a wallet delays payouts");
         PayoutsPaused: Info, Coin, DelaysPayouts, Handwritten;
-        PayoutAlarm: Warning, Coin, NoEffect,
+        PayoutAlarm: Warning, Coin, DelaysPayouts,
             Generated("5m", "a payout alarm needs attention ({kind})");
         ApprovalWanted: Warning, Coin, DelaysPayouts,
             Generated("10m", "a payout is waiting for approval");
@@ -124,14 +124,15 @@ alerts! {
     }
 }
 
-// By source. Each row is `Kind "released name" => Alert`. `None` is for an alarm whose own text
-// says what to do, which is shown as a warning.
+// By source. Each row is `Kind "released name" => Alert`, followed by the kind's effect if that
+// differs from the alert's. `None` is for an alarm whose own text says what to do, which is shown as
+// a warning.
 kinds! {
     Payout {
         /// A recorded block pays a key other than the pool's. It is never settled.
         ForeignMiner "foreign_miner" => StrayBlocks;
         /// Trusted daemons disagree about the same stable block.
-        DaemonsDisagree "daemons_disagree" => DaemonsDisagree;
+        DaemonsDisagree "daemons_disagree" => DaemonsDisagree, DelaysPayouts;
         /// A daemon reports a block reward above the chain's maximum, or implausible fees that no
         /// second daemon confirms.
         ImplausibleReward "implausible_reward" => DaemonsDisagree;
@@ -150,20 +151,22 @@ kinds! {
         /// Payouts or the settlement of a block need a wallet, and no node has a working one.
         NoWallet "no_wallet" => PayoutAlarm;
         /// The wallet is not the pool's wallet.
-        WalletAddress "wallet_address" => PayoutAlarm;
+        WalletAddress "wallet_address" => PayoutAlarm, DisablesWallet;
         /// The wallet denies this node access, has been unresponsive for minutes, or cannot be
         /// brought online.
-        WalletUnusable "wallet_unusable" => PayoutAlarm;
+        WalletUnusable "wallet_unusable" => PayoutAlarm, DisablesWallet;
         /// The wallet holds less than the pool owes.
         Insolvent "insolvent" => WalletBelowLiabilities;
         /// The wallet holds less than the ledger's accounts, and no transaction explains it.
-        WalletShortfall "wallet_shortfall" => LedgerMismatch;
+        /// Payouts continue while it covers the liabilities.
+        WalletShortfall "wallet_shortfall" => LedgerMismatch, NoEffect;
         /// The chain has dropped settled blocks or confirmed payouts.
         ChainReorganized "chain_reorganized" => LedgerMismatch;
         /// The open payout's nonce was used by a transaction that is not in the ledger.
         ForeignSpend "foreign_spend" => ForeignSpend;
-        /// The wallet sent a transaction that is not in the ledger.
-        UnexplainedNonce "unexplained_nonce" => ForeignSpend;
+        /// The wallet sent a transaction that is not in the ledger. Its effect is a pause, which
+        /// has its own alert and lasts until an operator resumes payouts.
+        UnexplainedNonce "unexplained_nonce" => ForeignSpend, NoEffect;
         /// The chain's next nonce stays below one that the ledger has recorded as used.
         NonceBehind "nonce_behind" => PayoutAlarm;
         /// Daemons report another pending transaction with the open payout's nonce.
@@ -182,7 +185,7 @@ kinds! {
         WalletLimit "wallet_limit" => WalletLimitReached;
         /// Payees are excluded because the wallet fails on them, or no wallet can pay their
         /// addresses.
-        PayeeQuarantined "payee_quarantined" => PayoutAlarm;
+        PayeeQuarantined "payee_quarantined" => PayoutAlarm, NoEffect;
         /// The open payout awaits an operator's approval.
         ApprovalWanted "approval_wanted" => ApprovalWanted;
         /// The pool is configured to pay the network fee, but its funds are too low.
@@ -220,7 +223,7 @@ kinds! {
         /// Neither the chain nor the other nodes confirm the system clock.
         ClockOffset "clock" => ClockWrong;
         /// The ledger's time is ahead of the node's clock.
-        LedgerTimeAhead "ledger_time" => ClockWrong;
+        LedgerTimeAhead "ledger_time" => ClockWrong, DelaysPayouts;
         /// The disk is low on space.
         DiskLow "disk_low" => DiskLow;
         /// The disk is almost full.
@@ -248,7 +251,7 @@ kinds! {
         /// Another process uses this node's ID.
         Twin "twin" => None;
         /// The node cannot reach the leader or, if it was the leader, a majority.
-        CutOff "cut_off" => None;
+        CutOff "cut_off" => None, ReleasesMiners;
         /// The round-trip time to a peer is too long for stable leadership.
         Distance "distance" => LeaderChangesOften;
         /// A voter lacks log entries and is not storing them.
@@ -266,7 +269,7 @@ kinds! {
         /// The node overrides a test setting for a coin on mainnet.
         TestMode "test_mode" => TestModeOnMainnet;
         /// None of the node's own daemons is usable.
-        NoDaemon "no_daemon" => DaemonUnhealthy;
+        NoDaemon "no_daemon" => DaemonUnhealthy, DisablesDaemons;
         /// The node has withdrawn a coin's jobs, because work on them would be wasted.
         JobsStopped "jobs_stopped" => JobsStopped;
         /// The price feed or a gateway has no usable price.

@@ -60,6 +60,7 @@ use crate::payouts::admin_types::{
 };
 use crate::payouts::reconcile::{ReconcileRequest, Reconciliation};
 use crate::payouts::types::PaymentProof;
+use crate::pool::types::Pool;
 use crate::price::types::{PriceRequest, PriceStatus};
 use crate::settings::types::incentives::{ForecastRequest, ForecastResponse};
 use crate::tokens::types::{
@@ -104,6 +105,9 @@ endpoints! {
     /// The main figures of a coin.
     OVERVIEW: Get<At<PoolOverview>> = "/admin/v1/overview"
         => pool::admin::show, read(Viewer), panel_only();
+    /// The same summary of a coin as in the public API.
+    POOL: Get<At<Pool>> = "/admin/v1/pool"
+        => pool::admin::summary, socket_only();
     /// The health findings and the status of the nodes.
     HEALTH: Get<At<PoolHealth>> = "/admin/v1/health"
         => panel::routes::health, read(Viewer), panel_only();

@@ -60,13 +60,14 @@ impl Connect {
     pub fn new(about: &PoolMetadata, mut status: ClusterStatus) -> Self {
         status.remove_repeated_endpoints();
         let node = |node: super::types::ClusterNode| {
+            let serving = node.admits_miners();
             let public = node.public.unwrap_or_default();
             ConnectNode {
                 id: node.id,
                 name: public.name,
                 region: public.region,
                 api_url: public.api_url,
-                serving: node.serving,
+                serving,
                 endpoints: public.endpoints,
             }
         };

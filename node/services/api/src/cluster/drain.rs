@@ -47,6 +47,9 @@ pub struct DrainStatus {
     pub is_leader: bool,
     /// Whether the node is serving miners.
     pub serving: bool,
+    /// Why the node rejects miners apart from a drain, for each coin whose miners it rejects.
+    #[serde(default)]
+    pub rejection_reasons: Vec<String>,
 }
 
 /// Request body for `POST /admin/v1/node/drain`.

@@ -4,8 +4,11 @@ use raftpool_alarms::AlarmKind;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::service::Service;
 use crate::dto::Decimal;
-use crate::dto::enums::{DrainPhaseName, EncryptionName, ProtocolName, RoleName, SchemeName};
+use crate::dto::enums::{
+    DrainPhase, DrainPhaseName, EncryptionName, ProtocolName, RoleName, SchemeName,
+};
 use crate::panel::types::{Fault, HealthFinding, NodeHealth};
 
 /// Health of the cluster.
@@ -175,6 +178,13 @@ impl ClusterStatus {
 }
 
 impl ClusterNode {
+    /// Returns whether a miner can log in. A draining node is still `serving` after it has closed.
+    pub fn admits_miners(&self) -> bool {
+        let is_open =
+            |phase: &DrainPhaseName| *phase == DrainPhase::Asking || *phase == DrainPhase::Waiting;
+        self.reachable && self.serving && self.drain_phase.as_ref().is_none_or(is_open)
+    }
+
     /// Returns the first fault of this kind that the node reports.
     pub fn fault(&self, kind: AlarmKind) -> Option<&Fault> {
         self.vitals.as_ref()?.faults.iter().find(|fault| fault.kind == kind.as_str())
@@ -228,6 +238,9 @@ pub struct Endpoint {
 pub struct Nodes {
     /// Health of the cluster as it affects miner connections and shares.
     pub health: Health,
+    /// Whether no node accepts this coin's shares, for any reason.
+    #[serde(default)]
+    pub is_mining_stopped: bool,
     /// Whether payouts are paused, waiting for an operator, or stuck. Balances are not affected.
     #[serde(default)]
     pub are_payouts_delayed: bool,
@@ -279,9 +292,10 @@ pub struct PublicNode {
 
 impl From<ClusterStatus> for Nodes {
     fn from(status: ClusterStatus) -> Self {
-        let (health, are_payouts_delayed) = crate::panel::public_health(&status);
+        let Service { is_mining_stopped, are_payouts_delayed } = Service::of(&status);
         Self {
-            health,
+            health: crate::panel::public_health(&status, is_mining_stopped),
+            is_mining_stopped,
             are_payouts_delayed,
             leader_id: status.leader_id,
             items: status.nodes.into_iter().map(PublicNode::from).collect(),
@@ -291,6 +305,7 @@ impl From<ClusterStatus> for Nodes {
 
 impl From<ClusterNode> for PublicNode {
     fn from(node: ClusterNode) -> Self {
+        let serving = node.admits_miners();
         let public = node.public.unwrap_or_default();
         Self {
             reachable: node.reachable,
@@ -301,7 +316,7 @@ impl From<ClusterNode> for PublicNode {
             id: node.id,
             role: node.role,
             is_voter: node.is_voter,
-            serving: node.serving,
+            serving,
             drain_phase: node.drain_phase,
             version: node.version,
             applied_index: node.applied_index,

@@ -3,7 +3,7 @@
 use raftpool_alarms::Scope;
 use raftpool_ledger::coin::{Coin, CoinId};
 
-use super::health::{NOT_SERVING, derive_health};
+use super::health::derive_health;
 use super::types::HealthFinding;
 use crate::admin::Admin;
 use crate::cluster::types::ClusterStatus;
@@ -61,7 +61,7 @@ impl Admin {
 fn is_about_coin(finding: &HealthFinding) -> bool {
     match finding.alert() {
         Some(alert) => alert.row().scope == Scope::Coin,
-        None => finding.key.rsplit('/').next() == Some(NOT_SERVING),
+        None => finding.is_not_serving(),
     }
 }
 

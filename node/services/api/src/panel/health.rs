@@ -44,21 +44,19 @@ pub(super) fn derive_health(cluster: &mut ClusterStatus) {
     };
 }
 
-/// Returns the part of the health that concerns miners: the state of the nodes, and whether payouts
-/// are delayed.
-pub(crate) fn public_health(cluster: &ClusterStatus) -> (Health, bool) {
+/// Returns the part of the health that concerns connections and shares.
+pub(crate) fn public_health(cluster: &ClusterStatus, is_mining_stopped: bool) -> Health {
     let are_all_serving = cluster.nodes.iter().all(|node| node.serving);
     let is_service_intact = are_all_serving && !has_effect(cluster, Effect::DegradesService);
-    let health = match cluster.health {
+    match cluster.health {
+        Health::Healthy | Health::Degraded if is_mining_stopped => Health::Degraded,
         Health::Degraded if is_service_intact => Health::Healthy,
         health => health,
-    };
-    (health, has_effect(cluster, Effect::DelaysPayouts))
+    }
 }
 
 fn has_effect(cluster: &ClusterStatus, effect: Effect) -> bool {
-    let mut alerts = cluster.findings.iter().filter_map(HealthFinding::alert);
-    alerts.any(|alert| alert.row().effect == effect)
+    cluster.findings.iter().any(|finding| finding.effect() == effect)
 }
 
 /// Returns all findings, most severe first.

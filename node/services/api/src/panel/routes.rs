@@ -110,9 +110,8 @@ pub(crate) async fn health(
         evaluate(status, paused, admin.now_ms());
     };
     let cluster = admin.status_of_all_coins(amend).await;
-    let findings = cluster.findings.clone();
-    let public_name_problems = cluster.public_name_problems();
-    Ok(pauses.map(|_| PoolHealth { findings, cluster, public_name_problems }))
+    let coin = admin.coins.get(admin.coin_id)?;
+    Ok(pauses.map(|_| PoolHealth::new(cluster, &coin.name)))
 }
 
 /// Returns the pause reason of each coin whose payouts are paused.

@@ -1,14 +1,16 @@
 //! Types for operators: accounts, miners, pool health and account management.
 
-use raftpool_alarms::{Alarm, Alert};
+use raftpool_alarms::{Alarm, AlarmKind, Alert, Effect};
 use raftpool_ledger::command::{CredentialKind, Role, UserState};
 use raftpool_ledger::{users, view};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::health::NOT_SERVING;
 use crate::accounts::Accounts;
 use crate::admin::types::Source;
 use crate::cluster::node_types::Daemon;
+use crate::cluster::service::Service;
 use crate::cluster::types::ClusterStatus;
 use crate::dto::enums::OperatorRoleName;
 use crate::dto::{Decimal, Page};
@@ -64,6 +66,12 @@ pub struct PoolOverview {
 /// Response of `GET /admin/v1/health`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct PoolHealth {
+    /// Whether no node accepts this coin's shares, for any reason.
+    #[serde(default)]
+    pub is_mining_stopped: bool,
+    /// Whether this coin's payouts are paused, waiting for an operator, or stuck.
+    #[serde(default)]
+    pub are_payouts_delayed: bool,
     /// Findings that need attention, most severe first.
     pub findings: Vec<HealthFinding>,
     /// Status of the cluster and its nodes.
@@ -71,6 +79,16 @@ pub struct PoolHealth {
     /// Describes each node whose public name is missing or repeated.
     #[serde(default)]
     pub public_name_problems: Vec<String>,
+}
+
+impl PoolHealth {
+    /// Describes the status of the named coin, which has the findings of all coins.
+    pub fn new(cluster: ClusterStatus, coin: &str) -> Self {
+        let Service { is_mining_stopped, are_payouts_delayed } = Service::of_coin(&cluster, coin);
+        let findings = cluster.findings.clone();
+        let public_name_problems = cluster.public_name_problems();
+        Self { is_mining_stopped, are_payouts_delayed, findings, cluster, public_name_problems }
+    }
 }
 
 /// Severity of a finding. The most severe sorts first.
@@ -120,6 +138,25 @@ impl HealthFinding {
     /// Returns the finding's alert, unless it has none or one that only another release knows.
     pub fn alert(&self) -> Option<Alert> {
         Alert::from_name(self.runbook.as_deref()?)
+    }
+
+    /// Returns the kind of alarm that a node reported, if this release knows it.
+    pub fn kind(&self) -> Option<AlarmKind> {
+        AlarmKind::from_name(self.fault.as_deref()?)
+    }
+
+    /// Returns the effect on miners. A kind or alert that only another release knows has none.
+    pub fn effect(&self) -> Effect {
+        let effect = match self.fault {
+            Some(_) => self.kind().map(AlarmKind::effect),
+            None => self.alert().map(|alert| alert.row().effect),
+        };
+        effect.unwrap_or(Effect::NoEffect)
+    }
+
+    /// Returns whether the finding is that a node is not serving miners, which has no alert.
+    pub fn is_not_serving(&self) -> bool {
+        self.runbook.is_none() && self.key.rsplit('/').next() == Some(NOT_SERVING)
     }
 
     /// Formats the finding as one line, prefixed with its node and fault name.

@@ -1,10 +1,10 @@
-//! A coin's key statistics for the admin panel, whose listener does not serve the public API.
+//! A coin's key statistics for the admin socket and panel, which do not serve the public API.
 
 use axum::extract::State;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::SeriesQuery;
 
-use super::types::Accounts;
+use super::types::{Accounts, PayoutQueue, Pool};
 use crate::admin::body::AdminResult;
 use crate::admin::changes::Admin;
 use crate::http::parameters::QueryParams;
@@ -12,6 +12,21 @@ use crate::http::reading::At;
 use crate::panel::types::PoolOverview;
 use crate::series::types::Series;
 use crate::workers::types::{OfflineAfter, last_day};
+
+pub(crate) async fn summary(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<Pool>> {
+    let now_ms = admin.now_ms();
+    admin
+        .reader
+        .read(params.min_index, move |view| {
+            let mut pool = Pool::with_queue(view, PayoutQueue::read(view)?)?;
+            pool.expire_price(now_ms);
+            Ok(pool)
+        })
+        .await
+}
 
 pub(crate) async fn show(
     State(admin): State<Admin>,

@@ -157,6 +157,7 @@ impl DrainControl for TestDrain {
             connections: 7,
             is_leader: false,
             serving: true,
+            rejection_reasons: Vec::new(),
         }
     }
 }

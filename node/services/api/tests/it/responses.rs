@@ -47,6 +47,7 @@ async fn admin_responses_round_trip_through_client_types() -> anyhow::Result<()>
     socket.post(paths::HOLD.path(), &hold).await?;
     socket.post(paths::MAKE_TOKEN.path(), &token_request).await?;
     check_admin(&socket, paths::STATUS).await?;
+    check_admin(&socket, paths::POOL).await?;
     check_admin(&socket, paths::CHANGES).await?;
     check_admin(&socket, paths::SETTINGS).await?;
     check_admin(&socket, paths::BRANDING).await?;

@@ -20,7 +20,7 @@ const KINDS: &str = "
     archive_file             ArchiveIncomplete       Warning   node  -
     archive_stalled          ArchiveStalled          Warning   node  -
     backlog                  PayoutBacklog           Warning   coin  delayed
-    build_failing            PayoutAlarm             Warning   coin  -
+    build_failing            PayoutAlarm             Warning   coin  delayed
     ca_key                   CertificateFaulty       Warning   node  -
     certificate              CertificateExpiring     Warning   node  -
     certificate_expired      CertificateExpired      Critical  node  -
@@ -28,11 +28,11 @@ const KINDS: &str = "
     chain_reorganized        LedgerMismatch          Critical  coin  delayed
     clock                    ClockWrong              Warning   node  -
     coin                     -                       Warning   node  -
-    command_refused          PayoutAlarm             Warning   coin  -
+    command_refused          PayoutAlarm             Warning   coin  delayed
     credits_overdue          CreditsOverdue          Warning   coin  -
     cut_off                  -                       Warning   node  -
     daemon_missing           DaemonsDisagree         Warning   coin  -
-    daemons_disagree         DaemonsDisagree         Warning   coin  -
+    daemons_disagree         DaemonsDisagree         Warning   coin  delayed
     damaged                  LedgerUnreadable        Warning   node  -
     disk_full                DiskFull                Critical  node  degraded
     disk_low                 DiskLow                 Warning   node  -
@@ -49,18 +49,18 @@ const KINDS: &str = "
     insolvent                WalletBelowLiabilities  Critical  coin  delayed
     jobs_stopped             JobsStopped             Critical  coin  -
     kind_of_a_later_release  PayoutAlarm             Warning   coin  -
-    ledger_time              ClockWrong              Warning   node  -
+    ledger_time              ClockWrong              Warning   node  delayed
     luck_implausible         LuckImplausible         Warning   coin  -
     network_stalled          NetworkStalled          Warning   coin  -
     no_daemon                DaemonUnhealthy         Warning   coin  -
-    no_wallet                PayoutAlarm             Warning   coin  -
-    nonce_behind             PayoutAlarm             Warning   coin  -
-    nonce_contested          PayoutAlarm             Warning   coin  -
+    no_wallet                PayoutAlarm             Warning   coin  delayed
+    nonce_behind             PayoutAlarm             Warning   coin  delayed
+    nonce_contested          PayoutAlarm             Warning   coin  delayed
     not_backed_up            PayoutNotBackedUp       Warning   coin  -
     not_replicating          FollowerLags            Warning   node  degraded
     notifications            NoticesStuck            Warning   node  -
     payee_quarantined        PayoutAlarm             Warning   coin  -
-    pool_fees_too_low        PayoutAlarm             Warning   coin  -
+    pool_fees_too_low        PayoutAlarm             Warning   coin  delayed
     price                    PriceUnavailable        Warning   coin  -
     price_source             PriceSourceFaulty       Warning   coin  -
     repaired                 DiskDamaged             Warning   node  -
@@ -68,19 +68,19 @@ const KINDS: &str = "
     reserve_low              ReserveLow              Warning   coin  -
     sale_approval_wanted     SaleApprovalWanted      Warning   coin  -
     sale_unresolved          SaleUnresolved          Warning   coin  -
-    settings_differ          PayoutAlarm             Warning   coin  -
+    settings_differ          PayoutAlarm             Warning   coin  delayed
     standstill               PayoutStuck             Warning   coin  delayed
     stopped                  NodeStopped             Critical  node  degraded
     stray_blocks             StrayBlocks             Warning   coin  -
     test_mode                TestModeOnMainnet       Critical  coin  -
     twin                     -                       Warning   node  -
-    unexplained_nonce        ForeignSpend            Critical  coin  delayed
-    variants_exhausted       PayoutAlarm             Warning   coin  -
+    unexplained_nonce        ForeignSpend            Critical  coin  -
+    variants_exhausted       PayoutAlarm             Warning   coin  delayed
     wallet_address           PayoutAlarm             Warning   coin  -
     wallet_limit             WalletLimitReached      Warning   coin  delayed
-    wallet_shortfall         LedgerMismatch          Critical  coin  delayed
+    wallet_shortfall         LedgerMismatch          Critical  coin  -
     wallet_unusable          PayoutAlarm             Warning   coin  -
-    wrong_network            PayoutAlarm             Warning   coin  -
+    wrong_network            PayoutAlarm             Warning   coin  delayed
 ";
 
 #[tokio::test]
@@ -142,7 +142,7 @@ fn meaning(mut status: ClusterStatus, paused_reason: Option<&str>) -> String {
         (Health::Healthy, false) => "-",
         (Health::Healthy, true) => "delayed",
         (Health::Degraded, false) => "degraded",
-        (Health::NoQuorum, false) => "no_quorum",
+        (Health::NoQuorum, true) => "no_quorum",
         both => panic!("{both:?}"),
     };
     let alert = finding.runbook.as_deref().unwrap_or("-");
