@@ -59,9 +59,11 @@ test("a page without embedded branding requests it", async () => {
 
 test.each([
   ["healthy", [true], /Online$/],
+  ["degraded", [false], /Offline$/],
   ["degraded", [true, false, true], /2\/3 nodes$/],
 ])("the status dot of a %s pool with the nodes %j says %s", async (health, nodes, name) => {
-  serve({ "/api/v1/nodes": { health, items: nodes.map((serving, id) => ({ id, serving })) } });
+  const items = nodes.map((serving, id) => ({ id, serving }));
+  serve({ "/api/v1/nodes": { health, is_mining_stopped: !nodes.includes(true), items } });
   open();
   fireEvent.click(await screen.findByRole("button", { name }));
   expect(screen.getByRole("dialog").querySelector("a")?.getAttribute("href")).toBe("/status");

@@ -4,6 +4,7 @@ import { connectionStore } from "@/api/connection";
 import { nodesQuery } from "@/api/queries";
 import { useStore } from "@/api/store";
 import { connection as messages, navigation } from "@/lib/messages";
+import { isMiningStopped } from "@/lib/service";
 import { formatClock } from "@/lib/time";
 import { cx } from "@/ui/cx";
 import { Popover } from "@/ui/popover";
@@ -19,13 +20,14 @@ export function StatusDot() {
   useNow();
   const isCurrent = state === "live" || state === "connecting";
   const updates = !isCurrent && Date.now() - receivedAt_ms > OLD_MS ? "offline" : state;
-  const health = nodes?.health ?? "healthy";
+  const isDegraded = nodes?.health === "degraded" || nodes?.items.some((node) => node.drain_phase);
+  const health = isMiningStopped(nodes) ? "stopped" : isDegraded ? "degraded" : "healthy";
   const isCluster = nodes !== undefined && nodes.items.length > 1;
   const poolText = isCluster
     ? messages.cluster(nodes.items.filter(({ serving }) => serving).length, nodes.items.length)
     : messages.singleNodeStates[health];
   const colour =
-    updates === "offline" || health === "no_quorum"
+    updates === "offline" || health === "stopped"
       ? "bg-bad"
       : !isCurrent || health === "degraded"
         ? "bg-warn"

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { Miner, Network, Pool } from "@/api/types";
+import type { Service } from "@/lib/service";
 import { SPAN } from "@/lib/time";
 import { recorded } from "@/testing/recorded";
 import { firstPayout, nextPayout, type PoolState } from "./next-payout";
@@ -29,6 +30,12 @@ const READY = { balance_atomic: "1000" };
 const IDLE = { workers: { ...base.workers, active: 0 } };
 
 /** The time is 0, and payouts run every hour. */
+const WORKING: Service = {
+  health: "healthy",
+  is_mining_stopped: false,
+  are_payouts_delayed: false,
+};
+
 function stateWith(payouts: Partial<Pool["payouts"]> = {}, more: Partial<Pool> = {}): PoolState {
   const pool = recorded("/api/v1/pool");
   const schemes = (["pplns", "solo"] as const).map((name) => ({
@@ -50,7 +57,7 @@ function stateWith(payouts: Partial<Pool["payouts"]> = {}, more: Partial<Pool> =
       block_time_ms: CONFIRM_MS / 60,
       stability_heights: 60,
     } as Network,
-    nodes: { health: "healthy", are_payouts_delayed: false },
+    nodes: WORKING,
     isReserveStopped: false,
     now_ms: 0,
   };
@@ -99,12 +106,14 @@ test("an outage, a pause or an open payout is stated instead of a time", () => {
   }));
   expect(next(open)).toEqual({ kind: "sending", amount: 5000n });
   expect(next(open, stateWith({ open_payouts }))).toEqual({ kind: "approval", amount: 5000n });
-  expect(
-    next(open, { ...state, nodes: { health: "no_quorum", are_payouts_delayed: true } }).kind,
-  ).toBe("outage");
-  expect(
-    next(READY, { ...state, nodes: { health: "healthy", are_payouts_delayed: true } }).kind,
-  ).toBe("delayed");
+  const kindIn = (change: Partial<Service>, miner: Partial<Miner> = open) =>
+    next(miner, { ...state, nodes: { ...WORKING, ...change } }).kind;
+  expect(kindIn({ health: "no_quorum" })).toBe("outage");
+  expect(kindIn({ is_mining_stopped: true, are_payouts_delayed: true })).toBe("outage");
+  expect(kindIn({ is_mining_stopped: true })).toBe("sending");
+  expect(kindIn({ is_mining_stopped: true }, {})).toBe("short");
+  expect(kindIn({ are_payouts_delayed: true })).toBe("delayed");
+  expect(kindIn({ are_payouts_delayed: true }, READY)).toBe("delayed");
   expect(next(READY, stateWith({ paused_reason: "maintenance" })).kind).toBe("paused");
   expect(next({ ...READY, on_hold: true }).kind).toBe("held");
 });

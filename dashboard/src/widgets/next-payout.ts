@@ -1,10 +1,11 @@
 // When a miner can expect the next payout.
 
-import type { Miner, Network, Nodes, Pool } from "@/api/types";
+import type { Miner, Network, Pool } from "@/api/types";
 import { parseAtomic } from "@/lib/amount";
 import { workUntil } from "@/lib/block-wait";
 import { adapter } from "@/lib/coin";
 import { expectedBlockTime, isPaidPerShare } from "@/lib/earnings";
+import { arePayoutsDelayed, isMiningStopped, type Service } from "@/lib/service";
 import { SPAN } from "@/lib/time";
 
 type Wait = { low_ms: number; high_ms: number };
@@ -18,7 +19,7 @@ export type NextPayout =
 export type PoolState = {
   pool: Pool;
   network: Network | undefined;
-  nodes: Pick<Nodes, "health" | "are_payouts_delayed"> | undefined;
+  nodes: Service | undefined;
   /** Whether the pool rejects PPS and FPPS shares. */
   isReserveStopped: boolean;
   now_ms: number;
@@ -29,8 +30,8 @@ const PRECEDENCE: NextPayout["kind"][] = [
   "held",
   "paused",
   "approval",
-  "sending",
   "delayed",
+  "sending",
   "due",
   "expected",
   "short",
@@ -78,14 +79,17 @@ export function blockInterval(miner: Miner, state: PoolState): number {
   return Math.min(own_ms, expectedBlockTime(hashrate, Number(state.network?.difficulty)));
 }
 
-function incomePerMs(miner: Miner, { isReserveStopped }: PoolState): number {
+function incomePerMs(miner: Miner, { nodes, isReserveStopped }: PoolState): number {
+  if (isMiningStopped(nodes)) return 0;
   // The estimate lags by an hour, so it outlives the workers.
   if (miner.workers.active === 0 || (isReserveStopped && isPaidPerShare(schemeOf(miner)))) return 0;
   return Number(miner.estimated_day_atomic) / SPAN.DAY;
 }
 
 function obstacleOf(miner: Miner, { pool: { payouts }, nodes }: PoolState): NextPayout | null {
-  if (nodes?.health === "no_quorum") return { kind: "outage" };
+  // Payouts continue while a drained pool, for example, admits no miners.
+  const isDelayed = arePayoutsDelayed(nodes);
+  if (isDelayed && isMiningStopped(nodes)) return { kind: "outage" };
   if (miner.on_hold) return { kind: "held" };
   if (payouts.paused_reason) return { kind: "paused" };
   const onChain = BigInt(miner.in_flight_atomic);
@@ -93,9 +97,9 @@ function obstacleOf(miner: Miner, { pool: { payouts }, nodes }: PoolState): Next
   if (onChain > 0n && open.length > 0 && open.every((payout) => payout.awaits_approval)) {
     return { kind: "approval", amount: onChain };
   }
+  if (isDelayed && (onChain > 0n || !miner.payout_provider)) return { kind: "delayed" };
   const amount = onChain + BigInt(miner.selling_atomic ?? 0);
-  if (amount > 0n) return { kind: "sending", amount };
-  return nodes?.are_payouts_delayed && !miner.payout_provider ? { kind: "delayed" } : null;
+  return amount > 0n ? { kind: "sending", amount } : null;
 }
 
 function forecast(miner: Miner, state: PoolState): NextPayout {

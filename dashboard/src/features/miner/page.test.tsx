@@ -64,6 +64,27 @@ test.each([
   expect(screen.queryAllByText(/not mining/).map((one) => one.textContent)).toEqual(expected);
 });
 
+test.each([
+  [false, false, /is on its way/],
+  [false, true, /Payouts are delayed/],
+  [true, false, /is on its way/],
+  [true, true, /No payouts while the pool is offline/],
+])(
+  "with mining stopped (%s) and payouts delayed (%s), a payout in flight reads %s",
+  async (is_mining_stopped, are_payouts_delayed, payout) => {
+    const pool = recorded("/api/v1/pool");
+    open({
+      [PATH]: { ...MINER, on_hold: false, in_flight_atomic: "100000000" },
+      "/api/v1/pool": { ...pool, payouts: { ...pool.payouts, open_payouts: [] } },
+      "/api/v1/nodes": { ...recorded("/api/v1/nodes"), is_mining_stopped, are_payouts_delayed },
+    });
+    const unpaid = await card("Unpaid");
+    await waitFor(() => expect(unpaid.textContent).toMatch(payout));
+    expect(screen.queryByText(/^The pool is offline/) !== null).toBe(is_mining_stopped);
+    expect(screen.queryByText(/\d+ of \d+ .*online/) === null).toBe(is_mining_stopped);
+  },
+);
+
 test("the cards show all unpaid funds, the next payout and a day's earnings", async () => {
   const funds = {
     immature_atomic: "100000000",

@@ -4,7 +4,8 @@ import { ChevronRight } from "lucide-react";
 import type { Schemas } from "@/api/panel";
 import { nodes as messages } from "@/lib/messages/panel-overview";
 import { formatCount, formatHashrate } from "@/lib/number";
-import { State } from "@/ui/badge";
+import { State, Tag } from "@/ui/badge";
+import { cx } from "@/ui/cx";
 import { Panel } from "@/ui/panel";
 import { Since, When } from "@/ui/when";
 import { Code, DetailItem } from "./parts";
@@ -33,6 +34,7 @@ export function Nodes({ cluster }: { cluster: Schemas["ClusterStatus"] }) {
 }
 
 function Node({ node, isResponding }: { node: Schemas["ClusterNode"]; isResponding: boolean }) {
+  const isOut = node.reachable && Boolean(node.drain_phase || !node.serving);
   return (
     <details className="group px-5 max-sm:px-4">
       <summary className="flex min-h-12 list-none items-center gap-3 [&::-webkit-details-marker]:hidden">
@@ -41,12 +43,15 @@ function Node({ node, isResponding }: { node: Schemas["ClusterNode"]; isRespondi
         <span className="min-w-0 flex-1 truncate text-muted max-sm:invisible">
           {node.public?.region ?? node.public?.name}
         </span>
+        {isOut && <Tag>{node.drain_phase ? messages.maintenance : messages.notServing}</Tag>}
         {node.reachable && (
           <>
             <span className="text-muted max-sm:hidden">
               {messages.connections(node.connections ?? 0)}
             </span>
-            <span className="text-right sm:w-28">{formatHashrate(node.hashrate)}</span>
+            <span className={cx("text-right sm:w-28", isOut && "max-sm:hidden")}>
+              {formatHashrate(node.hashrate)}
+            </span>
           </>
         )}
         <State tone={ROLE_TONES[node.role]} className="w-24 sm:ml-6">

@@ -128,6 +128,29 @@ test.each([
   },
 );
 
+test.each([
+  [false, false, []],
+  [true, false, ["No node admits XELIS miners."]],
+  [false, true, ["XELIS payouts are delayed."]],
+  [true, true, ["No node admits XELIS miners.", "XELIS payouts are delayed."]],
+])(
+  "stopped mining (%s) and delayed payouts (%s) are stated as %j",
+  async (is_mining_stopped, are_payouts_delayed, expected) => {
+    const findings = [{ key: "1/a", severity: "warning", node_id: 1, runbook: "NodeDown" }];
+    const nodes = [
+      { id: 2, role: "leader", reachable: true, serving: true, drain_phase: "drained" },
+    ];
+    renderPanel(<Overview />, {
+      ...QUIET,
+      "/admin/v1/health": { is_mining_stopped, are_payouts_delayed, findings, cluster: { nodes } },
+    });
+    await screen.findByText(`Node 1 is offline.${is_mining_stopped ? "" : " Mining continues."}`);
+    screen.getByText("Under maintenance");
+    const shown = () => screen.queryAllByText(/No node admits|are delayed/);
+    await waitFor(() => expect(shown().map((one) => one.textContent)).toEqual(expected));
+  },
+);
+
 test("the figures are those of the day, the month and the newest wallet balance", async () => {
   const overview = recorded("/admin/v1/overview");
   const today = Math.floor(recorded("/admin/v1/operator").now_ms / SPAN.DAY);

@@ -2,8 +2,9 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { panelCoinsQuery, useRead } from "@/api/panel";
-import { coin } from "@/lib/coin";
+import { type Coin, coin } from "@/lib/coin";
 import { overview as messages } from "@/lib/messages/panel-overview";
+import { Banner } from "@/ui/banner";
 import { PageTitle } from "@/ui/page-title";
 import { Figures } from "./figures";
 import { Nodes } from "./nodes";
@@ -16,11 +17,30 @@ export function Overview() {
   return (
     <>
       <PageTitle title={messages.title} />
+      {coins.map((each) => (
+        <Outage key={each.name} of={each} />
+      ))}
       <Todo coins={coins} />
       {coins.map((each) => (
         <Figures key={each.name} of={each} />
       ))}
       {cluster && <Nodes cluster={cluster} />}
     </>
+  );
+}
+
+/** What a coin's miners experience. The to-do list has the causes. */
+function Outage({ of }: { of: Coin }) {
+  const health = useRead("/health", { coinName: of.name }).data;
+  if (!health?.is_mining_stopped && !health?.are_payouts_delayed) return null;
+  return (
+    <Banner tone={health.is_mining_stopped ? "bad" : "warn"}>
+      {health.is_mining_stopped && (
+        <p className="font-semibold">{messages.stopped(of.display_name)}</p>
+      )}
+      {health.are_payouts_delayed && (
+        <p className="font-semibold">{messages.delayed(of.display_name)}</p>
+      )}
+    </Banner>
   );
 }

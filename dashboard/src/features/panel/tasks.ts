@@ -50,8 +50,8 @@ const TARGETS: Record<string, Target> = {
   WalletLimitReached: PAYOUTS,
 };
 
-export function findingTasks({ findings, cluster }: Read<"/health">): Task[] {
-  const isMining = cluster.health !== "no_quorum" && cluster.nodes.some((node) => node.serving);
+export function findingTasks({ findings, cluster, is_mining_stopped }: Read<"/health">): Task[] {
+  const isMining = !is_mining_stopped && cluster.health !== "no_quorum";
   const tasks: Task[] = findings
     .filter(({ runbook }) => !READ_FROM_LEDGER.includes(runbook ?? ""))
     .map(({ key, severity, node_id, summary, runbook, coin }) => {

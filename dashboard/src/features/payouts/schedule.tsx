@@ -7,7 +7,7 @@ import { StatSheet } from "@/ui/stat";
 import { useNow, When } from "@/ui/when";
 
 /** The payout schedule and the minimum balance. */
-export function Schedule({ pool, isOutage }: { pool: Pool | undefined; isOutage?: boolean }) {
+export function Schedule({ pool, isDelayed }: { pool: Pool | undefined; isDelayed?: boolean }) {
   const { schedule } = payouts;
   const settings = pool?.settings;
   const next = pool?.payouts.next_earliest_at_ms;
@@ -15,7 +15,7 @@ export function Schedule({ pool, isOutage }: { pool: Pool | undefined; isOutage?
   // With an empty queue, the next payout may be a block away.
   const now = pool?.payouts.queue.miners === 0 ? "–" : schedule.now;
   const due = isDue ? now : <When at_ms={next} />;
-  const isStopped = isOutage || Boolean(pool?.payouts.paused_reason);
+  const isStopped = isDelayed || Boolean(pool?.payouts.paused_reason);
   // An older node reports only the oldest open payout.
   const open = pool?.payouts.open_payouts ?? (pool?.payouts.open ? [pool.payouts.open] : []);
   const sending = open.reduce((sum, payout) => sum + BigInt(payout.transfer_atomic), 0n);

@@ -58,6 +58,7 @@ function nameOf(node: PoolNode): string {
 
 function NodeState({ node }: { node: PoolNode }) {
   if (!node.reachable) return <State tone="bad">{status.away}</State>;
+  if (node.drain_phase) return <State tone="busy">{status.maintenance}</State>;
   if (node.serving) return <State tone="good">{status.serving}</State>;
   return <State tone="warn">{status.notServing}</State>;
 }

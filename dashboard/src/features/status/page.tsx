@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { CircleAlert, CircleCheck, CircleX } from "lucide-react";
 import { nodesQuery } from "@/api/queries";
 import type { Nodes } from "@/api/types";
-import { status, trouble as troubles } from "@/lib/messages";
+import { status } from "@/lib/messages";
 import { cx } from "@/ui/cx";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel } from "@/ui/panel";
@@ -36,21 +36,32 @@ const LOOKS = {
   down: { icon: CircleX, className: "border-bad/40 bg-bad-soft text-bad" },
 };
 
-function useHealth(nodes: Nodes | undefined) {
-  const { trouble } = useTrouble();
-  if (trouble)
-    return { ...troubles[trouble], ...LOOKS[trouble === "exhausted" ? "degraded" : "down"] };
+type Notice = { title: string; text: string } & (typeof LOOKS)[keyof typeof LOOKS];
+
+/** The state of mining, and then of payouts if they are delayed. */
+function useNotices(nodes: Nodes | undefined): Notice[] {
+  const { trouble, notice, isDelayed } = useTrouble();
+  const delayed = isDelayed ? [{ ...status.delayed, ...LOOKS.degraded }] : [];
+  const mining = (title: string, detail: string) => ({
+    title,
+    text: `${status.mining} ${detail}`,
+    ...LOOKS.degraded,
+  });
+  const { health, about } = status;
+  if (notice)
+    return [{ ...notice, ...LOOKS[trouble === "exhausted" ? "degraded" : "down"] }, ...delayed];
+  if (nodes?.health === "degraded") return [mining(health.degraded, about.degraded), ...delayed];
+  if (nodes?.items.some((node) => node.drain_phase))
+    return [mining(status.maintenance, about.maintenance), ...delayed];
+  if (isDelayed) return [mining(status.delayed.title, status.delayed.text)];
   // While loading, reserves the space of the usual text.
-  const health = nodes?.health === "degraded" ? "degraded" : "healthy";
-  if (health === "healthy" && nodes?.are_payouts_delayed)
-    return { ...status.delayed, ...LOOKS.degraded };
-  return { title: status.health[health], text: status.about[health], ...LOOKS[health] };
+  return [{ title: health.healthy, text: about.healthy, ...LOOKS.healthy }];
 }
 
 function Health({ nodes }: { nodes: Nodes | undefined }) {
-  const { icon: Icon, className, title, text } = useHealth(nodes);
-  return (
+  return useNotices(nodes).map(({ icon: Icon, className, title, text }) => (
     <div
+      key={title}
       className={cx(
         "flex items-start gap-3 rounded-[10px] border px-5 py-3.5",
         nodes ? className : "skeleton *:invisible",
@@ -62,5 +73,5 @@ function Health({ nodes }: { nodes: Nodes | undefined }) {
         <p className="text-[0.92rem] text-ink">{text}</p>
       </div>
     </div>
-  );
+  ));
 }

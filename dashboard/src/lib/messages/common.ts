@@ -96,12 +96,11 @@ export const connection = {
   servedBy: (node: string) => `Served by ${node}`,
   node: (id: number) => `node ${id}`,
   cluster: (up: number, all: number) => `${up}/${all} nodes`,
-  singleNodeStates: { healthy: "Online", degraded: "Degraded", no_quorum: "Offline" },
+  singleNodeStates: { healthy: "Online", degraded: "Degraded", stopped: "Offline" },
   clusterStates: {
     healthy: "All nodes are healthy.",
     degraded: "The pool is running, but part of it is not working normally.",
-    no_quorum:
-      "A majority of the nodes is not responding. Shares are not credited until it is back online.",
+    stopped: "The pool is offline: shares are not credited.",
   },
   newVersion: "A new version of this site is available.",
   reload: "Reload",
@@ -135,7 +134,7 @@ export const qr = {
 } as const;
 
 export const footer = {
-  promise: "Accepted shares are never lost. Payouts are never sent twice.",
+  promise: "Shares are stored before they are accepted, and payouts before they are sent.",
   contact: "Contact",
   terms: "Terms of service",
   version: (version: string) => `Raftpool ${version}`,

@@ -4,6 +4,8 @@ import { count } from "./panel";
 
 export const overview = {
   title: "Overview",
+  stopped: (coin: string) => `No node admits ${coin} miners.`,
+  delayed: (coin: string) => `${coin} payouts are delayed.`,
   hashrate: "Hashrate",
   miners: "Active miners",
   workers: (workers: number) => count(workers, "worker"),
@@ -113,6 +115,8 @@ export const nodes = {
     unreachable: "Offline",
   },
   miningOnly: "Mining only",
+  maintenance: "Under maintenance",
+  notServing: "Not serving",
   connections: (number: number) => count(number, "connection"),
   address: "Address",
   responding: "(serves this page)",

@@ -26,7 +26,7 @@ export const rules = {
     proof: "Can I verify my rewards?",
     nodeDies: "What happens when a node fails?",
     lostShare: "Can an accepted share be lost?",
-    paidTwice: "Can a payout be lost or sent twice?",
+    paidTwice: "Can a failing node lose a payout or send it twice?",
     noMajority: "What if most nodes are offline?",
     stale: "Why are my shares rejected?",
     late: "Do shares on an old block template count?",

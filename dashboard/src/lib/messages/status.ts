@@ -8,13 +8,15 @@ export const status = {
     healthy: "All systems operational",
     degraded: "Degraded",
   },
+  mining: "Mining continues and shares are credited.",
   about: {
     healthy: "All nodes are online, serving miners and up to date.",
-    degraded: "Mining continues and shares are credited. Part of the pool is not working normally.",
+    degraded: "Part of the pool is not working normally.",
+    maintenance: "Miners use the other nodes in the meantime.",
   },
   delayed: {
     title: "Payouts are delayed",
-    text: "All nodes are serving miners and shares are credited. Balances will be paid when payouts resume.",
+    text: "Balances will be paid when payouts resume.",
   },
   nodes: "Regions",
   columns: {
@@ -26,6 +28,7 @@ export const status = {
   },
   serving: "Serving miners",
   notServing: "Not serving",
+  maintenance: "Under maintenance",
   away: "Offline",
   thisNode: "serves this page",
   milliseconds: (ms: string) => `${ms} ms`,
@@ -69,7 +72,7 @@ export const status = {
 export const trouble = {
   outage: {
     title: "The pool is offline: shares are not credited",
-    text: "A majority of the nodes is not available. Miners are disconnected, so that they switch to their backup pool until a majority is back online. No accepted shares are lost.",
+    text: "No node can accept shares at the moment. Miners are disconnected, so that they switch to their backup pool until this one is back. Balances are not affected.",
   },
   exhausted: {
     title: "Pay per share is suspended: PPLNS applies",

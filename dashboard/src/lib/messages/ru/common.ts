@@ -95,11 +95,11 @@ export const connection = {
   servedBy: (node) => `Источник данных: ${node}`,
   node: (id) => `узел ${id}`,
   cluster: (up, all) => `${up}/${all} узлов`,
-  singleNodeStates: { healthy: "Работает", degraded: "Сбои", no_quorum: "Офлайн" },
+  singleNodeStates: { healthy: "Работает", degraded: "Сбои", stopped: "Офлайн" },
   clusterStates: {
     healthy: "Все узлы исправны.",
     degraded: "Пул работает, но с частичными сбоями.",
-    no_quorum: "Большинство узлов не отвечает. Пока они недоступны, шары не засчитываются.",
+    stopped: "Пул недоступен: шары не засчитываются.",
   },
   newVersion: "Доступна новая версия сайта.",
   reload: "Обновить",
@@ -133,7 +133,7 @@ export const qr = {
 } satisfies Translation<typeof english.qr>;
 
 export const footer = {
-  promise: "Принятые шары не теряются. Выплаты не отправляются дважды.",
+  promise: "Шары сохраняются до принятия, а выплаты — до отправки.",
   contact: "Контакты",
   terms: "Условия использования",
   version: (version) => `Raftpool ${version}`,

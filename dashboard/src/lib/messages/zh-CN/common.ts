@@ -92,11 +92,11 @@ export const connection = {
   servedBy: (node) => `数据来源：${node}`,
   node: (id) => `节点 ${id}`,
   cluster: (up, all) => `${up}/${all} 节点`,
-  singleNodeStates: { healthy: "在线", degraded: "部分异常", no_quorum: "离线" },
+  singleNodeStates: { healthy: "在线", degraded: "部分异常", stopped: "离线" },
   clusterStates: {
     healthy: "所有节点运行正常。",
     degraded: "矿池仍在运行，但部分功能异常。",
-    no_quorum: "多数节点无响应。恢复之前，份额不会计入。",
+    stopped: "矿池离线：份额不会计入。",
   },
   newVersion: "网站有新版本可用。",
   reload: "刷新",
@@ -129,7 +129,7 @@ export const qr = {
 } satisfies Translation<typeof english.qr>;
 
 export const footer = {
-  promise: "已接受的份额绝不丢失，支付绝不重复。",
+  promise: "份额先保存再接受，支付先保存再发出。",
   contact: "联系我们",
   terms: "服务条款",
   version: (version) => `Raftpool ${version}`,

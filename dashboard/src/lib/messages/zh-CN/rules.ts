@@ -26,7 +26,7 @@ export const rules = {
     proof: "我能核验自己的收益吗？",
     nodeDies: "节点故障时会怎样？",
     lostShare: "已接受的份额会丢失吗？",
-    paidTwice: "支付会丢失或重复发送吗？",
+    paidTwice: "节点故障会导致支付丢失或重复发送吗？",
     noMajority: "多数节点离线时会怎样？",
     stale: "为什么我的份额被拒绝？",
     late: "基于旧区块模板的份额算数吗？",

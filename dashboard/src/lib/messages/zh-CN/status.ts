@@ -9,13 +9,15 @@ export const status = {
     healthy: "所有系统运行正常",
     degraded: "部分异常",
   },
+  mining: "挖矿照常进行，份额正常计入。",
   about: {
     healthy: "所有节点均在线、服务正常且已同步。",
-    degraded: "挖矿照常进行，份额正常计入。矿池的部分功能异常。",
+    degraded: "矿池的部分功能异常。",
+    maintenance: "在此期间，矿机使用其他节点。",
   },
   delayed: {
     title: "支付延迟",
-    text: "所有节点服务正常，份额正常计入。支付恢复后将发放余额。",
+    text: "支付恢复后将发放余额。",
   },
   nodes: "地区",
   columns: {
@@ -27,6 +29,7 @@ export const status = {
   },
   serving: "服务中",
   notServing: "未服务",
+  maintenance: "维护中",
   away: "离线",
   thisNode: "当前节点",
   milliseconds: (ms) => `${ms} 毫秒`,
@@ -70,7 +73,7 @@ export const status = {
 export const trouble = {
   outage: {
     title: "矿池离线：份额不会计入",
-    text: "多数节点不可用。矿池会断开矿机，使其切换到备用矿池，直到多数节点恢复。已接受的份额不会丢失。",
+    text: "目前没有节点能够接受份额。矿池会断开矿机，使其切换到备用矿池，直到本矿池恢复。余额不受影响。",
   },
   exhausted: {
     title: "按份额付费已暂停：改用 PPLNS",

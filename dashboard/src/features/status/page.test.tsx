@@ -1,0 +1,62 @@
+import { screen } from "@testing-library/react";
+import { expect, test } from "vitest";
+import { recorded, recordedResponses } from "@/testing/recorded";
+import { type MockResponses, renderPage, serve } from "@/testing/render";
+import StatusPage from "./page";
+
+const NODES = recorded("/api/v1/nodes");
+const SERVING = { ...NODES.items[0], api_url: null };
+const IDLE = { ...SERVING, serving: false };
+const DRAINED = { ...IDLE, id: 2, drain_phase: "drained" };
+const STOPPED = { health: "degraded", is_mining_stopped: true };
+const OFFLINE = "The pool is offline: shares are not credited";
+const DELAYED = "Payouts are delayed";
+
+/** Returns the titles of the notices, and whether the first is red. */
+async function open(change: object, responses: MockResponses = {}) {
+  const nodes = { ...NODES, items: [SERVING], ...change };
+  serve({ ...recordedResponses(), "/api/v1/nodes": nodes, ...responses });
+  const { container } = renderPage(<StatusPage />);
+  await screen.findByRole("table");
+  const titles = [...container.querySelectorAll(".border > div > p.font-semibold")];
+  const isRed = titles[0]?.closest(".border")?.classList.contains("text-bad");
+  return { titles: titles.map((title) => title.textContent), isRed };
+}
+
+test.each([
+  ["a working pool", {}, ["All systems operational"], false],
+  ["delayed payouts", { are_payouts_delayed: true }, [DELAYED], false],
+  [
+    "a fault beside them",
+    { health: "degraded", are_payouts_delayed: true },
+    ["Degraded", DELAYED],
+    false,
+  ],
+  ["a drained node", { items: [SERVING, DRAINED] }, ["Under maintenance"], false],
+  ["the only node drained", { ...STOPPED, items: [DRAINED] }, [OFFLINE], true],
+  ["no daemon", { ...STOPPED, are_payouts_delayed: true, items: [IDLE] }, [OFFLINE, DELAYED], true],
+  ["an earlier release without a quorum", { health: "no_quorum" }, [OFFLINE, DELAYED], true],
+])("the page reports %s", async (_, change, titles, isRed) => {
+  expect(await open(change)).toEqual({ titles, isRed });
+  if (isRed) expect(screen.queryByText(/Mining continues/)).toBeNull();
+});
+
+test("a drained node is under maintenance, even if an earlier release calls it serving", async () => {
+  await open({ items: [SERVING, { ...DRAINED, serving: true }] });
+  const rows = screen.getAllByRole("row").slice(1);
+  expect(rows.map((row) => row.children[1]?.textContent)).toEqual([
+    "Serving miners",
+    "Under maintenance",
+  ]);
+});
+
+test("an outage names the reserve if that is its cause", async () => {
+  const pool = recorded("/api/v1/pool");
+  const settings = { ...pool.settings, schemes: [{ name: "pps", fee_bps: 1, is_default: true }] };
+  const responses = {
+    "/api/v1/pool": { ...pool, settings },
+    "/api/v1/reserve": { reserve: { level: "stopped" } },
+  };
+  const titles = ["Pay per share has stopped: shares are not accepted"];
+  expect(await open({ ...STOPPED, items: [IDLE] }, responses)).toEqual({ titles, isRed: true });
+});
