@@ -29,6 +29,7 @@ mod pow;
 mod price;
 mod run;
 mod sandbox;
+mod status;
 mod support_dump;
 mod token;
 
@@ -70,6 +71,7 @@ struct Cli {
 // Every visible command must be in a group of `help::groups`.
 #[derive(Debug, Subcommand)]
 enum Command {
+    Status(status::StatusArgs),
     Run(run::RunArgs),
     Demo(demo::DemoArgs),
     Miner(miner::MinerCommand),
@@ -166,6 +168,7 @@ fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
     );
     let option = &CoinOption::or_environment(cli.coin.as_deref());
     match &cli.command {
+        Command::Status(args) => runtime()?.block_on(status::execute(args)),
         Command::Run(args) => run::execute(args, load_hooks),
         Command::Demo(args) => runtime()?.block_on(demo::execute(args)),
         Command::Miner(args) => runtime()?.block_on(miner::execute(args, option)),

@@ -29,7 +29,12 @@ use raftpool_server::finding::Finding;
 /// Fails if the admin socket client cannot be created.
 pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Result<Vec<Finding>> {
     let client = AdminClient::new(config, config_file)?;
-    let node = node::examine(&client).await;
+    let mut chains = Vec::new();
+    for coin in config.coins() {
+        chains.extend(examine_chain(&coin).await);
+        chains.extend(price::examine(&coin).await);
+    }
+    let node = node::examine(&client, &chains).await;
     let mut findings = host::examine(config);
     if !node.is_running {
         findings.extend(host::examine_for_start(config).await);
@@ -45,10 +50,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(gateways::examine(&config.raw).await);
     findings.extend(names::examine(config).await);
     findings.extend(storage::examine(config).await);
-    for coin in config.coins() {
-        findings.extend(examine_chain(&coin).await);
-        findings.extend(price::examine(&coin).await);
-    }
+    findings.extend(chains);
     findings.extend(identity::examine(config, &client, node.is_running).await);
     findings.extend(wallet_limit::examine(config, &client, node.is_running).await);
     // The sort is stable, so findings of equal severity stay in startup order.

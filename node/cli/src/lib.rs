@@ -7,6 +7,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `arguments`, `amount`, `confirmation` | Arguments, parsers and the prompt that several commands share |
+//! | `causes` | Reduces health findings to their causes, for `status` and `doctor` |
 //! | `doctor` | Checks a host and a node from outside |
 //!
 //! Log events set a `raftpool::command` target explicitly, because operators' filters name it.
@@ -19,6 +20,7 @@ extern crate raftpool_server;
 
 mod amount;
 mod arguments;
+mod causes;
 pub mod command;
 mod confirmation;
 mod doctor;

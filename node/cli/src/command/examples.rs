@@ -10,6 +10,13 @@ pub(super) const FIRST_STEPS: &str = r"Examples:
   raftpool doctor raftpool.toml
   raftpool run raftpool.toml";
 
+pub(super) const STATUS: &str = r"Examples:
+  # Check whether the pool works
+  raftpool status raftpool.toml
+
+  # The same, for a script
+  raftpool status raftpool.toml --json";
+
 pub(super) const RUN: &str = r"Examples:
   # Start a node
   raftpool run raftpool.toml";

@@ -1,6 +1,6 @@
 //! Checks the status that a running node reports for itself, its cluster and its payouts.
 
-use raftpool_alarms::AlarmKind;
+use raftpool_alarms::{AlarmKind, Alert};
 use raftpool_api::dto::admin::Status;
 use raftpool_api::dto::cluster::{ClusterStatus, Health};
 use raftpool_api::dto::enums::DifferenceKind;
@@ -10,8 +10,10 @@ use raftpool_api::{At, paths};
 use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::disk::forecast_text;
-use raftpool_server::finding::{Finding, error_chain};
+use raftpool_server::finding::{self, Finding, error_chain};
 use raftpool_server::formatting::pluralize;
+
+use crate::causes::causes;
 
 /// The result of examining the local node.
 pub(super) struct NodeDiagnosis {
@@ -19,9 +21,18 @@ pub(super) struct NodeDiagnosis {
     pub(super) findings: Vec<Finding>,
 }
 
-pub(super) async fn examine(client: &AdminClient) -> NodeDiagnosis {
+/// `chains` has the results of checking this host's daemons directly, which are not repeated.
+pub(super) async fn examine(client: &AdminClient, chains: &[Finding]) -> NodeDiagnosis {
+    // If the coin list is unreadable, the status is too, and that is reported below.
+    let coins = client.coins().await.unwrap_or_else(|_| vec![client.coin().clone()]);
     let mut findings = match client.get(paths::CLUSTER).await {
-        Ok(status) => cluster_findings(&status),
+        Ok(status) => {
+            let mut causes = causes(&status);
+            for coin in &coins {
+                omit_diagnosed_daemons(&mut causes, status.node_id, coin, chains);
+            }
+            cluster_findings(&status, &causes)
+        }
         Err(error) if is_not_running(&error) => {
             let message = "not running; checking the host instead";
             return NodeDiagnosis {
@@ -42,9 +53,7 @@ pub(super) async fn examine(client: &AdminClient) -> NodeDiagnosis {
             };
         }
     };
-    // If the coin list is unreadable, the status is too, and that is reported below.
-    let coins = client.coins().await;
-    for coin in coins.unwrap_or_else(|_| vec![client.coin().clone()]) {
+    for coin in coins {
         let client = client.for_coin(coin);
         let coin = client.coin();
         match client.get(paths::STATUS).await {
@@ -67,7 +76,27 @@ pub(super) async fn examine(client: &AdminClient) -> NodeDiagnosis {
     NodeDiagnosis { is_running: true, findings }
 }
 
-fn cluster_findings(status: &ClusterStatus) -> Vec<Finding> {
+/// Removes a node's findings about a coin's daemons, unless it rejects more daemons than the direct
+/// check does.
+fn omit_diagnosed_daemons(
+    causes: &mut Vec<HealthFinding>,
+    node_id: u64,
+    coin: &PoolCoin,
+    chains: &[Finding],
+) {
+    let is_reported = |cause: &HealthFinding| {
+        cause.node_id == Some(node_id)
+            && cause.alert() == Some(Alert::DaemonUnhealthy)
+            && cause.coin.as_ref().is_none_or(|name| *name == coin.name)
+    };
+    let problems = chains.iter().filter(|it| it.severity == finding::Severity::Problem);
+    let diagnosed = problems.filter(|it| it.subject == coin.key("daemon")).count();
+    if causes.iter().filter(|cause| is_reported(cause)).count() <= diagnosed {
+        causes.retain(|cause| !is_reported(cause));
+    }
+}
+
+fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Finding> {
     let advice =
         "run `raftpool cluster status` to see every node, and `raftpool help` for runbooks";
     if !status.is_member {
@@ -76,9 +105,9 @@ fn cluster_findings(status: &ClusterStatus) -> Vec<Finding> {
         let advice = "see `raftpool help clusters`";
         return vec![Finding::warning("cluster", message, advice)];
     }
-    let mut findings: Vec<_> = status.findings.iter().map(convert_finding).collect();
+    let mut findings: Vec<_> = causes.iter().map(convert_finding).collect();
     // Older versions report only the textual problems.
-    if findings.is_empty() {
+    if status.findings.is_empty() {
         let to_finding = |problem: &String| match status.health {
             Health::NoQuorum => Finding::problem("cluster", problem, advice),
             _ => Finding::warning("cluster", problem, advice),

@@ -8,7 +8,7 @@ use crate::command::Command;
 
 /// Headings with their commands, in the order in which an operator needs them.
 const GROUPS: [(&str, &[&str]); 7] = [
-    ("Set up and run", &["demo", "config", "doctor", "run", "import"]),
+    ("Set up and run", &["status", "demo", "config", "doctor", "run", "import"]),
     ("Settings", &["pool", "coin", "price", "branding"]),
     ("Payouts and rewards", &["payout", "block", "gateway", "ledger"]),
     ("Miners and accounts", &["miner", "account", "token", "ban", "notification"]),

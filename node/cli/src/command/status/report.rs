@@ -1,0 +1,156 @@
+//! Collects the node's reports into the result of `raftpool status`, which is also its JSON output.
+
+use raftpool_api::dto::Decimal;
+use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus};
+use raftpool_api::dto::panel::{Gauges, Severity};
+use raftpool_api::dto::pool::{PayoutState, Pool};
+use raftpool_api::dto::service::Service;
+use raftpool_api::paths;
+use raftpool_client::admin_client::AdminClient;
+use raftpool_client::pool_coin::PoolCoin;
+use raftpool_server::formatting::error_chain;
+use serde::Serialize;
+
+use super::problems::{Problem, problems};
+
+#[derive(Default, Serialize)]
+pub(super) struct Report {
+    pub(super) state: State,
+    /// Why the state is unknown.
+    pub(super) error: Option<String>,
+    pub(super) coins: Vec<CoinReport>,
+    pub(super) leader_id: Option<u64>,
+    pub(super) nodes: Vec<NodeReport>,
+    /// The newest backup on any node that responds.
+    pub(super) backup_at_ms: Option<u64>,
+    /// The newest backup that was copied off its node.
+    pub(super) backup_copied_at_ms: Option<u64>,
+    pub(super) problems: Vec<Problem>,
+}
+
+/// The verdict, whose number is the exit code.
+#[derive(Debug, Clone, Copy, Default, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum State {
+    Working = 0,
+    NeedsAttention = 1,
+    Stopped = 2,
+    #[default]
+    Unknown = 3,
+}
+
+#[derive(Serialize)]
+pub(super) struct NodeReport {
+    pub(super) id: u64,
+    pub(super) is_reachable: bool,
+    pub(super) is_under_maintenance: bool,
+}
+
+#[derive(Serialize)]
+pub(super) struct CoinReport {
+    #[serde(skip)]
+    pub(super) coin: PoolCoin,
+    name: String,
+    #[serde(flatten)]
+    pub(super) service: Service,
+    /// The nodes that admit miners.
+    pub(super) serving_node_ids: Vec<u64>,
+    pub(super) connections: u64,
+    /// The wallet's balance at the latest audit.
+    pub(super) wallet_atomic: Option<Decimal>,
+    pub(super) wallet_at_ms: Option<u64>,
+    /// `None` if the node cannot read its ledger, or runs an earlier release.
+    pub(super) ledger: Option<LedgerFigures>,
+}
+
+#[derive(Serialize)]
+pub(super) struct LedgerFigures {
+    pub(super) hashrate: u64,
+    pub(super) last_block_found_at_ms: Option<u64>,
+    pub(super) liabilities_atomic: Decimal,
+    pub(super) payouts: PayoutState,
+}
+
+impl Report {
+    /// A failure is part of the report, because a script expects one in any case.
+    pub(super) async fn collect(client: &AdminClient) -> Self {
+        let failed = |error| Self { error: Some(error_chain(&error)), ..Self::default() };
+        Self::query(client).await.unwrap_or_else(failed)
+    }
+
+    async fn query(client: &AdminClient) -> anyhow::Result<Self> {
+        let cluster = client.get(paths::CLUSTER).await?;
+        // The findings say why the ledger, which lists the coins, cannot be read.
+        let listed = client.coins().await.unwrap_or_else(|_| vec![client.coin().clone()]);
+        let mut coins = Vec::new();
+        for coin in &listed {
+            let client = client.for_coin(coin.clone());
+            let status =
+                if coin.is_default { cluster.clone() } else { client.get(paths::CLUSTER).await? };
+            let pool = client.get(paths::POOL).await.ok().map(|pool| pool.value);
+            coins.push(CoinReport::new(coin, &status, pool));
+        }
+        let problems = problems(&cluster, &listed);
+        let state = if coins.iter().any(|coin| coin.service.is_mining_stopped) {
+            State::Stopped
+        } else if coins.iter().any(|coin| coin.service.are_payouts_delayed)
+            || problems.iter().any(|problem| problem.severity < Severity::Info)
+        {
+            State::NeedsAttention
+        } else {
+            State::Working
+        };
+        Ok(Self {
+            state,
+            error: None,
+            coins,
+            leader_id: cluster.leader_id,
+            nodes: cluster.nodes.iter().map(NodeReport::new).collect(),
+            backup_at_ms: gauges(&cluster).filter_map(|it| it.backup_at_ms).max(),
+            backup_copied_at_ms: gauges(&cluster).filter_map(|it| it.backup_copied_at_ms).max(),
+            problems,
+        })
+    }
+}
+
+impl NodeReport {
+    fn new(node: &ClusterNode) -> Self {
+        Self {
+            id: node.id,
+            is_reachable: node.reachable,
+            is_under_maintenance: node.drain_phase.is_some(),
+        }
+    }
+}
+
+impl CoinReport {
+    fn new(coin: &PoolCoin, status: &ClusterStatus, pool: Option<Pool>) -> Self {
+        let service = Service::of_coin(status, &coin.name);
+        let serving = status.nodes.iter().filter(|node| node.admits_miners());
+        let serving = serving.filter(|_| !service.is_mining_stopped);
+        // Each node remembers the balance from when it was last the leader.
+        let audited = gauges(status).filter(|it| it.wallet_at_ms.is_some());
+        let audit = audited.max_by_key(|it| it.wallet_at_ms);
+        Self {
+            coin: coin.clone(),
+            name: coin.name.clone(),
+            service,
+            serving_node_ids: serving.map(|node| node.id).collect(),
+            connections: status.nodes.iter().filter_map(|node| node.connections).sum(),
+            // The gauge of an empty wallet has no value.
+            wallet_atomic: audit.map(|it| it.wallet_atomic.unwrap_or_default()),
+            wallet_at_ms: audit.and_then(|it| it.wallet_at_ms),
+            ledger: pool.map(|pool| LedgerFigures {
+                // The estimate decays only while the ledger advances.
+                hashrate: if service.is_mining_stopped { 0 } else { pool.hashrate },
+                last_block_found_at_ms: pool.last_block_found_at_ms,
+                liabilities_atomic: pool.accounts.liabilities_atomic,
+                payouts: pool.payouts,
+            }),
+        }
+    }
+}
+
+fn gauges(status: &ClusterStatus) -> impl Iterator<Item = &Gauges> {
+    status.nodes.iter().filter_map(|node| Some(&node.vitals.as_ref()?.gauges))
+}

@@ -1,0 +1,176 @@
+//! Formats the result of `raftpool status` for one screen.
+
+use raftpool_api::dto::Decimal;
+use raftpool_api::dto::panel::Severity;
+use raftpool_api::dto::pool::PayoutState;
+use raftpool_server::formatting::{ago, duration, pluralize, sanitize};
+
+use super::problems::Problem;
+use super::report::{CoinReport, NodeReport, Report};
+
+const COLUMNS: usize = 100;
+const LABEL_COLUMNS: usize = 13;
+
+pub(super) fn describe(report: &Report, now_ms: u64) -> String {
+    if let Some(error) = &report.error {
+        return format!("The pool's state is unknown.\n\n{}", row("Problem", error));
+    }
+    let mut text = String::from_iter(report.coins.iter().map(verdict));
+    for coin in &report.coins {
+        text += "\n";
+        if coin.coin.is_one_of_several {
+            text += &row("Coin", &coin.coin.name);
+        }
+        text += &figures(coin, report.nodes.len(), now_ms);
+    }
+    text += "\n";
+    text += &row("Nodes", &nodes(report));
+    text += &row("Last backup", &backup(report, now_ms));
+    text += "\n";
+    if report.problems.is_empty() {
+        text += "No problems.\n";
+    }
+    text + &String::from_iter(report.problems.iter().map(problem))
+}
+
+fn verdict(CoinReport { coin, service, .. }: &CoinReport) -> String {
+    let verdict = match (service.is_mining_stopped, service.are_payouts_delayed) {
+        (false, false) => "Miners can mine, and payouts are running.",
+        (false, true) => "Miners can mine, but PAYOUTS ARE DELAYED.",
+        (true, false) => "MINERS CANNOT MINE, but payouts are running.",
+        (true, true) => "MINERS CANNOT MINE, and PAYOUTS ARE DELAYED.",
+    };
+    if coin.is_one_of_several { row(&coin.name, verdict) } else { format!("{verdict}\n") }
+}
+
+fn figures(coin: &CoinReport, nodes: usize, now_ms: u64) -> String {
+    let mining = match coin.serving_node_ids.len() {
+        0 => "no node admits miners".to_owned(),
+        serving => {
+            let connections = pluralize(coin.connections, "connection");
+            format!("on {serving} of {}, with {connections}", pluralize(nodes, "node"))
+        }
+    };
+    let balance = coin.wallet_atomic.zip(coin.wallet_at_ms);
+    let wallet = balance.map_or("not checked yet".to_owned(), |(balance, at_ms)| {
+        format!("{} (checked {})", amount(coin, balance), ago(at_ms, now_ms))
+    });
+    let Some(ledger) = &coin.ledger else {
+        let unknown = "unknown: the node cannot read its ledger, or runs an earlier release";
+        return [row("Mining", &mining), row("Wallet", &wallet), row("Ledger", unknown)].concat();
+    };
+    let block = ledger.last_block_found_at_ms.map(|at_ms| ago(at_ms, now_ms));
+    let owed = amount(coin, ledger.liabilities_atomic);
+    [
+        row("Mining", &mining),
+        row("Hashrate", &hashrate(ledger.hashrate)),
+        row("Last block", block.as_deref().unwrap_or("none yet")),
+        row("Next payout", &next_payout(coin, &ledger.payouts, now_ms)),
+        row("Wallet", &format!("{wallet}; the pool owes {owed}")),
+    ]
+    .concat()
+}
+
+fn next_payout(coin: &CoinReport, payouts: &PayoutState, now_ms: u64) -> String {
+    let (open, queue) = (&payouts.open_payouts, &payouts.queue);
+    let (atomic, miners) = if open.is_empty() {
+        (queue.amount_atomic, queue.miners)
+    } else {
+        let total = open.iter().map(|payout| payout.transfer_atomic.0).sum();
+        (Decimal(total), open.iter().map(|payout| payout.payees).sum())
+    };
+    let wait_ms = payouts.next_earliest_at_ms.unwrap_or(0).saturating_sub(now_ms);
+    let when = if payouts.paused_reason.is_some() {
+        "paused".to_owned()
+    } else if open.iter().any(|payout| payout.awaits_approval) {
+        "awaits approval".to_owned()
+    } else if coin.service.are_payouts_delayed {
+        "delayed".to_owned()
+    } else if !open.is_empty() {
+        "on its way".to_owned()
+    } else if miners == 0 {
+        "once a balance reaches the payout threshold".to_owned()
+    } else if wait_ms >= 1_000 {
+        format!("in {}", duration(wait_ms))
+    } else {
+        "due now".to_owned()
+    };
+    if miners == 0 {
+        return when;
+    }
+    format!("{when}: {} to {}", amount(coin, atomic), pluralize(miners, "miner"))
+}
+
+fn nodes(report: &Report) -> String {
+    if report.nodes.is_empty() {
+        return "this node is not a member of a cluster yet".to_owned();
+    }
+    let count = |has: fn(&NodeReport) -> bool| report.nodes.iter().filter(|it| has(it)).count();
+    let mut text = format!("{} of {} online", count(|it| it.is_reachable), report.nodes.len());
+    let drained = count(|it| it.is_under_maintenance);
+    if drained > 0 {
+        text += &format!(", {drained} under maintenance");
+    }
+    match report.leader_id {
+        _ if report.nodes.len() == 1 => text,
+        Some(id) => format!("{text}; node {id} is the leader"),
+        None => format!("{text}; there is no leader"),
+    }
+}
+
+fn backup(report: &Report, now_ms: u64) -> String {
+    let Some(at_ms) = report.backup_at_ms else {
+        return "none".to_owned();
+    };
+    let copy = report.backup_copied_at_ms.map_or("none".to_owned(), |at_ms| ago(at_ms, now_ms));
+    format!("{}; last copy off the node: {copy}", ago(at_ms, now_ms))
+}
+
+fn problem(Problem { severity, node_ids, summary, next_step, .. }: &Problem) -> String {
+    let label = match severity {
+        Severity::Critical => "CRITICAL",
+        Severity::Warning => "Warning",
+        Severity::Info => "Note",
+    };
+    let text = match node_ids.as_slice() {
+        [] => summary.clone(),
+        [id] => format!("node {id}: {summary}"),
+        [id, others @ ..] => {
+            let noun = if others.len() == 1 { "node" } else { "nodes" };
+            let others = Vec::from_iter(others.iter().map(u64::to_string)).join(", ");
+            format!("node {id}: {summary} (likewise {noun} {others})")
+        }
+    };
+    row(label, &text) + &row("", &format!("-> {next_step}"))
+}
+
+fn amount(coin: &CoinReport, Decimal(atomic): Decimal) -> String {
+    coin.coin.currency.amount(atomic).to_string()
+}
+
+fn hashrate(hashes_per_second: u64) -> String {
+    let prefixes = ["k", "M", "G", "T", "P"].into_iter().zip(1..);
+    let units = prefixes.map(|(prefix, power)| (prefix, 1_000_u64.pow(power)));
+    match units.take_while(|(_, unit)| hashes_per_second >= *unit).last() {
+        None => format!("{hashes_per_second} H/s"),
+        Some((prefix, unit)) => {
+            let hundredths = hashes_per_second / (unit / 100);
+            format!("{}.{:02} {prefix}H/s", hundredths / 100, hundredths % 100)
+        }
+    }
+}
+
+/// Formats a label and its text, which wraps between words and may come from a daemon or wallet.
+fn row(label: &str, text: &str) -> String {
+    let mut lines: Vec<String> = Vec::new();
+    for word in sanitize(text).split_whitespace() {
+        match lines.last_mut() {
+            Some(line) if LABEL_COLUMNS + line.len() + word.len() < COLUMNS => {
+                *line = format!("{line} {word}");
+            }
+            _ => lines.push(word.to_owned()),
+        }
+    }
+    let lines = lines.join(&format!("\n{:LABEL_COLUMNS$}", ""));
+    format!("{label:<LABEL_COLUMNS$}{lines}\n")
+}
