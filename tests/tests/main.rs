@@ -44,6 +44,7 @@ mod proxy;
 mod released;
 mod remote_backups;
 mod runbooks;
+mod status;
 mod support;
 mod test_modes;
 mod tokens;
