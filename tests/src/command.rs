@@ -15,12 +15,13 @@ use crate::processes::{executable, strings};
 
 /// Runs `raftpool` and returns its output, regardless of the exit status.
 pub fn run<Arg: AsRef<OsStr>>(args: &[Arg]) -> Result<Output> {
-    Command::new(executable()?)
-        .args(args)
-        .env("SUDO_USER", "otto")
-        .stdin(Stdio::null())
-        .output()
-        .context("run raftpool")
+    command(args)?.output().context("run raftpool")
+}
+
+fn command<Arg: AsRef<OsStr>>(args: &[Arg]) -> Result<Command> {
+    let mut command = Command::new(executable()?);
+    command.args(args).env("SUDO_USER", "otto").stdin(Stdio::null());
+    Ok(command)
 }
 
 /// Runs a command that must succeed, and returns its stdout.
@@ -50,6 +51,13 @@ impl NodeProcess {
     /// Runs a command that must succeed, and returns its stdout.
     pub fn run_cli(&self, command: &[&str], options: &[&str]) -> Result<String> {
         run_cli(&self.args(command, options))
+    }
+
+    /// Like [`Self::run_cli`], but names the configuration file only in the environment.
+    pub fn run_cli_by_default(&self, args: &[&str]) -> Result<String> {
+        let output = command(args)?.env("RAFTPOOL_CONFIG", self.config_file()).output()?;
+        ensure!(output.status.success(), "{}", describe_output(args, &output));
+        Ok(String::from_utf8(output.stdout)?)
     }
 
     /// Runs a command with `--output json` and parses its stdout.

@@ -21,7 +21,6 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_alarms::{AlarmKind, Source};
-use raftpool_tests::command::run_cli;
 use raftpool_tests::files::{read, repository};
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{Pool, PoolOptions};
@@ -50,7 +49,8 @@ pub(crate) async fn mine_block(pool: &Pool, miner: &mut ScriptedMiner) -> Result
         .await
 }
 
-/// Runs the commands in the first numbered list under `heading`, and returns their output.
+/// Runs the commands in the first numbered list under `heading`, and returns their output. A step
+/// that only mentions a command omits `raftpool`.
 pub(crate) async fn follow_runbook<'a>(
     pool: impl Into<PoolView<'a>>,
     runbook: &str,
@@ -62,7 +62,8 @@ pub(crate) async fn follow_runbook<'a>(
     let mut section = rest.split("\n\n").map(str::trim).take_while(|text| !text.starts_with('#'));
     let steps = section.find(|text| text.starts_with("1. "));
     let steps = steps.with_context(|| format!("{runbook} has no steps under `{heading}`"))?;
-    let commands = steps.split('`').filter(|code| code.contains(" CONFIG"));
+    let commands = steps.split('`').filter(|code| code.starts_with("raftpool "));
+    let commands = commands.filter(|code| !code.starts_with("raftpool help "));
     run_all(pool.into(), commands, values).await
 }
 
@@ -81,7 +82,7 @@ async fn run_all(
         let args = args.map(|arg| values.get(arg).copied().unwrap_or(arg));
         let args: Vec<&str> = args.collect();
         printed += &wait::until_ok(command, || async {
-            let result = run_cli(&args);
+            let result = pool.node.run_cli_by_default(&args);
             if result.is_err() {
                 pool.network.produce_blocks(1).await?;
             }

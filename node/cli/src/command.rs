@@ -12,6 +12,7 @@ mod cluster;
 mod coin;
 mod completions;
 mod config;
+mod config_argument;
 mod doctor;
 mod examples;
 mod gateway;
@@ -147,7 +148,9 @@ impl Command {
 pub fn main(embedded: Embedded, load_hooks: TestHooksLoader) -> ExitCode {
     embedded::install(embedded);
     let args = help::move_help_first(std::env::args_os().collect());
-    let result = execute(&Cli::parse_from(args), load_hooks);
+    let default = config_argument::default_file();
+    let cli = config_argument::parse(&args, default.as_deref()).unwrap_or_else(|it| it.exit());
+    let result = execute(&cli, load_hooks);
     let printed = output::finish().context("cannot write to standard output");
     let code = match result.and_then(|code| printed.map(|()| code)) {
         Ok(code) => code,
@@ -156,6 +159,7 @@ pub fn main(embedded: Embedded, load_hooks: TestHooksLoader) -> ExitCode {
             exit_code(&error)
         }
     };
+    config_argument::note_other_file(&args, default.as_deref());
     raftpool_server::log_queue::flush();
     code
 }
@@ -273,7 +277,7 @@ mod tests {
         for line in lines {
             // `NODE` must be a number. Every other placeholder parses as arbitrary text.
             let args = line.replace("NODE", "4");
-            let parsed = Cli::try_parse_from(args.split(' '));
+            let parsed = config_argument::parse_installed(args.split(' '));
             assert!(parsed.is_ok(), "{line}: {}", parsed.unwrap_err());
         }
     }

@@ -7,7 +7,7 @@
 
 use std::fmt::Arguments;
 use std::io::{self, ErrorKind, Write};
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock};
 
 use tokio::sync::watch;
 
@@ -15,6 +15,9 @@ use tokio::sync::watch;
 static FIRST_ERROR: OnceLock<io::Error> = OnceLock::new();
 /// Whether the reader of standard output has closed it.
 static CLOSED: OnceLock<watch::Sender<bool>> = OnceLock::new();
+/// The `raftpool` commands that the output has named.
+static SUGGESTED: Mutex<Vec<String>> = Mutex::new(Vec::new());
+const SUGGESTED_MAX: usize = 100;
 
 /// Prints to standard output.
 #[macro_export]
@@ -38,13 +41,28 @@ macro_rules! eprintln {
 pub fn print(text: Arguments<'_>) {
     if FIRST_ERROR.get().is_none() {
         // The error is recorded, and reported by `finish`.
-        let _ = Output.write_fmt(text);
+        let _ = Output.write_all(remember_commands(text.to_string()).as_bytes());
     }
 }
 
 /// Prints a line to standard error. Errors are ignored, because there is nowhere to report them.
 pub fn print_error(text: Arguments<'_>) {
-    let _ = crate::log_queue::Stderr.write_all(format!("{text}\n").as_bytes());
+    let _ = crate::log_queue::Stderr.write_all(remember_commands(format!("{text}\n")).as_bytes());
+}
+
+/// Returns the commands that were printed in backticks or on a line of their own.
+pub fn suggested_commands() -> Vec<String> {
+    SUGGESTED.lock().map(|commands| commands.clone()).unwrap_or_default()
+}
+
+fn remember_commands(text: String) -> String {
+    if let Ok(mut commands) = SUGGESTED.lock() {
+        let parts = text.split(['`', '\n']).map(str::trim);
+        let found = parts.filter(|part| part.starts_with("raftpool ")).map(str::to_owned);
+        let room = SUGGESTED_MAX - commands.len();
+        commands.extend(found.take(room));
+    }
+    text
 }
 
 /// Standard output, for streaming writers.

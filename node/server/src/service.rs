@@ -15,7 +15,7 @@ pub use directories::{
 pub use sandbox::{Sandbox, privileged_listeners};
 
 pub const UNIT: &str = "raftpool";
-const CONFIG_FILE: &str = "/etc/raftpool/raftpool.toml";
+pub const CONFIG_FILE: &str = "/etc/raftpool/raftpool.toml";
 /// The service may always write here, and its user is the owner.
 pub const STATE_DIRECTORY: &str = "/var/lib/raftpool";
 pub(crate) const DATA_DIRECTORY: &str = "/var/lib/raftpool/data";

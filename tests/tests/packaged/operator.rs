@@ -191,8 +191,12 @@ impl Operator {
             let invitation = self.invitations.pop_front().context("no invitation")?;
             command = command.replace("INVITATION", &invitation);
         }
+        // The previous release has no default configuration file.
+        if command.ends_with(" doctor") && self.version != env!("CARGO_PKG_VERSION") {
+            command = format!("{command} {CONFIG}");
+        }
         // Warnings about this machine, such as a slow disk, are no reason to stop.
-        if command.contains(" doctor ") {
+        if command.contains("raftpool doctor") {
             command += " || [ $? = 1 ]";
         }
         let output = self.host(host).run(&command).await?;

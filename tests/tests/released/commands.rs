@@ -165,7 +165,7 @@ fn released_configurations_are_accepted() -> Result<()> {
 fn help_and_short_flags_keep_their_meaning() -> Result<()> {
     let help = run_cli(&["help", "cluster", "add"])?;
     ensure!(run_cli(&["cluster", "help", "add"])? == help);
-    ensure!(run_cli(&["cluster", "add", "-h"])?.contains(" cluster add [OPTIONS] <CONFIG>"));
+    ensure!(run_cli(&["cluster", "add", "-h"])?.contains(" cluster add [OPTIONS] [CONFIG] <NODE>"));
     ensure!(run_cli(&["-V"])? == run_cli(&["--version"])?);
     let directory = tempfile::tempdir()?;
     let file = directory.path().join("raftpool.toml").display().to_string();

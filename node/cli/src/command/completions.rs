@@ -2,10 +2,10 @@
 
 use std::process::ExitCode;
 
-use clap::{Args, CommandFactory};
+use clap::Args;
 use clap_complete::Shell;
 
-use super::Cli;
+use super::config_argument;
 
 /// Generate shell completions
 ///
@@ -17,7 +17,7 @@ pub(crate) struct CompletionsArgs {
 }
 
 pub(super) fn execute(args: &CompletionsArgs) -> ExitCode {
-    let mut command = Cli::command();
+    let mut command = config_argument::documented();
     let name = command.get_name().to_owned();
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut command, name, &mut script);

@@ -26,7 +26,7 @@ pub(crate) enum ConfigCommand {
     #[command(after_help = examples::CONFIG_CHECK)]
     Check {
         /// Configuration file
-        file: PathBuf,
+        config: PathBuf,
     },
     /// Print a commented example with every key and its default
     Example,
@@ -102,7 +102,7 @@ pub(super) fn execute(command: &ConfigCommand) -> anyhow::Result<ExitCode> {
         ConfigCommand::Example => print!("{}", example()),
         ConfigCommand::Reference => print!("{}", reference()),
         ConfigCommand::Init(arguments) => init(arguments)?,
-        ConfigCommand::Check { file } => check(file)?,
+        ConfigCommand::Check { config } => check(config)?,
     }
     Ok(ExitCode::SUCCESS)
 }

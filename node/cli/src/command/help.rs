@@ -12,7 +12,7 @@ use anyhow::Context;
 use clap::{Args, Command, CommandFactory};
 use raftpool_server::embedded::{self, Embedded};
 
-use super::Cli;
+use super::{Cli, config_argument};
 
 /// Former names of pages, with their current ones.
 const PAGE_ALIASES: [(&str, &str); 2] = [("groups", "miner-account"), ("notices", "notifications")];
@@ -69,7 +69,7 @@ pub(super) fn move_help_first(mut args: Vec<OsString>) -> Vec<OsString> {
 
 /// Returns the help of a command or the text of a page, or `None` if neither exists.
 fn help(args: &[String], embedded: &Embedded, width: usize) -> Option<String> {
-    let mut command = Cli::command();
+    let mut command = config_argument::documented();
     command.build();
     if args.is_empty() {
         return Some(format!("{}\n{}", command.render_long_help(), topics(embedded, width)));
@@ -105,7 +105,6 @@ fn find<'c>(command: &'c mut Command, args: &[String]) -> Option<&'c mut Command
 mod tests {
     use std::path::Path;
 
-    use clap::Parser;
     use raftpool_server::embedded::ManualPage;
 
     use super::*;
@@ -187,7 +186,7 @@ mod tests {
                 lines.filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
             assert!(lines.iter().any(|line| line.starts_with(name)), "{name}");
             for line in lines {
-                let parsed = Cli::try_parse_from(arguments(line));
+                let parsed = config_argument::parse_installed(arguments(line));
                 assert!(parsed.is_ok(), "{line}: {}", parsed.unwrap_err());
             }
             with_examples.push(name.to_owned());
@@ -232,7 +231,7 @@ mod tests {
                     if !line.starts_with("raftpool ") {
                         continue;
                     }
-                    let parsed = Cli::try_parse_from(arguments(line));
+                    let parsed = config_argument::parse_installed(arguments(line));
                     let is_help = parsed
                         .as_ref()
                         .is_err_and(|error| error.kind() == clap::error::ErrorKind::DisplayHelp);

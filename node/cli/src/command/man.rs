@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::Context;
-use clap::{Args, CommandFactory};
+use clap::Args;
 
-use super::Cli;
+use super::config_argument;
 
 /// Generate man pages for all commands
 #[derive(Debug, Args)]
@@ -26,7 +26,7 @@ pub(super) fn execute(ManArgs { directory }: &ManArgs) -> anyhow::Result<ExitCod
 /// they are generated in a temporary one first.
 fn write_pages(directory: &Path) -> std::io::Result<usize> {
     let staging = tempfile::tempdir()?;
-    clap_mangen::generate_to(Cli::command(), staging.path())?;
+    clap_mangen::generate_to(config_argument::documented(), staging.path())?;
     let mut pages = 0;
     for page in std::fs::read_dir(staging.path())? {
         let page = page?;

@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
-use clap::{Arg, Command, CommandFactory};
+use clap::{Arg, Command};
 
-use crate::command::Cli;
+use crate::command::config_argument;
 
 /// Returns the contents of `docs/reference/commands.md`.
 fn reference() -> String {
@@ -15,7 +15,7 @@ fn reference() -> String {
          generates man pages.\n\
          Commands about one coin also take [`--coin NAME`](../setup/coins.md#commands).\n",
     );
-    let mut root = Cli::command();
+    let mut root = config_argument::documented();
     root.build();
     for command in root.get_subcommands() {
         write_command(&mut text, &["raftpool".into()], command);
