@@ -15,7 +15,7 @@ async fn payout_waits_for_approval_and_appears_in_history() -> Result<()> {
     pool.network.produce_blocks(2).await?;
     let difference = node.apply_settings("payout_approval_above_atomic = 0")?;
     ensure_contains(&difference, "- settings.payout_approval_above_atomic = never\n")?;
-    ensure_contains(&difference, "+ settings.payout_approval_above_atomic = 0\n")?;
+    ensure_contains(&difference, "+ settings.payout_approval_above_atomic = 0  # every payout")?;
 
     find_block(&pool).await?;
     let awaits_approval = |response: &serde_json::Value| {
@@ -44,7 +44,7 @@ async fn payout_waits_for_approval_and_appears_in_history() -> Result<()> {
     ensure_contains(&history, "payout 2, confirmed")?;
     ensure_contains(&history, "stable confirmation")?;
     ensure_contains(&history, &format!("to {}", MINERS[0]))?;
-    ensure_contains(&history, "payout 1, released")?;
+    ensure_contains(&history, "payout 1, cancelled")?;
     Ok(())
 }
 
@@ -76,14 +76,15 @@ async fn held_address_is_not_paid_and_custom_threshold_is_shown() -> Result<()> 
 
     let options = [MINERS[0], "--threshold-atomic", "20000000", "--scheme", "solo"];
     let shown = node.run_cli(&["miner", "set"], &options)?;
-    ensure_contains(&shown, "threshold 0.20000000 XEL (set for this miner)")?;
-    ensure_contains(&shown, "scheme    solo (set for this miner)")?;
+    ensure_contains(&shown, "min. payout 0.20000000 XEL (set for this miner)")?;
+    ensure_contains(&shown, "scheme      solo (set for this miner)")?;
     let options = [MINERS[0], "--scheme", "default"];
     let shown = node.run_cli(&["miner", "set"], &options)?;
-    ensure_contains(&shown, "threshold 0.20000000 XEL (set for this miner)")?;
+    ensure_contains(&shown, "min. payout 0.20000000 XEL (set for this miner)")?;
     let shown = node.run_cli(&["miner", "show"], &[MINERS[0]])?;
-    ensure_contains(&shown, "scheme    pplns (pool default)")?;
-    ensure_contains(&shown, "held      by otto")?;
+    ensure_contains(&shown, "scheme      pplns (pool default)")?;
+    ensure_contains(&shown, "held        by otto")?;
+    ensure_contains(&shown, "next payout Payouts to this address are on hold: a key was lost.")?;
     node.run_cli(&["payout", "unhold"], &[MINERS[0]])?;
     mine_until_paid(&pool).await?;
     let paid = pool.api(&miner).await?;

@@ -9,6 +9,7 @@
 //! | `arguments`, `amount`, `confirmation` | Arguments, parsers and the prompt that several commands share |
 //! | `causes` | Reduces health findings to their causes, for `status` and `doctor` |
 //! | `doctor` | Checks a host and a node from outside |
+//! | `wording` | Today's terms for released names |
 //!
 //! Log events set a `raftpool::command` target explicitly, because operators' filters name it.
 
@@ -24,3 +25,4 @@ mod causes;
 pub mod command;
 mod confirmation;
 mod doctor;
+mod wording;

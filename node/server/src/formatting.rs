@@ -10,6 +10,19 @@ pub fn sanitize(text: &str) -> String {
     raftpool_ledger::text::sanitize(text).into_owned()
 }
 
+/// Formats a time to the minute: "2026-12-30 14:42 UTC".
+pub fn date_time(time_ms: u64) -> String {
+    match time::OffsetDateTime::from_unix_timestamp((time_ms / 1_000).cast_signed()) {
+        Ok(at) => format!("{} {:02}:{:02} UTC", at.date(), at.hour(), at.minute()),
+        Err(_) => "an unknown time".into(),
+    }
+}
+
+/// Formats a number of bytes in the largest unit that fits: "1.50 MiB".
+pub fn size(bytes: u64) -> String {
+    indicatif::HumanBytes(bytes).to_string()
+}
+
 /// Formats rows with aligned columns.
 pub fn table<const COLUMNS: usize>(rows: &[[String; COLUMNS]]) -> String {
     let width = |column: usize| {

@@ -4,6 +4,7 @@ import { type Read, useList, useRead } from "@/api/panel";
 import { checkAddress } from "@/lib/address";
 import { plainAmount } from "@/lib/amount";
 import { addresses } from "@/lib/messages";
+import { funds } from "@/lib/messages/funds";
 import { columns, miners as messages, settings } from "@/lib/messages/panel";
 import { destinations } from "@/lib/messages/panel-gateways";
 import { topMiners } from "@/lib/messages/panel-miners";
@@ -20,6 +21,7 @@ import { ChangeButton } from "./change";
 import { Destination } from "./destination";
 import { AdjustButton } from "./funds";
 import { HoldButton } from "./holds";
+import { MinerFunds, RecentPayouts } from "./miner-funds";
 import { Back, DetailItem, MinerLink, Options, Search, useUrlState } from "./parts";
 import { List } from "./table";
 import { TokenRules, Tokens } from "./tokens";
@@ -57,7 +59,7 @@ function Found({ search }: { search: string }) {
               ),
             },
             {
-              name: columns.balance,
+              name: funds.ready,
               isNumber: true,
               cell: (row) => <Amount atomic={row.balance_atomic} />,
             },
@@ -95,7 +97,19 @@ function Miner({ address }: { address: string }) {
         query={useRead("/miners/{address}", { of: address })}
         skeleton={<RowsSkeleton cells={1} />}
       >
-        {(terms) => <Terms {...terms} />}
+        {(terms) => (
+          <>
+            {terms.funds && (
+              <MinerFunds
+                address={terms.address}
+                funds={terms.funds}
+                debt={BigInt(terms.debt_atomic ?? 0)}
+              />
+            )}
+            {terms.funds && <RecentPayouts funds={terms.funds} />}
+            <Terms {...terms} />
+          </>
+        )}
       </Loaded>
       <Workers address={address} />
       <Bans address={address} />
@@ -160,17 +174,6 @@ function Terms({ address, preferences, hold, luck, ...miner }: Read<"/miners/{ad
         </p>
       )}
       <dl>
-        <DetailItem name={columns.balance}>
-          <Amount atomic={miner.balance_atomic} />
-        </DetailItem>
-        {BigInt(miner.debt_atomic ?? 0) > 0n && (
-          <DetailItem name={messages.debt}>
-            <Amount atomic={miner.debt_atomic ?? 0n} />
-          </DetailItem>
-        )}
-        <DetailItem name={messages.inFlight}>
-          <Amount atomic={miner.in_flight_atomic} />
-        </DetailItem>
         {luck && (
           <DetailItem name={messages.blocks}>
             {messages.luck(luck.found_blocks, luck.expected_blocks, luck.probability)}

@@ -1,4 +1,13 @@
-// The admin panel's bans, workers, tokens and top miners.
+// The admin panel's funds of a miner, bans, workers, tokens and top miners.
+
+export const minerFunds = {
+  title: "Funds",
+  publicPage: "Public page",
+  recent: "Recent payouts",
+  none: "No payouts yet.",
+  date: "Date",
+  transaction: "Transaction",
+};
 
 export const bans = {
   title: "Bans",

@@ -144,7 +144,6 @@ export const miners = {
   lastShare: "Last share",
   held: "On hold",
   debt: "Debt (withheld from earnings)",
-  inFlight: "Sending",
   blocks: "Blocks",
   luck: (found: number, expected: string, probability: string) =>
     `${found} found, ${Number(expected).toFixed(1)} expected (probability ${probability})`,

@@ -46,7 +46,7 @@ impl MinerCommand {
 /// Operator commands for one of the pool's miners.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MinerAction {
-    /// Show a miner's balance, payout threshold and payout scheme
+    /// Show a miner's funds, its next and recent payouts, and its payout settings
     Show(ShowMinerArgs),
     /// Set a miner's payout threshold and payout scheme
     ///

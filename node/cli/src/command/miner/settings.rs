@@ -5,16 +5,19 @@ use std::fmt::Write;
 use clap::Args;
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::effort::Luck;
+use raftpool_api::dto::miner_admin::MinerFunds;
+use raftpool_api::dto::payout::MinerPayout;
 use raftpool_api::dto::payout_rules::{MinerTerms, PreferencesRequest};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::{ago, sanitize};
+use raftpool_server::formatting::{ago, date_time, sanitize, table};
 use raftpool_server::system::{now_ms, user_name};
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};
+use crate::wording::payout_status;
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowMinerArgs {
@@ -49,7 +52,7 @@ pub(super) async fn show(args: &ShowMinerArgs, option: &CoinOption) -> anyhow::R
     let client = args.node.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let request = paths::MINER_TERMS.with_segment(&encode_path_segment(&args.address));
-    let text = |terms: &At<MinerTerms>| describe_settings(&terms.value, now_ms(), coin);
+    let text = |terms: &At<MinerTerms>| describe(&terms.value, now_ms(), coin);
     client.show(request, args.output, text).await
 }
 
@@ -74,23 +77,59 @@ pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Res
         },
     };
     client.post(paths::SET_PREFERENCES, &request).await?;
-    print!("{}", describe_settings(&terms().await?.value, now_ms(), coin));
+    print!("{}", describe(&terms().await?.value, now_ms(), coin));
     Ok(())
 }
 
-/// Formats a miner's balance and payout settings for display.
-fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String {
-    let preferences = &terms.preferences;
-    let mut lines = format!(
-        "miner     {}\nbalance   {}, plus {} in flight\n",
-        terms.address,
-        coin.amount(terms.balance_atomic),
-        coin.amount(terms.in_flight_atomic),
-    );
+/// Formats a miner's funds under the site's names, then its settings and its recent payouts.
+fn describe(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String {
+    let mut lines = format!("miner       {}\n", terms.address);
+    let figures = match &terms.funds {
+        Some(funds) => {
+            let next = coin.qualify_commands(&sanitize(&funds.next_payout.text));
+            // Writing to a string cannot fail.
+            let _ = writeln!(lines, "next payout {next}");
+            vec![
+                ("confirming", funds.confirming_atomic),
+                ("ready", funds.ready_atomic),
+                ("sending", funds.sending_atomic),
+                ("total paid", funds.total_paid_atomic),
+            ]
+        }
+        // An older node reports only these.
+        None => vec![("ready", terms.balance_atomic), ("sending", terms.in_flight_atomic)],
+    };
+    for (name, amount) in figures {
+        let _ = writeln!(lines, "{name:<11} {}", coin.amount(amount));
+    }
     if terms.debt_atomic.0 > 0 {
         let debt = coin.amount(terms.debt_atomic);
-        let _ = writeln!(lines, "debt      {debt}, withheld from future earnings");
+        let _ = writeln!(lines, "debt        {debt}, withheld from future earnings");
     }
+    let payouts = terms.funds.as_ref().map(|funds| recent_payouts(funds, coin));
+    format!("{lines}\n{}{}", describe_settings(terms, now_ms, coin), payouts.unwrap_or_default())
+}
+
+fn recent_payouts(funds: &MinerFunds, coin: &PoolCoin) -> String {
+    if funds.recent_payouts.is_empty() {
+        return "\nno payouts yet\n".into();
+    }
+    let row = |MinerPayout { payout, transfer_atomic, .. }: &MinerPayout| {
+        [
+            payout.id.to_string(),
+            date_time(payout.confirmed_at_ms.unwrap_or(payout.reserved_at_ms)),
+            coin.amount(*transfer_atomic),
+            payout_status(payout).to_owned(),
+            payout.tx_hash.map_or_else(|| "-".to_owned(), |hash| hash.to_string()),
+        ]
+    };
+    let mut rows = vec![["PAYOUT", "DATE", "AMOUNT", "STATUS", "TRANSACTION"].map(str::to_owned)];
+    rows.extend(funds.recent_payouts.iter().map(row));
+    format!("\n{}", table(&rows))
+}
+
+fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String {
+    let (preferences, mut lines) = (&terms.preferences, String::new());
     let effective = coin.amount(preferences.threshold_atomic);
     let threshold = match preferences.own_threshold_atomic {
         None => format!("{effective} (pool default)"),
@@ -101,7 +140,7 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
             format!("{effective} (pool default; the miner's setting is {})", coin.amount(own))
         }
     };
-    let _ = writeln!(lines, "threshold {threshold}");
+    let _ = writeln!(lines, "min. payout {threshold}");
     let effective = &preferences.scheme;
     let scheme = match &preferences.own_scheme {
         None => format!("{effective} (pool default)"),
@@ -110,28 +149,29 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
             format!("{effective} (pool default; the miner's choice, {own}, is not offered)")
         }
     };
-    let _ = writeln!(lines, "scheme    {scheme}");
+    let _ = writeln!(lines, "scheme      {scheme}");
     if let Some(mined) = terms.scheme.as_ref().filter(|mined| *mined != effective) {
-        let _ = writeln!(lines, "mining    {mined}, the scheme in effect for its latest shares");
+        let _ = writeln!(lines, "mining      {mined}, the scheme in effect for its latest shares");
     }
     if let Some(chosen) = &terms.fallback_from {
-        let _ = writeln!(lines, "fallback  pplns replaces {chosen} while the reserve is exhausted");
+        let _ =
+            writeln!(lines, "fallback    pplns replaces {chosen} while the reserve is exhausted");
     }
     if let Some(author) = &terms.preferred_by {
         let when = ago(terms.preferred_at_ms.unwrap_or(now_ms), now_ms);
-        let _ = writeln!(lines, "set       by {} {when}", sanitize(author));
+        let _ = writeln!(lines, "set         by {} {when}", sanitize(author));
     }
     if let Some(Luck { expected_blocks, found_blocks, probability }) = &terms.luck {
         let _ = writeln!(
             lines,
-            "blocks    {found_blocks} found, {expected_blocks} expected (probability of at most \
+            "blocks      {found_blocks} found, {expected_blocks} expected (probability of at most \
              this many: {probability})"
         );
     }
     if let Some(hold) = &terms.hold {
         let (author, reason) = (sanitize(&hold.author), sanitize(&hold.reason));
         let when = ago(hold.since_ms, now_ms);
-        let _ = writeln!(lines, "held      by {author} {when}: {reason}");
+        let _ = writeln!(lines, "held        by {author} {when}: {reason}");
     }
     if let Some(destination) = &terms.destination {
         let account = destination.account.as_deref();
@@ -142,7 +182,7 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
             (false, None) => "in effect",
         };
         let provider = &destination.provider;
-        let _ = writeln!(lines, "gateway   {provider} to {account} ({state})");
+        let _ = writeln!(lines, "gateway     {provider} to {account} ({state})");
     }
     lines
 }
@@ -152,6 +192,45 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn next_payout_comes_first_and_payouts_have_dates_and_transactions() {
+        let hash = "ab".repeat(32);
+        let payout = json!({
+            "id": 2, "status": "confirmed", "nonce": 7, "payees": 9, "tx_hash": hash,
+            "debit_atomic": "2000000000", "transfer_atomic": "1900000000", "reserved_at_ms": 0,
+            "confirmed_at_ms": 1_798_474_380_000_u64, "awaits_approval": false,
+            "pool_fee_budget_atomic": "0",
+        });
+        let funds = json!({
+            "confirming_atomic": "1", "ready_atomic": "2", "sending_atomic": "3",
+            "total_paid_atomic": "905034239",
+            "next_payout": {"state": "paused", "text": "All payouts are paused: a\u{1b}b."},
+            "recent_payouts": [
+                {"payout": payout, "debit_atomic": "905035000", "transfer_atomic": "905034239"},
+            ],
+        });
+        let response = json!({
+            "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "funds": funds,
+            "address": "xel:a", "balance_atomic": "2", "in_flight_atomic": "3",
+            "preferences": {"threshold_atomic": "10000000", "scheme": "pplns"},
+        });
+        assert_eq!(
+            describe(&serde_json::from_value(response).unwrap(), 0, &PoolCoin::default()),
+            format!(
+                "miner       xel:a\n\
+                 next payout All payouts are paused: a b.\n\
+                 confirming  0.00000001 XEL\n\
+                 ready       0.00000002 XEL\n\
+                 sending     0.00000003 XEL\n\
+                 total paid  9.05034239 XEL\n\n\
+                 min. payout 0.10000000 XEL (pool default)\n\
+                 scheme      pplns (pool default)\n\n\
+                 PAYOUT  DATE                  AMOUNT          STATUS     TRANSACTION\n\
+                 2       2026-12-28 16:13 UTC  9.05034239 XEL  confirmed  {hash}\n"
+            )
+        );
+    }
 
     #[test]
     fn miner_settings_show_effective_threshold_and_its_source() {
@@ -168,19 +247,20 @@ mod tests {
         });
         let mut response = serde_json::from_value(response).unwrap();
         assert_eq!(
-            describe_settings(&response, 60_000, &PoolCoin::default()),
-            "miner     xel:a\n\
-             balance   0.00000007 XEL, plus 0.00000000 XEL in flight\n\
-             threshold 0.00000090 XEL (pool default; the miner's setting is 0.00000050 XEL)\n\
-             scheme    solo (set for this miner)\n\
-             set       by eve 1 minute ago\n\
-             held      by eve 1 minute ago: r\n\
-             gateway   paypal to a@b.example (awaits the wallet's signature)\n"
+            describe(&response, 60_000, &PoolCoin::default()),
+            "miner       xel:a\n\
+             ready       0.00000007 XEL\n\
+             sending     0.00000000 XEL\n\n\
+             min. payout 0.00000090 XEL (pool default; the miner's setting is 0.00000050 XEL)\n\
+             scheme      solo (set for this miner)\n\
+             set         by eve 1 minute ago\n\
+             held        by eve 1 minute ago: r\n\
+             gateway     paypal to a@b.example (awaits the wallet's signature)\n"
         );
         response.scheme = serde_json::from_value(json!("pplns")).unwrap();
         response.fallback_from = serde_json::from_value(json!("pps")).unwrap();
         let text = describe_settings(&response, 60_000, &PoolCoin::default());
-        assert!(text.contains("mining    pplns, the scheme in effect"), "{text}");
+        assert!(text.contains("mining      pplns, the scheme in effect"), "{text}");
         assert!(text.contains("pplns replaces pps"), "{text}");
     }
 }

@@ -52,6 +52,33 @@ api_enums! {
         /// Not part of the stable chain.
         Orphaned = "orphaned",
     }
+    /// What decides when a miner is paid next.
+    NextPayoutState as "NextPayoutState" {
+        /// The cluster cannot commit.
+        Outage = "outage",
+        /// The address is on hold.
+        Held = "held",
+        /// All payouts are paused.
+        Paused = "paused",
+        /// The miner's payout or sale awaits approval.
+        Approval = "approval",
+        /// An alarm holds payouts up.
+        Delayed = "delayed",
+        /// The miner's payout or sale is not final yet.
+        Sending = "sending",
+        /// The rules of a payment gateway apply.
+        Gateway = "gateway",
+        /// Earnings repay a debt first.
+        Debt = "debt",
+        /// The balance is below the payout threshold.
+        BelowThreshold = "below_threshold",
+        /// Too little remains of the daily limit.
+        DailyLimit = "daily_limit",
+        /// The balance waits for the payout interval.
+        Scheduled = "scheduled",
+        /// The balance is payable now.
+        Due = "due",
+    }
     /// Status of a payout. `released` means that it was cancelled before it was signed.
     PayoutStage as "PayoutStage" {
         /// The balances are reserved; no transaction is signed.
@@ -341,6 +368,8 @@ pub type DrainPhaseName = OpenEnum<DrainPhase>;
 pub type ProtocolName = OpenEnum<Protocol>;
 /// Whether miner connections use TLS.
 pub type EncryptionName = OpenEnum<Encryption>;
+/// What decides when a miner is paid next.
+pub type NextPayoutStateName = OpenEnum<NextPayoutState>;
 /// State of a worker.
 pub type WorkerStateName = OpenEnum<WorkerState>;
 /// Cause of a rejection whose error code has several.

@@ -5,7 +5,34 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::dto::Decimal;
-use crate::dto::enums::WorkerStateName;
+use crate::dto::enums::{NextPayoutStateName, WorkerStateName};
+use crate::payouts::types::MinerPayout;
+
+/// Where a miner's earnings are, with the figures that its page on the site shows.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct MinerFunds {
+    /// Estimated rewards of blocks that can still be orphaned.
+    pub confirming_atomic: Decimal,
+    /// The balance, which is paid once it reaches the payout threshold.
+    pub ready_atomic: Decimal,
+    /// Amount in payouts and sales that are not final.
+    pub sending_atomic: Decimal,
+    /// Total of all final payouts and sales.
+    pub total_paid_atomic: Decimal,
+    /// When the miner is paid next, or what holds the payout up.
+    pub next_payout: NextPayout,
+    /// The miner's five latest on-chain payouts, newest first.
+    pub recent_payouts: Vec<MinerPayout>,
+}
+
+/// When a miner is paid next, or what holds the payout up.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct NextPayout {
+    /// The deciding condition.
+    pub state: NextPayoutStateName,
+    /// One sentence for an operator.
+    pub text: String,
+}
 
 /// Response of `GET /admin/v1/miners/{address}/workers`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

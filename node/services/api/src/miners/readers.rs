@@ -7,6 +7,7 @@ use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::fee_bps;
 use raftpool_ledger::view::{self, LedgerView};
 
+use super::admin_types::{MinerFunds, NextPayout};
 use super::stats::MinerStats;
 use super::totals::{TotalsReader, WorkerTotals};
 use super::types::{Miner, MinerDetail, TopMiner, TopMiners};
@@ -15,7 +16,31 @@ use crate::dto::Decimal;
 use crate::dto::enums::Ranking;
 use crate::dto::number::blocks_of_work;
 use crate::payouts::admin_types::Preferences;
+use crate::payouts::types::MinerPayout;
 use crate::workers::types::{Hashrates, last_day};
+
+/// Number of payouts in an operator's view of a miner.
+const RECENT_PAYOUTS: usize = 5;
+
+impl MinerFunds {
+    pub(crate) fn read(
+        view: &LedgerView<'_>,
+        miner: &view::Miner,
+        next_payout: NextPayout,
+    ) -> Result<Self, StateError> {
+        let address = &miner.address;
+        let payouts = view.miner_payouts(address, None, RECENT_PAYOUTS)?;
+        let sum = |on_chain: u64, sold: u64| Decimal(u128::from(on_chain) + u128::from(sold));
+        Ok(Self {
+            confirming_atomic: view.immature_atomic(address)?.into(),
+            ready_atomic: miner.balance_atomic.into(),
+            sending_atomic: sum(miner.in_flight_atomic, miner.selling_atomic),
+            total_paid_atomic: sum(miner.paid_atomic, miner.sold_atomic),
+            next_payout,
+            recent_payouts: payouts.iter().map(|it| MinerPayout::new(it, address)).collect(),
+        })
+    }
+}
 
 impl TopMiners {
     pub(crate) fn new(census: &MinerStats, by: Ranking, limit: usize) -> Self {

@@ -26,6 +26,8 @@ use crate::http::parameters::shared::ByName;
 use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
+use crate::miners::admin_types::MinerFunds;
+use crate::miners::next_payout::PayoutOutlook;
 use crate::miners::scheme::SchemesInEffect;
 use crate::owners::destination_types::PaymentDestination;
 use crate::settings::types::scheme;
@@ -255,6 +257,7 @@ pub(crate) async fn miner(
     let unknown = format!("{address} has no accepted shares on this pool");
     let source = admin.source().await;
     let (accounts, now_ms) = (admin.accounts.clone(), admin.now_ms());
+    let (cluster, currency) = (admin.control.status().await, admin.currency()?);
     let found = admin.reader.read(params.min_index, move |view| {
         let Some(miner) = view.miner(&address)? else {
             return Ok(None);
@@ -263,7 +266,10 @@ pub(crate) async fn miner(
         let destination = PaymentDestination::read(view, accounts.as_ref(), &address, now_ms)?;
         let schemes = SchemesInEffect::read(view, &address)?;
         let luck = view.miner_luck(&address)?.map(Into::into);
-        Ok(Some(MinerTerms::new(source, miner, luck, terms, &schemes, destination)))
+        let outlook =
+            PayoutOutlook { miner: &miner, terms: &terms, cluster: &cluster, currency, now_ms };
+        let funds = MinerFunds::read(view, &miner, outlook.next_payout(view)?)?;
+        Ok(Some(MinerTerms::new(source, miner, luck, terms, &schemes, destination, funds)))
     });
     found.await?.or_not_found(|| unknown)
 }

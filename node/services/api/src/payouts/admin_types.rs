@@ -12,6 +12,7 @@ use crate::admin::types::Source;
 use crate::blocks::effort_types::Luck;
 use crate::dto::enums::{LeftOutName, SchemeName};
 use crate::dto::{Decimal, Page, PageBack};
+use crate::miners::admin_types::MinerFunds;
 use crate::miners::scheme::SchemesInEffect;
 use crate::owners::destination_types::PaymentDestination;
 
@@ -125,6 +126,9 @@ pub struct MinerTerms {
     /// The PayPal or Stripe account that the owning account has chosen; null if there is none.
     #[serde(default)]
     pub destination: Option<PaymentDestination>,
+    /// The miner's funds and payouts; null from a node before 0.6.0.
+    #[serde(default)]
+    pub funds: Option<MinerFunds>,
 }
 
 /// A miner's preferences and the effective values. They are public.
@@ -274,6 +278,7 @@ impl MinerTerms {
         terms: view::MinerSettings,
         schemes: &SchemesInEffect,
         destination: Option<PaymentDestination>,
+        funds: MinerFunds,
     ) -> Self {
         let preferences = Preferences::new(&terms);
         let (preferred_by, preferred_at_ms) = terms.last_change.unzip();
@@ -291,6 +296,7 @@ impl MinerTerms {
             preferred_at_ms,
             hold: terms.hold.map(Hold::from),
             destination,
+            funds: Some(funds),
         }
     }
 }

@@ -92,7 +92,7 @@ pub struct PaymentProof {
 }
 
 /// A payout, with the amounts for one recipient.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct MinerPayout {
     /// Totals and status of the whole payout.
     pub payout: PayoutSummary,

@@ -7,6 +7,7 @@ mod health;
 mod incentives;
 mod invitations;
 mod listener;
+mod next_payout;
 mod overview;
 mod permissions;
 mod search;

@@ -42,9 +42,9 @@ const PUBLIC: [&str; 24] = [
     "pool/effort", "pool/lateness", "network", "nodes", "connect", "incentives", "pool/block-counts",
 ];
 #[rustfmt::skip]
-const PANEL: [&str; 11] = [
+const PANEL: [&str; 12] = [
     "operator", "overview", "settings", "price", "accounts", "fees", "income", "payouts", "sales",
-    "gateways", "branding",
+    "gateways", "branding", "miners/{address}",
 ];
 
 #[tokio::test]
@@ -99,8 +99,8 @@ async fn record(fixture: &PanelFixture) -> Result<Value> {
     }
     fixture.pool.propose(log_in(OWNER_ID, CredentialKind::PanelSession, "now"))?;
     for rest in PANEL {
-        let (code, body) =
-            send_request(fixture.request_as("now", Method::GET, &format!("/{rest}"))).await?;
+        let path = format!("/{rest}").replace("{address}", MINER);
+        let (code, body) = send_request(fixture.request_as("now", Method::GET, &path)).await?;
         ensure!(code == "ok", "{rest}: {body}");
         responses.insert(format!("/admin/v1/{rest}"), body);
     }

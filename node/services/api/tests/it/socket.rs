@@ -59,10 +59,17 @@ impl AdminSocket {
 
     /// Starts a socket with the given dependencies. The default coin's control, bans and payouts
     /// are replaced by mocks that the test can access.
-    pub async fn with(mut admin_deps: AdminDeps) -> anyhow::Result<Self> {
+    pub async fn with(admin_deps: AdminDeps) -> anyhow::Result<Self> {
+        Self::with_control(admin_deps, TestControl::default()).await
+    }
+
+    pub async fn with_control(
+        mut admin_deps: AdminDeps,
+        control: TestControl,
+    ) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
         let path = directory.path().join("admin.sock");
-        let control = Arc::new(TestControl::default());
+        let control = Arc::new(control);
         let bans = Arc::new(TestBans::default());
         let payouts = Arc::new(TestPayouts::default());
         admin_deps.coins[0].control = control.clone();
