@@ -246,7 +246,7 @@ fn inspect(node: &NodeProcess) -> Result<()> {
 
 /// Changes the second coin on a running node, and checks that the first one is untouched.
 fn change(node: &NodeProcess) -> Result<()> {
-    let accounts = node.run_cli(&["pool", "accounts"], &[])?;
+    let accounts = node.run_cli_json(&["pool", "accounts"], &[])?["accounts"].take();
     let fees = ["--from=fees_pplns", "--to=reserve", "--reason=test"];
     let args = |more: &[&'static str]| [&fees[..], more].concat();
     let unnamed = node.cli_error(&["pool", "move"], &args(&["--amount=1"]))?;
@@ -255,7 +255,7 @@ fn change(node: &NodeProcess) -> Result<()> {
     ensure_contains(&other_unit, "expected SIM")?;
     let moved = node.run_cli(&["pool", "move"], &args(&[SIM, "--amount=0.000000000007 sim"]))?;
     ensure_contains(&moved, "0.000000000007 SIM moved")?;
-    ensure!(node.run_cli(&["pool", "accounts"], &[])? == accounts);
+    ensure!(node.run_cli_json(&["pool", "accounts"], &[])?["accounts"] == accounts);
 
     let file = node.config_file();
     let text = std::fs::read_to_string(&file)?;

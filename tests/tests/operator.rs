@@ -162,11 +162,11 @@ async fn fee_change_is_shown_and_applies_from_the_next_block() -> Result<()> {
     ensure!(fee_bps(&pool).await? == json!(100), "changed without asking");
 
     let output = node.run_cli(&["pool", "apply"], &["--yes", "--reason", "a new wallet costs"])?;
-    let difference = "- settings.pplns_fee_bps = 100\n+ settings.pplns_fee_bps = 300\n";
+    let difference = "- settings.pplns_fee_bps = 100  # 1%\n+ settings.pplns_fee_bps = 300  # 3%\n";
     ensure!(output.starts_with(difference), "{output}");
     ensure!(fee_bps(&pool).await? == json!(300), "not changed");
     let shown = node.run_cli(&["pool", "show"], &[])?;
-    ensure_contains(&shown, "\nsettings.pplns_fee_bps = 300\n")?;
+    ensure_contains(&shown, "\nsettings.pplns_fee_bps = 300  # 3%\n")?;
     let status = node.run_cli_json(&["payout", "status"], &[])?;
     ensure!(status["changes"][0]["reason"] == json!("a new wallet costs"), "{status}");
 

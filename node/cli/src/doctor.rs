@@ -21,7 +21,7 @@ use std::path::Path;
 
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::config::{CoinConfig, Config};
-use raftpool_server::finding::Finding;
+use raftpool_server::finding::{Finding, Severity};
 
 /// Runs all checks and returns the findings, most severe first.
 ///
@@ -53,6 +53,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(chains);
     findings.extend(identity::examine(config, &client, node.is_running).await);
     findings.extend(wallet_limit::examine(config, &client, node.is_running).await);
+    drop_contradicted_probes(&mut findings);
     // The sort is stable, so findings of equal severity stay in startup order.
     findings.sort_by_key(|finding| finding.severity);
     Ok(findings)
@@ -65,4 +66,29 @@ pub(crate) async fn examine_chain(coin: &CoinConfig) -> Vec<Finding> {
         finding.subject = coin.key(&finding.subject);
     }
     findings
+}
+
+/// Remote storage is probed as the invoking user, so root can write where the node cannot.
+fn drop_contradicted_probes(findings: &mut Vec<Finding>) {
+    let problems = findings.iter().filter(|finding| finding.severity == Severity::Problem);
+    let sections = problems.filter_map(|finding| finding.subject.strip_suffix(".directory"));
+    let sections = Vec::from_iter(sections.map(str::to_owned));
+    findings.retain(|it| it.severity != Severity::Fine || !sections.contains(&it.subject));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn directory_that_only_root_can_write_gets_one_verdict() {
+        let mut findings = vec![
+            Finding::problem("backup.remote.directory", "cannot write to /a".to_owned(), "chown"),
+            Finding::fine("backup.remote", "/a is writable"),
+            Finding::fine("archive.remote", "/b is writable"),
+        ];
+        drop_contradicted_probes(&mut findings);
+        let subjects = Vec::from_iter(findings.iter().map(|finding| finding.subject.as_str()));
+        assert_eq!(subjects, ["backup.remote.directory", "archive.remote"]);
+    }
 }

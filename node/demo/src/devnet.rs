@@ -137,6 +137,7 @@ pub async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
     }
     println!("control  {}", addresses.control);
     println!("address  {}", addresses.pool_address);
+    print!("{}", next_steps(args, &addresses));
     if let Some(file) = &args.addresses_file {
         write_addresses(file, &addresses)
             .with_context(|| format!("cannot write {}", file.display()))?;
@@ -145,6 +146,22 @@ pub async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
     tracing::info!(target: "raftpool::command::devnet", reason, "stopping");
     devnet.shutdown().await.context("cannot save the network state")?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the wallet's login, and the command that configures a pool for this network.
+fn next_steps(args: &DevnetArgs, addresses: &DevnetAddresses) -> String {
+    let DevnetAddresses { daemon, wallet, pool_address, .. } = addresses;
+    let user = &args.wallet_username;
+    let password = match &args.wallet_password_file {
+        Some(file) => format!("the password in {}", file.display()),
+        None => format!("password {DEFAULT_PASSWORD}"),
+    };
+    format!(
+        "login    user {user}, {password}\n\n\
+         To configure a pool for this network, run this in another terminal:\n  \
+         raftpool config init single --network devnet --pool-address {pool_address} \
+         --daemon {daemon} --wallet {wallet} --wallet-user {user} --output raftpool.toml\n"
+    )
 }
 
 fn configuration(args: &DevnetArgs) -> anyhow::Result<DevnetConfig> {

@@ -283,7 +283,7 @@ impl NodeUser {
 }
 
 /// Looks up a user name in `/etc/passwd`.
-fn user_name(user: u32) -> Option<String> {
+pub(crate) fn user_name(user: u32) -> Option<String> {
     let users = fs::read_to_string("/etc/passwd").ok()?;
     let mut names = users.lines().filter_map(|line| {
         let mut fields = line.split(':');

@@ -2,7 +2,6 @@
 //! resource limits and logging.
 
 use std::io::IsTerminal;
-use std::os::unix::fs::MetadataExt;
 use std::sync::OnceLock;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -90,10 +89,12 @@ pub fn user_name() -> String {
     let named = ["SUDO_USER", "USER", "LOGNAME"]
         .iter()
         .find_map(|variable| std::env::var(variable).ok().filter(|name| !name.is_empty()));
-    named.unwrap_or_else(|| match std::fs::metadata("/proc/self") {
-        Ok(process) => format!("user {}", process.uid()),
-        Err(_) => "an unknown user".into(),
-    })
+    named.unwrap_or_else(|| name_of_user(rustix::process::geteuid().as_raw()))
+}
+
+fn name_of_user(id: u32) -> String {
+    let unlisted = || if id == 0 { "root".into() } else { format!("user {id}") };
+    crate::owner::user_name(id).unwrap_or_else(unlisted)
 }
 
 /// Sets up text logging to standard error, for commands without a configuration file.
@@ -155,6 +156,12 @@ pub fn raise_open_file_limit(wanted: u64) -> Result<(), u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn user_is_named_by_number_only_if_it_has_no_name() {
+        assert_eq!(name_of_user(0), "root");
+        assert_eq!(name_of_user(4_000_000_123), "user 4000000123");
+    }
 
     #[test]
     fn open_file_limit_is_never_lowered() {

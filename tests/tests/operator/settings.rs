@@ -23,10 +23,10 @@ async fn only_settings_written_in_the_file_are_reported_as_different() -> Result
     let rejected = node.cli_error(SET, &["fee_recipients.xet:a", "100%", "--dry-run"])?;
     ensure_contains(&rejected, "xet:a")?;
     let preview = node.run_cli(SET, &["payout_threshold", "0.5", "XEL", "--dry-run"])?;
-    ensure_contains(&preview, " XEL to 0.5 XEL\n")?;
+    ensure_contains(&preview, " = 50000000  # 0.5 XEL\n")?;
     let changed = node.run_cli(SET, &["donation", "5%", "--yes"])?;
-    ensure_contains(&changed, "- settings.donation_bps = 0\n+ settings.donation_bps = 500\n")?;
-    ensure_contains(&changed, "from 0% to 5%\n")?;
+    ensure_contains(&changed, "- settings.donation_bps = 0  # 0%\n")?;
+    ensure_contains(&changed, "+ settings.donation_bps = 500  # 5%\n")?;
     ensure_contains(&node.run_cli(SET, &["donation_bps", "500"])?, "nothing to change")?;
 
     pool.stop_node().await;
@@ -55,7 +55,7 @@ async fn concurrent_changes_on_different_nodes_all_take_effect() -> Result<()> {
     pool.wait_for_same_ledger().await?;
     let shown = pool.member(1)?.process.run_cli(SHOW, &[])?;
     for key in keys {
-        ensure_contains(&shown, &format!("settings.{key}_bps = 777\n"))?;
+        ensure_contains(&shown, &format!("settings.{key}_bps = 777  # 7.77%\n"))?;
     }
     Ok(())
 }
@@ -81,7 +81,7 @@ async fn incentives_are_previewed_applied_funded_and_disabled() -> Result<()> {
     }
 
     write(&format!("address_rebates_bps.\" {miner}\" = 5000\nbonus = {{}}"))?;
-    let rebate = format!("settings.incentives.address_rebates_bps.\"{miner}\" = 5000\n");
+    let rebate = format!("settings.incentives.address_rebates_bps.\"{miner}\" = 5000  # 50%\n");
     let preview = node.run_cli(APPLY, &["--dry-run", "--yes"])?;
     ensure_contains(&preview, &format!("+ {rebate}"))?;
     ensure_contains(&preview, "+ settings.incentives.bonus.days_min = 5\n")?;
@@ -96,7 +96,7 @@ async fn incentives_are_previewed_applied_funded_and_disabled() -> Result<()> {
     node.run_cli(&["pool", "move"], &move_args("deposits", "bonus"))?;
     let accounts = node.run_cli(&["pool", "accounts"], &[])?.replace(' ', "");
     ensure_contains(&accounts, "\nbonus2.50000000XEL")?;
-    ensure_contains(&accounts, "\nincentives0.00000000XEL")?;
+    ensure_contains(&accounts, "\nshouldhold2.50000000XEL")?;
     node.cli_error(&["pool", "move"], &move_args("bonus", "reserve"))?;
 
     write("")?;

@@ -30,7 +30,7 @@ pub(super) const MINER: &str = r"Examples:
   raftpool miner --pool node-1.pool.example:5077 \
     --pool node-2.pool.example:5077 --address xel:MINER_ADDRESS --threads 2
 
-  # Show a miner's balance and payout settings
+  # Show a miner's funds, and when it is paid next
   raftpool miner show raftpool.toml xel:MINER_ADDRESS";
 
 pub(super) const CONFIG_INIT: &str = r"Examples:
@@ -169,6 +169,9 @@ pub(super) const POOL_SET: &str = r#"Examples:
   # Offer only PPLNS for Monero, without a confirmation prompt
   raftpool pool set raftpool.toml schemes pplns --coin monero --yes
 
+  # Credit the pool's fees to an address every day
+  raftpool pool set raftpool.toml fee_recipients xel:OWN_ADDRESS=100%
+
   # Stop requiring approvals
   raftpool pool set raftpool.toml payout_approval_above none"#;
 
@@ -183,7 +186,7 @@ pub(super) const POOL_APPLY: &str = r#"Examples:
   raftpool pool apply raftpool.toml --coin monero"#;
 
 pub(super) const POOL_MOVE: &str = r#"Examples:
-  # Fund the reserve after sending 500 XEL to the pool's address
+  # Fund the reserve after sending 500 XEL to the pool wallet address
   raftpool pool move raftpool.toml --from deposits --to reserve \
     --amount 500XEL --reason "initial reserve"
 

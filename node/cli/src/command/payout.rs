@@ -18,6 +18,7 @@ use raftpool_client::pool_coin::PoolCoin;
 
 use super::examples;
 use crate::arguments::{ChangeArgs, QueryArgs};
+use crate::wording::payout_status;
 use decisions::{AbandonArgs, DecideArgs};
 use history::HistoryArgs;
 use holds::HoldArgs;
@@ -150,6 +151,6 @@ pub(super) async fn execute(
 
 /// Formats the prefix of a payout's line, which is the same in all payout listings.
 fn headline(payout: &PayoutSummary, coin: &PoolCoin) -> String {
-    let text = format!("payout {}, {}", payout.id, payout.status);
+    let text = format!("payout {}, {}", payout.id, payout_status(payout));
     if coin.shows_nonces() { format!("{text}, nonce {}", payout.nonce) } else { text }
 }

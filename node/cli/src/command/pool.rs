@@ -6,6 +6,8 @@ mod history;
 mod review;
 mod set;
 mod settings;
+mod statement;
+mod units;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -30,6 +32,7 @@ use accounts::{MoveArgs, ReverseArgs};
 use history::ChangesArgs;
 use set::SetArgs;
 use settings::ApplyArgs;
+pub(super) use units::is_setting;
 
 /// Show and change the pool's settings and accounts
 ///
@@ -40,7 +43,7 @@ use settings::ApplyArgs;
 /// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PoolCommand {
-    /// Show the current settings in configuration file syntax
+    /// Show the current settings in configuration file syntax, with their meaning in comments
     Show(QueryArgs),
     /// Change one setting
     ///
@@ -54,7 +57,7 @@ pub(crate) enum PoolCommand {
     /// Reads the `[settings]` section, or `[coins.NAME.settings]` for another coin (omitted keys take
     /// their default value), shows the changes
     /// line by line, and applies them after confirmation. New fees apply to blocks found after the
-    /// change. Only `raftpool pool move-wallet` changes the network and the pool's address. For new
+    /// change. Only `raftpool pool move-wallet` changes the network and the wallet address. For new
     /// incentives, the command estimates what they would have cost over the last 30 days.
     #[command(after_help = examples::POOL_APPLY)]
     Apply(ApplyArgs),
@@ -62,12 +65,12 @@ pub(crate) enum PoolCommand {
     ///
     /// A settings change is shown line by line, with the log index at which it took effect.
     History(ChangesArgs),
-    /// Show the ledger accounts and the PPS and FPPS reserve's risk of depletion
+    /// Show the wallet, what the pool owes, its available fees, its reserve and the ledger accounts
     Accounts(QueryArgs),
     /// Move funds between accounts: fund the reserve or the bonus pool, withdraw bought coins, or donate
     ///
     /// The following moves are allowed: from deposits to the reserve, after you have sent coins to
-    /// the pool's address; from the reserve to fees_pps or fees_fpps; from a fee account to the
+    /// the pool wallet address; from the reserve to fees_pps or fees_fpps; from a fee account to the
     /// reserve, donations or a miner's balance, which the next payout then pays; from rounding to
     /// the reserve or a miner; and from donations to a miner.
     ///
@@ -85,7 +88,7 @@ pub(crate) enum PoolCommand {
     ///
     /// Credits fees of all schemes to the address's balance, which an ordinary payout then sends. A
     /// pool that pays network fees retains enough for them. `raftpool pool reverse` undoes a
-    /// withdrawal. To pay out fees daily, set `fee_recipients_bps` in `[settings]` instead.
+    /// withdrawal. To pay out fees daily, set `fee_recipients` with `raftpool pool set` instead.
     WithdrawFees(WithdrawArgs),
     /// Reverse a move or a balance adjustment
     ///

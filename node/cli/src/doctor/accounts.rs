@@ -14,7 +14,9 @@ pub(super) fn examine(config: &RawConfig) -> Vec<Finding> {
     findings.push(match section.read_keys() {
         Ok(keys) => {
             let ids: Vec<_> = keys.ids().iter().map(u32::to_string).collect();
-            Finding::fine("accounts.key_file", format!("contains key {}", ids.join(", ")))
+            let message =
+                format!("contains key {}; a node reads it when it starts", ids.join(", "));
+            Finding::fine("accounts.key_file", message)
         }
         Err(error) => Finding::problem(
             "accounts",

@@ -42,14 +42,15 @@ fn check(config: &Config) -> anyhow::Result<Vec<Finding>> {
         }
     }
     // The service's directories are checked in its sandbox.
-    if let Some(backup) = &config.raw.backup
-        && !service::is_config(&config.file)
+    let directories = service::directories(config).into_iter();
+    for service::Directory { key, path, .. } in directories
+        .filter(|it| it.key != "node.data_directory" && !service::is_config(&config.file))
     {
-        let directory = super::host::nearest_existing(&backup.directory);
+        let directory = super::host::nearest_existing(&path);
         if !user.can(Permission::Write, &directory)? {
             let message = format!("{name} cannot write to {}", directory.display());
-            let advice = format!("create {} for that user", backup.directory.display());
-            findings.push(Finding::problem("backup.directory", message, &advice));
+            let advice = format!("create {} for that user", path.display());
+            findings.push(Finding::problem(key, message, &advice));
         }
     }
     if findings.is_empty() {

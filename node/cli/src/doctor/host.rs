@@ -9,7 +9,7 @@ use raftpool_server::backup::{LostLedger, find_lost_ledger};
 use raftpool_server::config::Config;
 use raftpool_server::disk::{Level, Space};
 use raftpool_server::finding::{Finding, error_chain};
-use raftpool_server::formatting::pluralize;
+use raftpool_server::formatting::{pluralize, size};
 use raftpool_server::open_files::OpenFiles;
 use raftpool_server::owner::Place;
 use tokio::net::{TcpListener, UdpSocket};
@@ -87,7 +87,7 @@ fn space(directory: &Path) -> Finding {
         Ok(space) => space,
         Err(error) => return Finding::problem("disk space", format!("{shown}: {error}"), advice),
     };
-    let message = format!("{} MiB free at {shown}", space.free_bytes >> 20);
+    let message = format!("{} free at {shown}", size(space.free_bytes));
     match space.level(0) {
         Level::Full => Finding::problem("disk space", message, advice),
         Level::Low => Finding::warning("disk space", message, advice),

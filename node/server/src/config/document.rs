@@ -141,6 +141,7 @@ fn file_error(text: &str, error: &Error) -> ParseError {
     let Some(span) = error.span() else {
         return ParseError::InFile(reason);
     };
+    let reason = repetition(text, span.start).unwrap_or(reason);
     let before_value = text.get(..span.start).unwrap_or_default().trim_end();
     let reason = match before_value.strip_suffix('=') {
         Some(key) => {
@@ -160,6 +161,26 @@ fn file_error(text: &str, error: &Error) -> ParseError {
         None => (span.start, reason),
     };
     ParseError::InFile(format!("{}: {reason}", line_and_column(text, offset)))
+}
+
+/// Names the section or key on the line at `offset` if it repeats an earlier one, which happens when
+/// a snippet is appended to the file.
+fn repetition(text: &str, offset: usize) -> Option<String> {
+    let start = text.get(..offset)?.rfind('\n').map_or(0, |end| end + 1);
+    // A valid document has no repetitions, whatever its multi-line values look like.
+    DeTable::parse(text).err()?;
+    let name_in = |line: &str| line.split(['#', '=']).next().unwrap_or_default().trim().to_owned();
+    let name = name_in(text[start..].lines().next()?);
+    let earlier = Vec::from_iter(text[..start].lines().map(name_in));
+    let first = earlier.iter().rposition(|other| *other == name)?;
+    let line = first + 1;
+    if name.starts_with('[') {
+        let advice = format!("section `{name}` already begins on line {line}; move its keys there");
+        return (!name.starts_with("[[")).then_some(advice);
+    }
+    let is_key = name.starts_with(|c: char| c.is_ascii_alphabetic());
+    let is_same_section = !earlier[first..].iter().any(|other| other.starts_with('['));
+    (is_key && is_same_section).then(|| format!("`{name}` is already set on line {line}"))
 }
 
 /// Adds a hint about the unit if the key expects an integer in some unit. Only the suffix of `key`

@@ -182,6 +182,9 @@ fn invalid_value_errors_state_the_expected_value() {
     );
     check_error(&format!("{MINIMAL}\n[api]\nlisten = \"nowhere\""), &[], "line 11, column 10");
     check_error("pool = ", &[], "line 1, column 8");
+    let appended = "[api] # site\nlisten = \"a\"\n[log]\n[api]\n";
+    check_error(appended, &[], "line 4, column 2: section `[api]` already begins on line 1");
+    check_error("[api]\nlisten = 1\nlisten= 2\n", &[], "`listen` is already set on line 2");
 }
 
 #[test]

@@ -130,7 +130,7 @@ impl Context {
         } else if pool_address != self.chain.pool() {
             let ours = self.chain.pool().to_owned();
             let ledger = pool_address.to_owned();
-            Some(WaitReason::SettingsDiffer { field: "pool address", ledger, ours })
+            Some(WaitReason::SettingsDiffer { field: "pool wallet address", ledger, ours })
         } else {
             None
         }

@@ -7,7 +7,7 @@ use raftpool_base::error;
 use raftpool_coin_traits::payout::Allowance;
 use raftpool_ledger::Rejection;
 use raftpool_ledger::coin::Currency;
-use raftpool_ledger::text::duration;
+use raftpool_ledger::text::{duration, pluralize};
 
 /// The reason the next action cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -57,8 +57,8 @@ pub(crate) enum WaitReason {
     )]
     AnchorUnavailable,
     #[error(
-        "the wallet cannot spend its newest funds until topoheight {topoheight} is stable; the \
-         stable topoheight is {stable}"
+        "the wallet cannot spend its newest funds until they are final, in about {}",
+        pluralize(.topoheight.saturating_sub(*.stable), "block")
     )]
     FundsUnstable { topoheight: u64, stable: u64 },
     #[error("the daemon is at height {ours}, but the payout was reserved at {reserved}")]
@@ -101,7 +101,7 @@ pub(crate) enum WaitReason {
     WalletOffline,
     #[error("the wallet is at {position} {wallet}, but the daemon is at {daemon}")]
     WalletBehind { position: &'static str, wallet: u64, daemon: u64 },
-    #[error("the wallet's address is {found}, but the pool's address is {wanted}")]
+    #[error("the wallet's address is {found}, but the pool wallet address is {wanted}")]
     WalletAddress { found: String, wanted: String },
     #[error("{0}")]
     WalletHistory(String),
@@ -167,8 +167,11 @@ pub(crate) enum WaitReason {
     InputUnsettled(u64),
     #[error("the wallet's funds were spent by a transaction that is not in the ledger")]
     UnknownSpend,
-    #[error("{tx} was executed at {position} {topoheight}; the stable {position} is {stable}")]
-    Unstable { tx: String, position: &'static str, topoheight: u64, stable: u64 },
+    #[error(
+        "transaction {tx} is confirming, and is final in about {}",
+        pluralize(.topoheight.saturating_sub(*.stable), "block")
+    )]
+    Unstable { tx: String, topoheight: u64, stable: u64 },
     #[error("{0} is waiting for a block")]
     Pending(String),
     #[error("blocks leave out {tx}, which a reorganization may have made invalid: {problem}")]
@@ -225,6 +228,13 @@ impl WaitReason {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn confirming_payout_is_described_by_the_remaining_blocks() {
+        let reason = WaitReason::Unstable { tx: "50b0".into(), topoheight: 80, stable: 76 };
+        let expected = "transaction 50b0 is confirming, and is final in about 4 blocks";
+        assert_eq!(reason.to_string(), expected);
+    }
 
     #[test]
     fn time_until_next_payout_is_human_readable() {

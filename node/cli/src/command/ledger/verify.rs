@@ -11,7 +11,7 @@ use raftpool_api::{At, Verifier, paths};
 use raftpool_archive::ArchiveDirectory;
 use raftpool_client::admin_client::{AdminClient, is_not_running};
 use raftpool_server::config::{Config, environment};
-use raftpool_server::formatting::{sanitize, table};
+use raftpool_server::formatting::{sanitize, size, table};
 use raftpool_server::progress::Progress;
 use raftpool_server::verifier::NodeVerifier;
 
@@ -101,7 +101,7 @@ fn described(status: &ArchiveStatus, directory: &Path) -> String {
     if status.segments.is_empty() {
         return format!("no history has been archived yet\n{notices}");
     }
-    let mut rows = vec![["COIN", "SEGMENT", "MONTH", "STAGE", "BYTES"].map(String::from)];
+    let mut rows = vec![["COIN", "SEGMENT", "MONTH", "STAGE", "SIZE"].map(String::from)];
     let mut problems = String::new();
     for segment in &status.segments {
         rows.push([
@@ -109,7 +109,7 @@ fn described(status: &ArchiveStatus, directory: &Path) -> String {
             segment.number.to_string(),
             sanitize(&segment.month),
             sanitize(&segment.stage),
-            segment.size_bytes.to_string(),
+            size(segment.size_bytes),
         ]);
         problems.extend(segment.problems.iter().map(|it| sanitize(it) + "\n"));
     }

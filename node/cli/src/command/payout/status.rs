@@ -13,6 +13,7 @@ use raftpool_server::formatting::{ago, duration, pluralize, sanitize};
 use raftpool_server::system::now_ms;
 
 use crate::arguments::QueryArgs;
+use crate::wording::change_name;
 
 pub(super) async fn execute(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
@@ -185,7 +186,7 @@ fn describe_change(change: &ChangeByHand, now_ms: u64, coin: &PoolCoin) -> Strin
     };
     format!(
         "{}{subject} by {} {}: {}",
-        change.change.as_str().replace('_', " "),
+        change_name(change),
         sanitize(&change.author),
         ago(change.time_ms, now_ms),
         sanitize(&change.reason),

@@ -15,6 +15,7 @@ use serde_json::json;
 
 use super::settings::{difference, listing};
 use crate::arguments::{OutputFormat, QueryArgs};
+use crate::wording::change_name;
 
 const PAGE_SIZE: u8 = 100;
 
@@ -102,7 +103,7 @@ fn headline(change: &ChangeByHand, now_ms: u64, coin: &PoolCoin) -> String {
         "{} at log index {}: {}{subject} by {}: {}{reversed}\n",
         ago(change.time_ms, now_ms),
         change.index,
-        change.change.as_str().replace('_', " "),
+        change_name(change),
         sanitize(&change.author),
         sanitize(&change.reason),
     )
@@ -144,7 +145,7 @@ mod tests {
         let newest: Vec<&str> = entries[0].lines().collect();
         assert_eq!(newest[0], "11 seconds ago at log index 9: settings changed by otto: a b");
         assert!(newest[1].starts_with("    - settings.pplns_fee_bps = "));
-        assert_eq!(newest[2], "    + settings.pplns_fee_bps = 77");
+        assert_eq!(newest[2], "    + settings.pplns_fee_bps = 77  # 0.77%");
         assert_eq!(newest.len(), 3);
         assert_eq!(entries[1].lines().count(), 1);
         assert!(entries[2].lines().count() > 15, "the whole first set");

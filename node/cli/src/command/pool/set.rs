@@ -24,8 +24,9 @@ pub(crate) struct SetArgs {
     node: ConfigArgs,
     /// A key that `raftpool pool show` lists; `settings.` and the unit suffix are optional
     key: String,
-    /// The new value, such as 1.5%, 0.5 XEL, 1h30m, 5 USD, pplns,solo, true, none or a TOML table;
-    /// a plain number is in the unit of the key's suffix, which is then required
+    /// The new value, such as 1.5%, 0.5 XEL, 1h30m, 5 USD, pplns,solo, true, none,
+    /// ADDRESS=100% or a TOML table; a plain number is in the unit of the key's suffix, which is
+    /// then required
     #[arg(required = true)]
     value: Vec<String>,
     #[command(flatten)]
@@ -43,9 +44,6 @@ pub(super) async fn execute(args: &SetArgs, option: &CoinOption) -> anyhow::Resu
         return Ok(());
     }
     print!("{}", difference(&current, &proposed, coin));
-    if let Some(summary) = assignment.summary(&current, coin) {
-        println!("{summary}");
-    }
     if proposed.0.get("incentives") != current.0.get("incentives") {
         forecast::print_estimate(&client, proposed.clone()).await?;
     }

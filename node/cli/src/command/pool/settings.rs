@@ -16,6 +16,7 @@ use raftpool_server::config::{Config, environment};
 use raftpool_server::system::user_name;
 use serde_json::{Value, json};
 
+use super::units::{fiat_of, meaning};
 use super::{forecast, review};
 use crate::arguments::{OptionalReason, OutputFormat, QueryArgs};
 
@@ -139,16 +140,24 @@ fn describe_current(response: At<SettingsInForce>, coin: &PoolCoin) -> anyhow::R
     Ok(format!("# in effect at log index {}\n{settings}", response.index))
 }
 
-/// Formats all settings, one configuration key per line.
+/// Formats the settings, one configuration key per line. A gateway section that was never changed
+/// is omitted, which leaves the meaning of the text as a configuration unchanged.
 pub(super) fn listing(settings: &AdminSettings, coin: &PoolCoin) -> String {
-    let line = |(name, value): (String, Value)| match (key(&name, coin), to_toml(&value)) {
-        (key, Some(value)) => format!("{key} = {value}\n"),
-        (key, None) if name == APPROVAL_KEY => {
+    let line = |(name, value): (String, Value)| match (key(&name, coin), value.is_null()) {
+        (_, false) => assignment(&name, &value, settings, coin),
+        (key, true) if name == APPROVAL_KEY => {
             format!("# {key} is not set: no payout needs approval\n")
         }
-        (key, None) => format!("# {key} is not set\n"),
+        (key, true) => format!("# {key} is not set\n"),
     };
-    flat_entries(settings).into_iter().map(line).collect()
+    let mut shown = settings.clone();
+    let defaults = AdminSettings::from(Settings::default());
+    let mut note = "";
+    if shown.0.get("gateway") == defaults.0.get("gateway") {
+        shown.0.remove("gateway");
+        note = "# no payment gateway is offered; see `raftpool help gateways`\n";
+    }
+    String::from_iter(flat_entries(&shown).into_iter().map(line)) + note
 }
 
 /// Returns a line-by-line diff, which is empty if nothing would change.
@@ -157,21 +166,25 @@ pub(super) fn difference(
     proposed: &AdminSettings,
     coin: &PoolCoin,
 ) -> String {
-    let line = |sign: char, name: &str, value: &Value| {
-        let value = to_toml(value).unwrap_or_else(|| NEVER.into());
-        format!("{sign} {} = {value}\n", key(name, coin))
-    };
-    let mut current = BTreeMap::from_iter(flat_entries(current));
+    let removal = |name: &str, old: &Value| format!("- {}", assignment(name, old, current, coin));
+    let mut old_values = BTreeMap::from_iter(flat_entries(current));
     let mut text = String::new();
     for (name, new) in flat_entries(proposed) {
-        let old = current.remove(&name);
+        let old = old_values.remove(&name);
         if old.as_ref() != Some(&new) {
-            text.extend(old.map(|old| line('-', &name, &old)));
-            text.push_str(&line('+', &name, &new));
+            text.extend(old.map(|old| removal(&name, &old)));
+            text.push_str(&format!("+ {}", assignment(&name, &new, proposed, coin)));
         }
     }
-    text.extend(current.iter().map(|(name, removed)| line('-', name, removed)));
+    text.extend(old_values.iter().map(|(name, old)| removal(name, old)));
     text
+}
+
+/// Formats one of `settings` as a line of the configuration, with its meaning in a comment.
+fn assignment(name: &str, value: &Value, settings: &AdminSettings, coin: &PoolCoin) -> String {
+    let comment = meaning(name, value, coin, fiat_of(settings)).map(|it| format!("  # {it}"));
+    let value = to_toml(value).unwrap_or_else(|| NEVER.into());
+    format!("{} = {value}{}\n", key(name, coin), comment.unwrap_or_default())
 }
 
 /// Returns every value with its name. Tables are flattened into dotted names, so that each value
@@ -216,6 +229,7 @@ fn key(name: &str, coin: &PoolCoin) -> String {
 mod tests {
     use std::path::Path;
 
+    use raftpool_ledger::testing::sample_gateway;
     use raftpool_server::config::{Config, EXAMPLE};
 
     use super::*;
@@ -250,24 +264,35 @@ mod tests {
             "# in effect at log index 9\n\
              pool.network = \"testnet\"\n\
              pool.address = \"xet:pool\"\n\
-             settings.pplns_fee_bps = 100\n\
-             settings.solo_fee_bps = 90\n\
-             settings.pplns_window_milli = 2000\n\
+             settings.pplns_fee_bps = 100  # 1%\n\
+             settings.solo_fee_bps = 90  # 0.9%\n\
+             settings.pplns_window_milli = 2000  # 2 blocks\n\
              settings.schemes = [\"pplns\", \"solo\"]\n\
              settings.default_scheme = \"pplns\"\n\
-             settings.payout_threshold_atomic = 10000000\n\
-             settings.payout_interval_ms = 3600000\n\
+             settings.payout_threshold_atomic = 10000000  # 0.1 XEL\n\
+             settings.payout_interval_ms = 3600000  # 1h\n\
              settings.payout_payees_max = 255\n\
-             settings.pps_fee_bps = 200\n\
-             settings.fpps_fee_bps = 300\n\
-             settings.reserve_ruin_per_million = 1000\n\
-             settings.reserve_floor_atomic = 0\n\
-             settings.donation_bps = 0\n\
-             settings.payout_daily_limit_atomic = 0\n\
+             settings.pps_fee_bps = 200  # 2%\n\
+             settings.fpps_fee_bps = 300  # 3%\n\
+             settings.reserve_ruin_per_million = 1000  # 0.1%\n\
+             settings.reserve_floor_atomic = 0  # 0 XEL\n\
+             settings.donation_bps = 0  # 0%\n\
+             settings.payout_daily_limit_atomic = 0  # no limit\n\
              # settings.payout_approval_above_atomic is not set: no payout needs approval\n\
              settings.network_fee_payer = \"miners\"\n",
         );
         assert!(known, "{shown}");
+    }
+
+    #[test]
+    fn defaults_are_explained_and_an_unused_gateway_takes_one_line() {
+        let shown = listing(&example(|_| {}), &PoolCoin::default());
+        assert!(shown.contains("history_days = 0  # 120 days, the default\n"), "{shown}");
+        assert_eq!(shown.lines().filter(|line| line.contains("gateway")).count(), 1, "{shown}");
+        let offered = example(|it| it.gateway = Some(Box::new(sample_gateway())));
+        let shown = listing(&offered, &PoolCoin::default());
+        let minimum = shown.lines().find(|line| line.starts_with("settings.gateway.min_minor"));
+        assert!(minimum.is_some_and(|line| line.ends_with(" USD")), "{shown}");
     }
 
     #[test]
@@ -282,8 +307,8 @@ mod tests {
         assert_eq!(difference(&current, &current, &PoolCoin::default()), "");
         assert_eq!(
             difference(&current, &proposed, &PoolCoin::default()),
-            "- settings.pplns_fee_bps = 100\n\
-             + settings.pplns_fee_bps = 250\n\
+            "- settings.pplns_fee_bps = 100  # 1%\n\
+             + settings.pplns_fee_bps = 250  # 2.5%\n\
              - settings.schemes = [\"pplns\", \"solo\"]\n\
              + settings.schemes = [\"pplns\"]\n"
         );

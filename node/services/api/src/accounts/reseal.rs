@@ -20,7 +20,7 @@ const USERS_MAX: usize = 100;
 
 /// Returns the accounts service, provided that this node has the correct sealing key.
 pub(crate) async fn sealing_accounts(admin: &Admin) -> AdminResult<Accounts> {
-    let detail = "accounts are disabled on this node; set `accounts.key_file`";
+    let detail = "restart the node once its configuration has `accounts.key_file`";
     let accounts = admin.accounts.clone();
     let accounts = accounts.ok_or_else(|| Problem::new(problem::ACCOUNTS_OFF, detail))?;
     let checked =

@@ -23,6 +23,21 @@ pub struct AccountsAndReserve {
     /// How the ledger differs from the chain and the wallet, according to the latest audit.
     #[serde(default)]
     pub differences: Vec<Difference>,
+    /// The main sums of the accounts; null from a node before 0.6.0.
+    #[serde(default)]
+    pub totals: Option<AccountTotals>,
+}
+
+/// The main sums of the ledger accounts.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct AccountTotals {
+    /// What the wallet should hold without confirming blocks, and before open payouts execute, as a
+    /// decimal string. It is negative while a restored ledger lacks blocks that were paid out.
+    pub expected_in_wallet_atomic: String,
+    /// What the pool owes its miners.
+    pub owed_atomic: Decimal,
+    /// Fees that can be withdrawn.
+    pub available_fees_atomic: Decimal,
 }
 
 /// The balance of one ledger account.

@@ -6,7 +6,7 @@ use raftpool_ledger::command::{self, ExecutedSpend};
 use raftpool_ledger::differences::describe;
 use raftpool_ledger::view::{LedgerView, account_name};
 
-use super::account_types::{AccountAmount, AccountsAndReserve, Difference};
+use super::account_types::{AccountAmount, AccountTotals, AccountsAndReserve, Difference};
 use super::types::Reserve;
 use crate::admin::types::Source;
 use crate::dto::Decimal;
@@ -15,7 +15,13 @@ use crate::payouts::reconcile::{PaidTo, Reconciliation, Spend, UncertainTransfer
 
 impl AccountsAndReserve {
     pub(crate) fn read(view: &LedgerView<'_>, source: Source) -> Result<Self, StateError> {
-        let accounts = view.accounts()?.by_account().into_iter();
+        let all = view.accounts()?;
+        let totals = AccountTotals {
+            expected_in_wallet_atomic: all.expected_in_wallet_atomic().to_string(),
+            owed_atomic: all.owed_atomic().into(),
+            available_fees_atomic: view.pool_fees()?.available_atomic.into(),
+        };
+        let accounts = all.by_account().into_iter();
         Ok(Self {
             source,
             accounts: accounts
@@ -26,6 +32,7 @@ impl AccountsAndReserve {
                 .collect(),
             reserve: Reserve::read(view)?,
             differences: Difference::list(view, &view.differences()?)?,
+            totals: Some(totals),
         })
     }
 }

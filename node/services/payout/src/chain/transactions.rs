@@ -129,7 +129,7 @@ impl Chain {
             }
             let detail = match found {
                 Some(found) if found.topoheight > stable => {
-                    return Err(self.unstable(tx, found.topoheight, stable));
+                    return Err(WaitReason::Unstable { tx, topoheight: found.topoheight, stable });
                 }
                 Some(found) if found.block_hash == execution.block_hash => continue,
                 Some(found) => {
@@ -142,11 +142,6 @@ impl Chain {
             return Err(WaitReason::DaemonsDisagree { daemon, detail });
         }
         Ok(())
-    }
-
-    /// Returns the wait reason for a transaction executed above the stable topoheight.
-    pub(crate) fn unstable(&self, tx: String, topoheight: u64, stable: u64) -> WaitReason {
-        WaitReason::Unstable { tx, position: self.coin.position_name(), topoheight, stable }
     }
 
     pub(crate) fn individual_daemons(&self) -> Vec<Arc<dyn Daemon>> {

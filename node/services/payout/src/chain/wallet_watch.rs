@@ -114,7 +114,7 @@ async fn poll_wallet(ctx: &Context, wallet: &dyn Wallet, alarms: &Alarms, state:
             }
             alarms.clear(AlarmKind::WalletUnusable);
             let detail =
-                format!("the wallet's address is {found}, but the pool's address is {wanted}");
+                format!("the wallet's address is {found}, but the pool wallet address is {wanted}");
             return alarms.raise(AlarmKind::WalletAddress, detail, now_ms);
         }
         Err(error) => error,

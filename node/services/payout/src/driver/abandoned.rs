@@ -69,7 +69,7 @@ impl PayoutDriver {
         let tx = hex::encode(tx_hash);
         let topoheight = execution.topoheight;
         if topoheight > stable {
-            return Err(self.ctx.chain.unstable(tx, topoheight, stable));
+            return Err(WaitReason::Unstable { tx, topoheight, stable });
         }
         if !snapshot.has_corrections {
             let reason = WaitReason::AbandonedExecuted { payout_id, tx };

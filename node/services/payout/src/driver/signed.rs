@@ -72,7 +72,7 @@ impl PayoutDriver {
             }
             Decision::AwaitStability { variant, topoheight } => {
                 self.clear_send_alarms();
-                Err(self.ctx.chain.unstable(hash(variant), topoheight, stable))
+                Err(WaitReason::Unstable { tx: hash(variant), topoheight, stable })
             }
             Decision::AwaitExecution { variant } => {
                 self.clear_send_alarms();

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raftpool_coin_traits::payout::{Attribution, PayoutChain, SpentTo};
 use raftpool_ledger::StateError;
+use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::{ExecutedSpend, PaidTo};
 use raftpool_ledger::view::LedgerView;
 
@@ -66,7 +67,7 @@ impl Reconciliation {
         statements: &Statements,
     ) -> Result<(), StateError> {
         self.check_hashes(view, statements)?;
-        let mut transfers = Vec::new();
+        let (mut transfers, currency) = (Vec::new(), coin.params().currency);
         for (position, spend) in self.spends.iter_mut().enumerate() {
             if !spend.payees.is_empty() || spend.is_written_off {
                 continue;
@@ -86,7 +87,7 @@ impl Reconciliation {
                 spend.amount_atomic = amounts.fold(0, u64::saturating_add);
             }
             let stated = if own.is_empty() {
-                apply_stated_payees(spend, statements)
+                apply_stated_payees(spend, statements, currency)
             } else {
                 name_transfers(&spend.tx_hash, &mut own, coin, statements)
             };
@@ -94,7 +95,7 @@ impl Reconciliation {
             transfers.append(&mut own);
         }
         withdraw_ambiguous_guesses(&mut transfers);
-        transfers.into_iter().for_each(|it| self.assign(it));
+        transfers.into_iter().for_each(|it| self.assign(it, currency));
         Ok(())
     }
 
@@ -120,7 +121,7 @@ impl Reconciliation {
         Ok(())
     }
 
-    fn assign(&mut self, transfer: Transfer<'_>) {
+    fn assign(&mut self, transfer: Transfer<'_>, currency: Currency) {
         let spend = &mut self.spends[transfer.position];
         let SpentTo { address, amount_atomic, .. } = transfer.entry;
         let (guess, candidates) = match (transfer.named, transfer.attribution) {
@@ -133,9 +134,10 @@ impl Reconciliation {
         match &guess {
             Some(payee) => add_payee(&mut spend.payees, payee.clone(), *amount_atomic),
             None => self.payee_problems.push(format!(
-                "transaction {} sent {amount_atomic} atomic units to an integrated address of \
-                 {address} that cannot be identified: state its payee",
-                hex::encode(&spend.tx_hash)
+                "transaction {} sent {} to an integrated address of {address} that cannot be \
+                 identified: state its payee",
+                hex::encode(&spend.tx_hash),
+                currency.amount(*amount_atomic)
             )),
         }
         self.uncertain.push(UncertainTransfer {
@@ -163,7 +165,11 @@ fn is_hash(text: &str, tx_hash: &[u8]) -> bool {
 }
 
 /// Applies the statements to a transaction for which the wallet knows only the total.
-fn apply_stated_payees(spend: &mut ExecutedSpend, statements: &Statements) -> Result<(), String> {
+fn apply_stated_payees(
+    spend: &mut ExecutedSpend,
+    statements: &Statements,
+    currency: Currency,
+) -> Result<(), String> {
     let mut payees = Vec::new();
     let mut total = 0_u128;
     for paid in statements.paid_by(&spend.tx_hash) {
@@ -177,8 +183,9 @@ fn apply_stated_payees(spend: &mut ExecutedSpend, statements: &Statements) -> Re
         (false, false) if total == u128::from(sent) => spend.payees = payees,
         (false, false) => {
             return Err(format!(
-                "transaction {hash} sent {sent} atomic units, but its stated transfers add up to \
-                 {total}"
+                "transaction {hash} sent {}, but its stated transfers add up to {}",
+                currency.amount(sent),
+                currency.amount(total)
             ));
         }
         _ => {
@@ -209,8 +216,8 @@ fn name_transfers(
         });
         let Some(transfer) = matching else {
             return Err(format!(
-                "transaction {hash} has no further transfer of {amount_atomic} atomic units that \
-                 can have paid {address}"
+                "transaction {hash} has no further transfer of {} that can have paid {address}",
+                coin.params().currency.amount(amount_atomic)
             ));
         };
         transfer.named = Some(address.clone());

@@ -65,7 +65,7 @@ async fn unstable_execution_waits_and_reorg_resends_same_transaction() {
     let mut driver = fixture.driver();
     assert!(driver.step().await.acted());
     fixture.mine(3);
-    assert_waiting(&driver.step().await, "was executed at topoheight");
+    assert_waiting(&driver.step().await, "is confirming");
     fixture.chain.lock().reorder(5, false);
     let again = driver.step().await;
     assert!(matches!(again, PayoutStep::Sent { .. }), "{again:?}");

@@ -215,7 +215,7 @@ async fn mismatched_address_or_network_blocks_payouts() {
     let foreign = raftpool_ledger::command::Settings { pool_address: miner(8), ..settings() };
     let fixture = PayoutFixture::with(foreign);
     fixture.credit(&miner(1), AMOUNT);
-    assert_eq!(assert_blocked(&fixture, "pool address").await, [AlarmKind::SettingsDiffer]);
+    assert_eq!(assert_blocked(&fixture, "pool wallet address").await, [AlarmKind::SettingsDiffer]);
     let foreign = raftpool_ledger::command::Settings { network: "testnet".into(), ..settings() };
     let fixture = PayoutFixture::with(foreign);
     fixture.credit(&miner(1), AMOUNT);

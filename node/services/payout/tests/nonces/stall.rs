@@ -96,7 +96,7 @@ async fn unmined_transaction_raises_alarm_but_maturing_one_does_not() {
     }
     // A halted chain does raise the alarm.
     let alarm = alarm_within(&mut driver, MINUTE).await.unwrap();
-    assert!(alarm.contains("the stable topoheight is"), "{alarm}");
+    assert!(alarm.contains("is confirming"), "{alarm}");
 }
 
 #[tokio::test(start_paused = true)]

@@ -8,8 +8,7 @@ use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::sales::fiat_decimals;
 use serde_json::{Map, Value, json};
 
-/// The suffixes of keys that have a unit.
-const SUFFIXES: [&str; 6] = ["_bps", "_per_million", "_atomic", "_minor", "_ms", "_milli"];
+use crate::command::pool::units::{fiat_of, suffix_of, without_suffix};
 
 const DURATION: &str = "a duration such as 30m, 1h30m or 7d";
 const TOO_LARGE: &str = "the number is too large";
@@ -58,12 +57,18 @@ impl Assignment {
         let full_key = path.join(".");
         let unit = path.iter().rev().find_map(|name| suffix_of(name));
         let value = match (text.to_lowercase().as_str(), unit, old) {
+            ("none", Some(_), Value::Object(_)) => Ok(json!({})),
             ("none" | "never", ..) => Ok(Value::Null),
             _ if text.starts_with(['[', '{']) => parse_toml(text),
             (_, Some(suffix), _) => {
-                let fiat = settings["gateway"]["currency"].as_str().unwrap_or_default();
                 let is_suffix_given = key.to_lowercase().contains(suffix);
-                parse_quantity(text, suffix, is_suffix_given, coin, fiat).map(Value::from)
+                let fiat = fiat_of(current);
+                let parse = |text: &str| parse_quantity(text, suffix, is_suffix_given, coin, fiat);
+                if old.is_object() {
+                    parse_entries(text, parse)
+                } else {
+                    parse(text).map(Value::from)
+                }
             }
             _ if full_key.contains("days") && text.contains(char::is_alphabetic) => {
                 parse_days(text).map(Value::from)
@@ -84,18 +89,6 @@ impl Assignment {
 
     pub(super) fn value_in(&self, settings: &AdminSettings) -> Value {
         self.path.iter().fold(&as_table(settings), |table, name| &table[name]).clone()
-    }
-
-    /// Describes the change in the units that people use, if the key has another.
-    pub(super) fn summary(&self, current: &AdminSettings, coin: &PoolCoin) -> Option<String> {
-        let suffix = self.path.iter().rev().find_map(|name| suffix_of(name))?;
-        let settings = as_table(current);
-        let fiat = settings["gateway"]["currency"].as_str().unwrap_or_default();
-        let show = |value: &Value| match value {
-            Value::Null => Some("none".to_owned()),
-            value => Some(format_quantity(value.as_u64()?, suffix, coin, fiat)),
-        };
-        Some(format!("from {} to {}", show(&self.value_in(current))?, show(&self.value)?))
     }
 
     /// Returns `current` with only this setting changed. Fails if the value has the wrong type; the
@@ -119,10 +112,6 @@ fn as_table(settings: &AdminSettings) -> Value {
     settings.entries().into_iter().collect()
 }
 
-fn suffix_of(name: &str) -> Option<&'static str> {
-    SUFFIXES.into_iter().find(|suffix| name.ends_with(suffix))
-}
-
 /// Returns the full path of a key whose unit suffix may be omitted, and its current value. Only a
 /// key in a nested table may be new, such as an address.
 fn resolve<'a>(key: &str, settings: &'a Value) -> anyhow::Result<(Vec<String>, &'a Value)> {
@@ -134,9 +123,7 @@ fn resolve<'a>(key: &str, settings: &'a Value) -> anyhow::Result<(Vec<String>, &
             _ => bail!("unknown setting `{key}`: {} is not a table", path.join(".")),
         };
         let is_named = |name: &&String| {
-            let short = suffix_of(name).and_then(|suffix| name.strip_suffix(suffix));
-            let names = [Some(name.as_str()), short];
-            names.into_iter().flatten().any(|name| name.eq_ignore_ascii_case(part))
+            [name.as_str(), without_suffix(name)].iter().any(|it| it.eq_ignore_ascii_case(part))
         };
         let name = table.keys().find(is_named);
         if name.is_none() && path.is_empty() {
@@ -151,12 +138,18 @@ fn resolve<'a>(key: &str, settings: &'a Value) -> anyhow::Result<(Vec<String>, &
 
 /// Returns the key that shares the most words with `unknown`, and then the most similar one.
 fn nearest<'a>(unknown: &str, table: &'a Map<String, Value>) -> &'a str {
-    let unknown = unknown.to_lowercase();
+    let mut unknown = unknown.to_lowercase();
+    // "The fee" is the one that most miners pay.
+    if let ("fee" | "fees", Some(Value::String(scheme))) =
+        (without_suffix(&unknown), table.get("default_scheme"))
+    {
+        unknown = format!("{scheme}_fee");
+    }
     let translate = |word| SYNONYMS.iter().find(|it| it.0 == word).map_or(word, |it| it.1);
     let words: Vec<_> = unknown.split('_').map(translate).collect();
     let shared = |name: &str| name.split('_').filter(|word| words.contains(word)).count();
     let similarity = |name: &str| strsim::jaro_winkler(name, &unknown);
-    let names = table.keys().map(String::as_str);
+    let names = table.keys().map(|name| without_suffix(name));
     names
         .max_by(|a, b| shared(a).cmp(&shared(b)).then(similarity(a).total_cmp(&similarity(b))))
         .unwrap_or_default()
@@ -207,20 +200,31 @@ fn parse_quantity(
     }
 }
 
-/// The inverse of [`parse_quantity`].
-fn format_quantity(value: u64, suffix: &str, coin: &PoolCoin, fiat: &str) -> String {
-    let decimal = |places: u32| {
-        let one = 10_u64.pow(places);
-        let text = format!("{}.{:0width$}", value / one, value % one, width = places as usize);
-        text.trim_end_matches('0').trim_end_matches('.').to_owned()
-    };
-    match suffix {
-        "_bps" => format!("{}%", decimal(2)),
-        "_per_million" => format!("{}%", decimal(4)),
-        "_atomic" => format!("{} {}", decimal(coin.currency.decimals()), coin.currency.symbol()),
-        "_minor" => format!("{} {fiat}", decimal(fiat_decimals(fiat))),
-        "_ms" => humantime::format_duration(std::time::Duration::from_millis(value)).to_string(),
-        _ => format!("{} blocks", decimal(3)),
+/// Parses `ADDRESS=60% ADDRESS=40%`. The entries may also be separated by commas.
+fn parse_entries(
+    text: &str,
+    parse_value: impl Fn(&str) -> anyhow::Result<u64>,
+) -> anyhow::Result<Value> {
+    const EXPECTED: &str = "expected entries such as ADDRESS=100%, or none";
+    let is_separator = |character: char| character.is_whitespace() || character == ',';
+    let mut table = Map::new();
+    let (mut name, mut rest) = text.split_once('=').context(EXPECTED)?;
+    loop {
+        // A value can contain separators, so the next name is found from its equals sign.
+        let (value, next) = match rest.split_once('=') {
+            Some((head, tail)) => {
+                let (value, next) = head.trim_end().rsplit_once(is_separator).context(EXPECTED)?;
+                (value, Some((next, tail)))
+            }
+            None => (rest, None),
+        };
+        let (key, value) = (trimmed(name), parse_value(value.trim_matches(is_separator))?);
+        ensure!(!key.is_empty(), EXPECTED);
+        ensure!(table.insert(key.into(), value.into()).is_none(), "{key} is listed twice");
+        match next {
+            Some(next) => (name, rest) = next,
+            None => return Ok(table.into()),
+        }
     }
 }
 
@@ -274,7 +278,8 @@ mod tests {
         let proposed = proposed.map_err(|error| format!("{error:#}"))?;
         assert_eq!(proposed.0["of_a_newer_node"], 7);
         let changes = difference(&current, &proposed, &coin);
-        Ok(changes.lines().filter_map(|line| line.strip_prefix("+ settings.")).collect())
+        let added = changes.lines().filter_map(|line| line.strip_prefix("+ settings."));
+        Ok(added.filter_map(|line| line.split("  #").next()).collect())
     }
 
     #[test]
@@ -304,8 +309,14 @@ mod tests {
             ("gateway.min", "7.50 usd", "gateway.min_minor = 750"),
             ("incentives.referral", "10%", "incentives.referral_bps = 1000"),
             ("fee_recipients.xet:a", "100%", r#"fee_recipients_bps."xet:a" = 10000"#),
+            ("fee_recipients", "xet:a=100%", r#"fee_recipients_bps."xet:a" = 10000"#),
+            ("fee_recipients", "none", ""),
         ] {
             assert_eq!(set(key, text).as_deref(), Ok(expected), "{key} {text}");
+        }
+        let both = r#"fee_recipients_bps."xet:a" = 6050fee_recipients_bps."xet:b" = 3950"#;
+        for text in ["xet:a=60.5%,xet:b=39.5%", "xet:a = 60,5 %, xet:b = 39,5 %"] {
+            assert_eq!(set("fee_recipients", text).as_deref(), Ok(both), "{text}");
         }
         let tiers = set("incentives.tiers", "[{hashrate_min = 5, rebate_bps = 100}]");
         assert!(tiers.unwrap().contains("hashrate_min = 5"));
@@ -329,10 +340,14 @@ mod tests {
             ("payout_interval", "1 month", "a duration"),
             ("history_days", "36h", "whole days"),
             ("pplns_fee", "1 5%", "invalid"),
-            ("pool_fee", "1%", "did you mean `pplns_fee_bps`"),
-            ("min_payout", "1 XEL", "did you mean `payout_threshold_atomic`"),
+            ("fee", "0.9%", "did you mean `pplns_fee`"),
+            ("fee_recipients", "xet:a", "such as ADDRESS=100%"),
+            ("fee_recipients", "xet:a=100", "a percentage"),
+            ("fee_recipients", "xet:a=50% xet:a=50%", "xet:a is listed twice"),
+            ("pool_fee", "1%", "did you mean `pplns_fee`"),
+            ("min_payout", "1 XEL", "did you mean `payout_threshold`"),
             ("default_scheme", "prop", "expected pplns"),
-            ("ppnls_fee", "1%", "did you mean `pplns_fee_bps`"),
+            ("ppnls_fee", "1%", "did you mean `pplns_fee`"),
             ("", "1%", "unknown setting"),
             ("pplns_fee.x", "1%", "not a table"),
             ("gateway.typo", "1", "unknown field `typo`"),

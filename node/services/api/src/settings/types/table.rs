@@ -95,7 +95,7 @@ macro_rules! settings {
                 field("Schemes and fees", "schemes", SomeOf(SCHEMES), "Schemes offered", ""),
                 $($(field($group, stringify!($key), $input, $label, concat!($($hint)?)),)+)+
                 field("Fixed", "network", Fixed, "Network", ""),
-                field("Fixed", "pool_address", Fixed, "Pool address", ""),
+                field("Fixed", "pool_address", Fixed, "Pool wallet address", ""),
             ]
         }
     };
