@@ -108,5 +108,5 @@ cat <<'TEXT'
 install: done. For the first node of a pool, this command prints the remaining steps:
   raftpool config init single --pool-address ADDRESS --wallet URL --output /etc/raftpool/raftpool.toml
 To join a running pool, create an invitation there with `raftpool cluster invite`, and run:
-  raftpool cluster join /etc/raftpool/raftpool.toml INVITATION
+  raftpool cluster join INVITATION
 TEXT

@@ -172,8 +172,8 @@ async fn restore(pool: &ClusterPool, sim: &SimulatedNetwork) -> Result<NodeProce
     std::fs::write(node.config_file(), text)?;
     node.append_to_config(&coin_section(sim, &sim.addresses.pool_address))?;
     let steps = node.run_cli(&["backup", "restore"], &[&backup.display().to_string()])?;
-    ensure_contains(&steps, "payout recover CONFIG --coin xelis")?;
-    ensure_contains(&steps, "payout recover CONFIG --coin simcoin")?;
+    ensure_contains(&steps, "payout recover --coin xelis")?;
+    ensure_contains(&steps, "payout recover --coin simcoin")?;
     node.start(&[]).await?;
     wait_for_listeners(&node).await?;
     Ok(node)

@@ -150,7 +150,7 @@ async fn unusable_invitations_are_rejected_and_change_nothing() -> Result<()> {
     pool.node.run_cli(CANCEL, &[id])?;
     ensure_contains(&pool.node.run_cli(CANCEL, &[&cancelled])?, id)?;
     ensure!(!pool.node.run_cli(LIST, &[])?.contains(id));
-    ensure_contains(&pool.node.cli_error(CANCEL, &[used])?, "cluster remove CONFIG 2")?;
+    ensure_contains(&pool.node.cli_error(CANCEL, &[used])?, "cluster remove 2")?;
     ensure_contains(&pool.node.cli_error(CANCEL, &["0123"])?, "cluster invitation list")?;
     let typo = if valid[20..].starts_with('x') { 'y' } else { 'x' };
     let mistyped = format!("{}{typo}{}", &valid[..20], &valid[21..]);

@@ -220,7 +220,7 @@ async fn recover(host: &Machine, runbook: &str, backup: &str) -> Result<()> {
             .replace("DIRECTORY", "/opt/ca-1")
             .replace("CERTIFICATES", "/etc/raftpool/certificates")
             .replace("CLUSTER_ID", &cluster_id);
-        if line.ends_with("force-new CONFIG") {
+        if line.ends_with("force-new") {
             let error = host.error(&command).await?;
             cluster_id = error.split_whitespace().last().context("no cluster ID")?.to_owned();
         } else if line.contains("payout recover") {

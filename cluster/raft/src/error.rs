@@ -70,12 +70,12 @@ fn id_in_use(node_id: u64, is_member: bool, reported_by: u64, next_node_id: u64)
     let (state, command) = if is_member {
         (
             "is a cluster member, so it has lost its data, including its vote and log",
-            format!("raftpool cluster replace CONFIG {node_id} {next_node_id} ADDRESS"),
+            format!("raftpool cluster replace {node_id} {next_node_id} ADDRESS"),
         )
     } else {
         (
             "is a former cluster member, and IDs are never reused",
-            format!("raftpool cluster add CONFIG {next_node_id} ADDRESS"),
+            format!("raftpool cluster add {next_node_id} ADDRESS"),
         )
     };
     format!(

@@ -129,7 +129,7 @@ impl RaftNode {
         if let Some(status) = self.query_seeds().await.first() {
             return Err(ChangeError::Rejected(format!(
                 "node {} reports that the cluster already exists: add this node to it (on a \
-                 member: `raftpool cluster add CONFIG {} {}`)",
+                 member: `raftpool cluster add {} {}`)",
                 status.node_id, self.config.identity.node_id, self.address
             )));
         }

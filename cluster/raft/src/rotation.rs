@@ -79,13 +79,13 @@ impl RaftNode {
             if let Err(reason) = status {
                 let id = member.node_id;
                 let (force, then) = if member.is_voter && voters == 3 {
-                    (" --force", ", and add a third voter with `raftpool cluster invite CONFIG`")
+                    (" --force", ", and add a third voter with `raftpool cluster invite`")
                 } else {
                     ("", "")
                 };
                 return rejected(format!(
                     "a new CA would lock out node {id}: {reason}; start that node, or run \
-                     `raftpool cluster remove CONFIG {id}{force}`; then repeat this command{then}"
+                     `raftpool cluster remove {id}{force}`; then repeat this command{then}"
                 ));
             }
         }
@@ -142,7 +142,7 @@ impl RaftNode {
             }
             None => Err(format!(
                 "node {coordinator} sent no proof of the CA key: upgrade every node, run `raftpool \
-                 cluster finalize CONFIG`, and then rotate the CA"
+                 cluster finalize`, and then rotate the CA"
             )),
         }
     }

@@ -37,7 +37,7 @@ async fn wiped_node_cannot_reuse_its_id_and_suggests_replace() {
     std::fs::remove_dir_all(nodes.directory(lost)).unwrap();
     let error = nodes.try_start(lost).await.err().unwrap();
     assert_eq!(is_id_of_a_member(&error), Some(true), "{error}");
-    let command = format!("raftpool cluster replace CONFIG {lost} 4 ADDRESS");
+    let command = format!("raftpool cluster replace {lost} 4 ADDRESS");
     assert_contains(error, &command);
 
     // Replace the node as the message suggests. The old ID is then reported as removed.

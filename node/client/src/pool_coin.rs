@@ -132,7 +132,7 @@ impl PoolCoin {
     pub fn approve_or_reject(&self, payout_id: u64, open_payouts: usize) -> String {
         let [approve, reject] = ["approve", "reject"].map(|verb| {
             if open_payouts > 1 {
-                self.command(&format!("payout {verb} CONFIG {payout_id}"))
+                self.command(&format!("payout {verb} {payout_id}"))
             } else {
                 self.command(&format!("payout {verb}"))
             }

@@ -127,7 +127,7 @@ pub fn print_next_steps(config: &Config, identity: Identity) {
     if coins.len() > 1 {
         println!("payouts of every coin are paused: once the node runs, recover and resume each:");
         for name in &coins {
-            println!("  raftpool payout recover CONFIG --coin {name}");
+            println!("  raftpool payout recover --coin {name}");
         }
     } else {
         println!("payouts are paused: once the node runs, continue with `raftpool payout recover`");

@@ -22,7 +22,7 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     second.start(&[]).await?;
     third.start(&[]).await?;
     wait_for_members(&pool.node, &[(1, true), (2, true), (3, true), (4, false)]).await?;
-    ensure_contains(&pool.node.cli_error(ROTATE, &[])?, "`raftpool cluster remove CONFIG 4`")?;
+    ensure_contains(&pool.node.cli_error(ROTATE, &[])?, "`raftpool cluster remove 4`")?;
 
     fourth.start(&[]).await?;
     fourth.wait_for_probe("/readyz?for=stratum", 200).await?;

@@ -179,7 +179,7 @@ async fn restore_keeps_the_reserve_covered_and_credits_nothing_twice() -> Result
     lose_and_restore(&mut pool, &backup).await?;
 
     let through = PoolView::from(&pool);
-    let reconcile = ["raftpool payout reconcile CONFIG --apply --reason TEXT"];
+    let reconcile = ["raftpool payout reconcile --apply --reason TEXT"];
     run_all(through, reconcile.into_iter(), &[]).await?;
     ensure!(paid_to_each(&pool).await? == paid, "the payouts were charged to other addresses");
     let reserve = pool.api("/api/v1/reserve").await?;
@@ -222,7 +222,7 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
 
     let (command, options) =
         (["payout", "reconcile"], Vec::from_iter(options.iter().map(|it| &**it)));
-    let preview = ["raftpool payout reconcile CONFIG"].into_iter();
+    let preview = ["raftpool payout reconcile"].into_iter();
     let preview = run_all(PoolView::from(&pool), preview, &[]).await?;
     for expected in [
         format!("candidate: {}", addresses[0]),

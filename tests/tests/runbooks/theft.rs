@@ -191,7 +191,7 @@ async fn restart_each_node(pool: &ClusterPool, new: PoolView<'_>) -> Result<()> 
         ensure!(member.process.stop().await, "node {id} did not stop cleanly");
         if id == 2 {
             // This needs the vote of node 3, whose configuration has the old address.
-            run_all(new, ["raftpool payout pause CONFIG"].into_iter(), &[]).await?;
+            run_all(new, ["raftpool payout pause"].into_iter(), &[]).await?;
         }
         switch_network(&member.process, &pool.network, new.network)?;
         member.process.start(&[]).await?;
@@ -244,7 +244,7 @@ async fn restore(pool: &ClusterPool, new: &SimulatedNetwork, backup: &Path) -> R
     switch_network(node, new, old)?;
     node.run_cli(&["backup", "restore"], &[&backup])?;
     node.start(&[]).await?;
-    let reconcile = ["raftpool payout reconcile CONFIG --apply --reason TEXT"];
+    let reconcile = ["raftpool payout reconcile --apply --reason TEXT"];
     run_all(PoolView { network: old, node }, reconcile.into_iter(), &[]).await?;
 
     switch_network(node, old, new)?;

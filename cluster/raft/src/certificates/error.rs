@@ -21,7 +21,7 @@ pub enum CertificateError {
     AuthorityExists { path: PathBuf },
     /// Some members may already reject the old CA, and a holder of its key must not obtain a
     /// certificate from the new one, so neither may sign.
-    #[error("a CA rotation is unfinished: run `raftpool cluster ca rotate CONFIG`")]
+    #[error("a CA rotation is unfinished: run `raftpool cluster ca rotate`")]
     Rotating,
     /// A key or certificate could not be generated.
     #[error("cannot generate {what}")]

@@ -79,7 +79,7 @@ impl RaftNode {
         };
         Err(format!(
             "node {coordinator} does not have the CA key: rotate on a voter that has it, or add `--ca \
-             DIRECTORY`; if the key is lost, run `raftpool cluster ca allow-rotation CONFIG \
+             DIRECTORY`; if the key is lost, run `raftpool cluster ca allow-rotation \
              {coordinator}` on {place}, and repeat this command"
         ))
     }

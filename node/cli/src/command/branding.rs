@@ -21,11 +21,11 @@ const TERMS_BYTES_MAX: usize = 80 * 1024;
 
 const EXAMPLES: &str = r"Examples:
   # Set the logo, the accent colour and a link
-  raftpool branding set raftpool.toml --logo logo.png --accent-colour 1d4ed8 \
+  raftpool branding set --logo logo.png --accent-colour 1d4ed8 \
     --link Support=help@pool.example
 
   # Remove the announcement
-  raftpool branding set raftpool.toml --clear announcement";
+  raftpool branding set --clear announcement";
 
 /// Show and change the pool's name, logo, colour and texts
 ///

@@ -225,7 +225,7 @@ fn print_next_steps(arguments: &InitArgs, file: &Path, is_service: bool) {
     println!("- check the setup: `raftpool doctor {shown}`");
     println!("- start the node: `{}`", service::start_command(file));
     let address = arguments.cluster_address.as_deref().unwrap_or_default();
-    let add = format!("`raftpool cluster add CONFIG {id} {address}`");
+    let add = format!("`raftpool cluster add {id} {address}`");
     match arguments.kind {
         NodeKind::Single => {}
         NodeKind::Member => println!(

@@ -12,14 +12,14 @@ pub(super) const FIRST_STEPS: &str = r"Examples:
 
 pub(super) const STATUS: &str = r"Examples:
   # Check whether the pool works
-  raftpool status raftpool.toml
+  raftpool status
 
   # The same, for a script
-  raftpool status raftpool.toml --json";
+  raftpool status --json";
 
 pub(super) const RUN: &str = r"Examples:
   # Start a node
-  raftpool run raftpool.toml";
+  raftpool run";
 
 pub(super) const MINER: &str = r"Examples:
   # Mine on all cores
@@ -31,7 +31,7 @@ pub(super) const MINER: &str = r"Examples:
     --pool node-2.pool.example:5077 --address xel:MINER_ADDRESS --threads 2
 
   # Show a miner's funds, and when it is paid next
-  raftpool miner show raftpool.toml xel:MINER_ADDRESS";
+  raftpool miner show xel:MINER_ADDRESS";
 
 pub(super) const CONFIG_INIT: &str = r"Examples:
   # Configure a single-node pool
@@ -46,22 +46,22 @@ pub(super) const CONFIG_INIT: &str = r"Examples:
 
 pub(super) const CONFIG_CHECK: &str = r"Examples:
   # Validate a file before you start or restart the node
-  raftpool config check raftpool.toml";
+  raftpool config check";
 
 pub(super) const CLUSTER_INVITE: &str = r"Examples:
   # Expand a standalone node to three nodes
-  raftpool cluster invite raftpool.toml --count 2 \
+  raftpool cluster invite --count 2 \
     --address node-1.pool.example:5078 --miner-host node-1.pool.example
 
   # Invite a replacement for node 3
-  raftpool cluster invite raftpool.toml --replace 3
+  raftpool cluster invite --replace 3
 
   # Invite a server in another region, which gets no secrets
-  raftpool cluster invite raftpool.toml --mining-only";
+  raftpool cluster invite --mining-only";
 
 pub(super) const CLUSTER_JOIN: &str = r"Examples:
   # Join, and run the node as a systemd service
-  raftpool cluster join /etc/raftpool/raftpool.toml INVITATION \
+  raftpool cluster join INVITATION \
     --miner-host node-2.pool.example
 
   # Join under a host name, and run the node in this terminal
@@ -70,7 +70,7 @@ pub(super) const CLUSTER_JOIN: &str = r"Examples:
 
 pub(super) const CLUSTER_INIT: &str = r"Examples:
   # Bootstrap the cluster; run this on the first node only
-  raftpool cluster init raftpool.toml";
+  raftpool cluster init";
 
 pub(super) const CLUSTER_ISSUE: &str = r"Examples:
   # Issue a certificate for node 2, with automatic renewal
@@ -81,190 +81,190 @@ pub(super) const CLUSTER_ISSUE: &str = r"Examples:
 
 pub(super) const CLUSTER_ADD: &str = r"Examples:
   # Add nodes 2 and 3 as learners, then promote both to voters
-  raftpool cluster add raftpool.toml 2 node-2.pool.example:5078
-  raftpool cluster add raftpool.toml 3 node-3.pool.example:5078
-  raftpool cluster promote raftpool.toml 2 3";
+  raftpool cluster add 2 node-2.pool.example:5078
+  raftpool cluster add 3 node-3.pool.example:5078
+  raftpool cluster promote 2 3";
 
 pub(super) const CLUSTER_REPLACE: &str = r"Examples:
   # Replace node 3 with the new node 4
-  raftpool cluster replace raftpool.toml 3 4 node-4.pool.example:5078";
+  raftpool cluster replace 3 4 node-4.pool.example:5078";
 
 pub(super) const CLUSTER_REMOVE: &str = r"Examples:
   # Remove node 4
-  raftpool cluster remove raftpool.toml 4";
+  raftpool cluster remove 4";
 
 pub(super) const CLUSTER_STATUS: &str = r"Examples:
   # Show a table of all nodes
-  raftpool cluster status raftpool.toml
+  raftpool cluster status
 
   # Print the status as JSON
-  raftpool cluster status raftpool.toml --output json";
+  raftpool cluster status --output json";
 
 pub(super) const NODE_DRAIN: &str = r"Examples:
   # Disconnect the miners over two minutes
-  raftpool node drain raftpool.toml --over 2m
+  raftpool node drain --over 2m
 
   # Return the node to service
-  raftpool node undrain raftpool.toml";
+  raftpool node undrain";
 
 pub(super) const COIN_LIST: &str = r"Examples:
   # List the coins, then show the payouts of one
-  raftpool coin list raftpool.toml
-  raftpool payout status raftpool.toml --coin monero";
+  raftpool coin list
+  raftpool payout status --coin monero";
 
 pub(super) const PAYOUT_STATUS: &str = r"Examples:
   # Show the payout status
-  raftpool payout status raftpool.toml
+  raftpool payout status
 
   # Print the status as JSON
-  raftpool payout status raftpool.toml --output json";
+  raftpool payout status --output json";
 
 pub(super) const PAYOUT_PAUSE: &str = r#"Examples:
   # Pause payouts, and resume them later
-  raftpool payout pause raftpool.toml --reason "wallet maintenance"
-  raftpool payout resume raftpool.toml --reason "maintenance complete""#;
+  raftpool payout pause --reason "wallet maintenance"
+  raftpool payout resume --reason "maintenance complete""#;
 
 pub(super) const PAYOUT_HOLD: &str = r#"Examples:
   # Hold payouts to an address, and remove the hold later
-  raftpool payout hold raftpool.toml xel:MINER_ADDRESS --reason "under review"
-  raftpool payout unhold raftpool.toml xel:MINER_ADDRESS \
+  raftpool payout hold xel:MINER_ADDRESS --reason "under review"
+  raftpool payout unhold xel:MINER_ADDRESS \
     --reason "review complete""#;
 
 pub(super) const PAYOUT_APPROVE: &str = r#"Examples:
   # Approve the open payout
-  raftpool payout approve raftpool.toml
+  raftpool payout approve
 
   # Approve payout 42
-  raftpool payout approve raftpool.toml 42 --reason "amounts checked""#;
+  raftpool payout approve 42 --reason "amounts checked""#;
 
 pub(super) const PAYOUT_CANCEL: &str = r#"Examples:
   # Pause payouts, then cancel the open payout
-  raftpool payout pause raftpool.toml --reason "wrong threshold"
-  raftpool payout cancel raftpool.toml --reason "wrong threshold""#;
+  raftpool payout pause --reason "wrong threshold"
+  raftpool payout cancel --reason "wrong threshold""#;
 
 pub(super) const GATEWAY_STATUS: &str = r"Examples:
   # Show the open sales, then approve one
-  raftpool gateway status raftpool.toml
-  raftpool gateway approve raftpool.toml 42";
+  raftpool gateway status
+  raftpool gateway approve 42";
 
 pub(super) const GATEWAY_RESOLVE: &str = r#"Examples:
   # The provider lists the payment as completed
-  raftpool gateway resolve raftpool.toml 42 --as paid \
+  raftpool gateway resolve 42 --as paid \
     --provider-id PAYMENT_ID --reason "listed as completed"
 
   # The provider confirms that it made no payment
-  raftpool gateway resolve raftpool.toml 42 --as returned \
+  raftpool gateway resolve 42 --as returned \
     --reason "no payment was made""#;
 
 pub(super) const GATEWAY_EXPORT: &str = r"Examples:
   # Print the sales of November 2026
-  raftpool gateway export raftpool.toml 2026-11";
+  raftpool gateway export 2026-11";
 
 pub(super) const POOL_SET: &str = r#"Examples:
   # Change a fee, the payout threshold and the payout interval
-  raftpool pool set raftpool.toml pplns_fee 0.9% --reason "lower PPLNS fee"
-  raftpool pool set raftpool.toml payout_threshold "0.5 XEL"
-  raftpool pool set raftpool.toml payout_interval 30m
+  raftpool pool set pplns_fee 0.9% --reason "lower PPLNS fee"
+  raftpool pool set payout_threshold "0.5 XEL"
+  raftpool pool set payout_interval 30m
 
   # Offer only PPLNS for Monero, without a confirmation prompt
-  raftpool pool set raftpool.toml schemes pplns --coin monero --yes
+  raftpool pool set schemes pplns --coin monero --yes
 
   # Credit the pool's fees to an address every day
-  raftpool pool set raftpool.toml fee_recipients xel:OWN_ADDRESS=100%
+  raftpool pool set fee_recipients xel:OWN_ADDRESS=100%
 
   # Stop requiring approvals
-  raftpool pool set raftpool.toml payout_approval_above none"#;
+  raftpool pool set payout_approval_above none"#;
 
 pub(super) const POOL_APPLY: &str = r#"Examples:
   # Preview the changes
-  raftpool pool apply raftpool.toml --dry-run
+  raftpool pool apply --dry-run
 
   # Apply them without a confirmation prompt
-  raftpool pool apply raftpool.toml --yes --reason "lower PPLNS fee"
+  raftpool pool apply --yes --reason "lower PPLNS fee"
 
   # Apply [coins.monero.settings]
-  raftpool pool apply raftpool.toml --coin monero"#;
+  raftpool pool apply --coin monero"#;
 
 pub(super) const POOL_MOVE: &str = r#"Examples:
   # Fund the reserve after sending 500 XEL to the pool wallet address
-  raftpool pool move raftpool.toml --from deposits --to reserve \
+  raftpool pool move --from deposits --to reserve \
     --amount 500XEL --reason "initial reserve"
 
   # Make 50 XEL of the reserve's surplus available as fees
-  raftpool pool move raftpool.toml --from reserve --to fees_pps \
+  raftpool pool move --from reserve --to fees_pps \
     --amount 50XEL --reason "reserve surplus"
 
   # Withdraw 150 XEL that the pool has bought through a payment gateway
-  raftpool pool move raftpool.toml --from bought --to mature \
+  raftpool pool move --from bought --to mature \
     --miner xel:MINER_ADDRESS --amount 150XEL --reason "sell on an exchange"
 
   # In a pool with several coins, name the coin
-  raftpool pool move raftpool.toml --coin monero --from deposits --to reserve \
+  raftpool pool move --coin monero --from deposits --to reserve \
     --amount 5XMR --reason "initial reserve""#;
 
 pub(super) const TOKEN_CREATE: &str = r"Examples:
   # Create a token for all workers of an address
-  raftpool token create raftpool.toml xel:MINER_ADDRESS --label garage
+  raftpool token create xel:MINER_ADDRESS --label garage
 
   # Create a token for one worker that expires in 30 days
-  raftpool token create raftpool.toml xel:MINER_ADDRESS --worker rig1 \
+  raftpool token create xel:MINER_ADDRESS --worker rig1 \
     --days 30";
 
 pub(super) const ACCOUNT_CREATE: &str = r"Examples:
   # Create the first owner and print a generated password
-  raftpool account create raftpool.toml admin --role owner
+  raftpool account create admin --role owner
 
   # Create a support account with the password from a file
-  raftpool account create raftpool.toml alice --role support \
+  raftpool account create alice --role support \
     --password-file password.txt";
 
 pub(super) const NOTIFICATION_TEST: &str = r"Examples:
   # Send a test email
-  raftpool notification test raftpool.toml --to you@example.org
+  raftpool notification test --to you@example.org
 
   # Send a test message to a Telegram chat
-  raftpool notification test raftpool.toml --channel telegram --to 123456789";
+  raftpool notification test --channel telegram --to 123456789";
 
 pub(super) const BACKUP_CREATE: &str = r"Examples:
   # Create a backup, then list all backups
-  raftpool backup create raftpool.toml
-  raftpool backup list raftpool.toml";
+  raftpool backup create
+  raftpool backup list";
 
 pub(super) const BACKUP_RESTORE: &str = r"Examples:
   # Restore the newest backup, or one from `raftpool backup list`
-  raftpool backup restore raftpool.toml
-  raftpool backup restore raftpool.toml BACKUP_NAME
+  raftpool backup restore
+  raftpool backup restore BACKUP_NAME
 
   # After starting the node, record the lost payouts and blocks of each coin
-  raftpool payout recover raftpool.toml";
+  raftpool payout recover";
 
 pub(super) const LEDGER_VERIFY: &str = r"Examples:
   # Verify the ledger of a running or stopped node
-  raftpool ledger verify raftpool.toml
+  raftpool ledger verify
 
   # Also read the entries that were verified before, and the whole archive
-  raftpool ledger verify raftpool.toml --full";
+  raftpool ledger verify --full";
 
 pub(super) const LEDGER_EXPORT: &str = r"Examples:
   # Export the whole ledger and check the export
-  raftpool ledger export raftpool.toml --output ledger.jsonl
+  raftpool ledger export --output ledger.jsonl
   raftpool ledger replay ledger.jsonl
 
   # Export one miner's entries for one month as CSV
-  raftpool ledger export raftpool.toml --format csv \
+  raftpool ledger export --format csv \
     --miner xel:MINER_ADDRESS --since 2026-11-01 --until 2026-12-01";
 
 pub(super) const DOCTOR: &str = r"Examples:
   # Check the host and the node
-  raftpool doctor raftpool.toml
+  raftpool doctor
 
   # Print the findings as JSON
-  raftpool doctor raftpool.toml --output json";
+  raftpool doctor --output json";
 
 pub(super) const IMPORT: &str = r#"Examples:
   # Preview the balances in a CSV file
-  raftpool import raftpool.toml balances.csv --dry-run
+  raftpool import balances.csv --dry-run
 
   # Import xelis-pool's database, including credits for immature blocks
-  raftpool import raftpool.toml pool.db --pending import \
+  raftpool import pool.db --pending import \
     --reason "Balance at the previous pool""#;

@@ -294,7 +294,7 @@ mod tests {
         ];
         assert_eq!(message, expected);
         let advice = found[2].advice.as_deref().unwrap();
-        assert!(advice.contains("approve CONFIG 5 --coin"), "{advice}");
+        assert!(advice.contains("approve 5 --coin"), "{advice}");
     }
 
     #[test]

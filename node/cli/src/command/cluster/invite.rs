@@ -84,7 +84,7 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
     }
     eprintln!(
         "Each invitation admits one node within {}. Keep it secret, and run this on the new host:\n  \
-         raftpool cluster join CONFIG INVITATION --miner-host ITS_PUBLIC_NAME",
+         raftpool cluster join INVITATION --miner-host ITS_PUBLIC_NAME",
         humantime::format_duration(Duration::from_millis(args.expires_in))
     );
     match (new_text, args.restart, is_service) {

@@ -324,7 +324,7 @@ mod tests {
             "open      payout 3, signed, 1 payee, 0.000150000000 XMR, reserved 1 minute ago\n\
              \x20 signed  {hash}, fee 0.000000000800 XMR\n\
              open      payout 4, reserved, 1 payee, 0.000150000000 XMR, reserved 1 minute ago\n\
-             \x20 needs   approval by two operators: `raftpool payout approve CONFIG 4 --coin monero` or "
+             \x20 needs   approval by two operators: `raftpool payout approve 4 --coin monero` or "
         );
         assert!(text.contains(&expected), "{text}");
     }

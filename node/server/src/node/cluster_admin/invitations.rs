@@ -44,7 +44,7 @@ impl ClusterAdmin {
                 0 => Ok(invitation),
                 node_id => Err(rejected(format!(
                     "node {node_id} has already used invitation {id}: to undo that, run `raftpool \
-                     cluster remove CONFIG {node_id}`"
+                     cluster remove {node_id}`"
                 ))),
             }
         };
