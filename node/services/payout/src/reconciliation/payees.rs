@@ -260,6 +260,8 @@ fn add_payee(payees: &mut Vec<PaidTo>, address: String, amount_atomic: u64) {
 
 #[cfg(test)]
 mod tests {
+    use raftpool_ledger::coin::CoinParams;
+
     use super::*;
 
     #[test]
@@ -279,7 +281,7 @@ mod tests {
                 write_off: write_off.to_vec(),
                 ..Statements::default()
             };
-            apply_stated_payees(&mut spend, &statements).ok()?;
+            apply_stated_payees(&mut spend, &statements, CoinParams::DEFAULT.currency).ok()?;
             Some((spend.payees.len(), spend.is_written_off))
         };
         assert_eq!(state(&[4, 6], &[]), Some((2, false)));
