@@ -29,6 +29,7 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "miner-account", "mining/account.md", "a miner's account and worker groups";
         "miner-notifications", "mining/notifications.md", "a miner's notifications and webhooks";
         "concepts", "concepts.md", "nodes, shares, funds and payouts";
+        "guarantees", "guarantees.md", "what miners and operators can rely on";
         "demo-pool", "setup/demo.md", "a complete pool on one machine";
         "install", "setup/install.md", "install Raftpool";
         "one-node", "setup/single-node.md", "run a single-node pool";
