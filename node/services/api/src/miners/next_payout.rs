@@ -3,7 +3,7 @@
 //! The ledger decides what it can. Every other cause comes from the alert table's effects and the
 //! leader's latest step, so a new alarm or reason to wait needs no change here.
 
-use raftpool_alarms::{AlarmKind, Alert, Effect};
+use raftpool_alarms::{AlarmKind, Effect};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::Settings;
@@ -12,6 +12,7 @@ use raftpool_ledger::text::duration;
 use raftpool_ledger::view::{self, LedgerView};
 
 use super::admin_types::NextPayout;
+use crate::cluster::service::Service;
 use crate::cluster::types::ClusterStatus;
 use crate::dto::enums::NextPayoutState as State;
 use crate::panel::types::HealthFinding;
@@ -174,20 +175,18 @@ impl PayoutOutlook<'_> {
         Ok(limit_atomic > 0 && left_atomic < part_atomic.min(self.miner.balance_atomic))
     }
 
-    /// Returns why no payout advances. The leader's own payout alarms count too, because they name
-    /// the cause, such as a missing wallet, before a payout has been stalled for long.
+    /// Returns why no payout advances, if the pool's verdict says so.
     fn delay(&self) -> Option<&str> {
-        let is_payout_alarm = |finding: &&HealthFinding| {
-            finding.alert() == Some(Alert::PayoutAlarm) && !is_quarantine(finding)
-        };
-        let finding = self.finding_with(Effect::DelaysPayouts);
-        let finding = finding.or_else(|| self.leader_findings().find(is_payout_alarm));
-        finding.map(|finding| finding.summary.as_str())
+        if !Service::of(self.cluster).are_payouts_delayed {
+            return None;
+        }
+        let effects = [Effect::DelaysPayouts, Effect::DisablesWallet, Effect::DisablesDaemons];
+        let finding = effects.into_iter().find_map(|effect| self.finding_with(effect))?;
+        Some(&finding.summary)
     }
 
     fn finding_with(&self, effect: Effect) -> Option<&HealthFinding> {
-        let mut findings = self.cluster.findings.iter();
-        findings.find(|finding| finding.alert().is_some_and(|alert| alert.row().effect == effect))
+        self.cluster.findings.iter().find(|finding| finding.effect() == effect)
     }
 
     fn leader_findings(&self) -> impl Iterator<Item = &HealthFinding> {

@@ -103,16 +103,19 @@ async fn every_alarm_that_delays_payouts_is_named_and_harmless_ones_are_not() ->
     pool.confirm(2)?;
     let state =
         async |status| anyhow::Ok(funds(&pool, BOB, status).await?["next_payout"]["state"].take());
-    let delays = |kind: &AlarmKind| {
-        kind.alert().is_some_and(|alert| alert.row().effect == Effect::DelaysPayouts)
-    };
-    let delaying = AlarmKind::ALL.iter().copied().filter(delays).map(AlarmKind::as_str);
-    for kind in delaying.chain(["no_wallet", "wallet_unusable", "kind_of_a_later_release"]) {
-        assert_eq!(state(led_by(with_fault(kind)).await).await?, "delayed", "{kind}");
+    for kind in AlarmKind::ALL.iter().filter(|kind| kind.effect() == Effect::DelaysPayouts) {
+        assert_eq!(state(led_by(with_fault(kind.as_str())).await).await?, "delayed", "{kind}");
     }
-    for kind in ["disk_low", "stray_blocks", "payee_quarantined"] {
+    for kind in ["disk_low", "stray_blocks", "payee_quarantined", "wallet_unusable"] {
         assert_eq!(state(led_by(with_fault(kind)).await).await?, "scheduled", "{kind}");
     }
+    // Another voter's wallet signs for the leader, until none is left.
+    let mut walletless = led_by(NodeHealth::default()).await;
+    for node in &mut walletless.nodes {
+        node.vitals = Some(with_fault("wallet_unusable"));
+    }
+    evaluate(&mut walletless, None, NOW_MS);
+    assert_eq!(state(walletless).await?, "delayed");
     let mut lost = led_by(NodeHealth::default()).await;
     lost.nodes[1..].iter_mut().for_each(|node| node.reachable = false);
     evaluate(&mut lost, None, NOW_MS);
