@@ -80,6 +80,7 @@ const INHERITED: [(&str, &[&str]); 13] = [
         &[
             "pool_name",
             "contact_url",
+            "default_explorer",
             "explorer_address_url",
             "explorer_block_url",
             "explorer_transaction_url",
