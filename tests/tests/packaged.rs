@@ -214,8 +214,7 @@ async fn recover(host: &Machine, runbook: &str, backup: &str) -> Result<()> {
     let mut cluster_id = String::new();
     for line in blocks(runbook, "Procedure")?.into_iter().flat_map(|block| block.lines) {
         let command = line
-            .replace("restore CONFIG", &format!("restore CONFIG {backup}"))
-            .replace("CONFIG", CONFIG)
+            .replace("backup restore", &format!("backup restore {backup}"))
             .replace("NODE", "1")
             .replace("DIRECTORY", "/opt/ca-1")
             .replace("CERTIFICATES", "/etc/raftpool/certificates")

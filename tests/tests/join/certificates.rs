@@ -32,16 +32,18 @@ fn path(node: &NodeProcess, name: &str) -> PathBuf {
 }
 
 /// Returns the arguments of the first command in `advice` that begins with `start`, with `value`
-/// in place of CONFIG or CA.
+/// in place of CA, or else as the configuration file.
 fn advised(advice: &str, start: &str, value: &Path) -> Result<Vec<String>> {
     let mut commands = advice.split('`').filter_map(|quoted| quoted.strip_prefix("raftpool "));
     let command = commands.find(|command| command.starts_with(start));
     let words = command.with_context(|| format!("`{start}` is not in: {advice}"))?.split(' ');
-    let fill = |word: &str| match word {
-        "CONFIG" | "CA" => value.display().to_string(),
-        word => word.to_owned(),
-    };
-    Ok(words.map(fill).collect())
+    let mut words = Vec::from_iter(words.map(str::to_owned));
+    let value = value.display().to_string();
+    match words.iter().position(|word| word == "CA") {
+        Some(position) => words[position] = value,
+        None => words.insert(start.split(' ').count(), value),
+    }
+    Ok(words)
 }
 
 /// Returns what a command prints, whatever its exit code.

@@ -37,7 +37,9 @@ fn run(host: &NodeProcess, script: &str) -> Result<String> {
         .replace("sudo ", "")
         .replace("/etc/raftpool/raftpool.toml", &format!("'{}'", host.config_file().display()))
         .replace("raftpool ", &format!("'{}' ", executable()?.display()));
-    let output = Command::new("bash").args(["-euc", &script]).output()?;
+    let mut shell = Command::new("bash");
+    let output =
+        shell.args(["-euc", &script]).env("RAFTPOOL_CONFIG", host.config_file()).output()?;
     let text = String::from_utf8([output.stdout, output.stderr].concat())?;
     ensure!(output.status.success(), "{script}{text}");
     Ok(text)

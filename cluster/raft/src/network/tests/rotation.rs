@@ -97,7 +97,7 @@ async fn member_trusts_a_new_ca_only_with_a_proof_for_that_rotation() {
     let (current, three) = (&cluster.authority, identity(3));
     for (authorization, reason) in [
         (None, "sent no proof of the CA key: upgrade every node"),
-        (Some(Authorization::ByConsent(true)), "allow-rotation CONFIG 3` on 1 of nodes 1, 2"),
+        (Some(Authorization::ByConsent(true)), "allow-rotation 3` on 1 of nodes 1, 2"),
         (Some(Authorization::Proof(Vec::new().into())), "has not proven"),
         (proof(&new, three, &new), "has not proven"),
         (proof(current, three, &other), "has not proven"),
@@ -143,7 +143,7 @@ async fn consent_replaces_a_lost_key_for_one_rotation_by_one_node() {
     assert!(trust((3, 1), &other).await.is_err(), "used");
     assert!(trust((3, 2), &other).await.is_err(), "used");
     trust((3, 2), &new).await.unwrap();
-    assert_contains(rotate(&cluster, 3, None).await.unwrap_err(), "allow-rotation CONFIG 3");
+    assert_contains(rotate(&cluster, 3, None).await.unwrap_err(), "allow-rotation 3");
 
     cluster.nodes[&1].allow_rotation(3);
     rotate(&cluster, 3, None).await.unwrap();

@@ -60,8 +60,10 @@ fn every_command_works_without_config_and_keeps_its_released_meaning() {
     for (name, command) in all {
         let others = Vec::from_iter(command.get_positionals().skip(1));
         let required = others.iter().filter(|arg| arg.is_required_set()).count();
-        let options = required_options(&command);
         for count in required..=others.len() {
+            // `block distribute` needs either a hash or this flag.
+            let is_all = count == 0 && name.ends_with("block distribute");
+            let options = required_options(&command) + if is_all { " --all" } else { "" };
             let values = Vec::from_iter(others[..count].iter().map(|arg| sample(arg))).join(" ");
             let installed = released(&format!("{name} {CONFIG_FILE} {values}{options}"));
             assert_eq!(parsed(&format!("{name} {values}{options}")), installed);
