@@ -178,9 +178,13 @@ mod tests {
             assert_eq!(node.vitals.as_ref().unwrap().gauges.wallet_atomic.is_some(), is_trusted);
             assert!(node.fault(AlarmKind::DiskFull).is_some());
 
+            let voter = json!({
+                "id": 3, "address": "", "reachable": true, "serving": true, "role": "leader",
+                "is_voter": true, "connections": 0, "errors": [],
+            });
             let status = json!({
                 "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy", "term": 1,
-                "next_node_id": 3, "problems": [], "nodes": [node],
+                "leader_id": 3, "next_node_id": 4, "problems": [], "nodes": [node, voter],
             });
             let mut status: ClusterStatus = serde_json::from_value(status).unwrap();
             evaluate(&mut status, None, 1);
