@@ -1,6 +1,6 @@
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
-import { lazy, Suspense, useEffect } from "react";
+import { lazy, Suspense, useEffect, useState } from "react";
 import { isMissing } from "@/api/client";
 import { useCoins } from "@/api/coins";
 import { useLinks } from "@/api/links";
@@ -60,14 +60,17 @@ function InvalidMiner({ typed, problem }: { typed: string; problem: string }) {
 
 function ValidMiner({ address }: { address: string }) {
   const query = useQuery(minerQuery(address));
-  const workers = useInfiniteQuery(workersQuery(address));
+  const { tab = "workers" } = route.useSearch();
+  const workers = useInfiniteQuery({ ...workersQuery(address), enabled: tab === "workers" });
+  // A later change of the tab must not hide the page.
+  const [awaitsWorkers] = useState(tab === "workers");
   const offline = useInfiniteQuery(workersQuery(address, { only: "offline" }));
   useTopic(`miner:${address}`);
   useEffect(() => rememberAddress(address), [address]);
   const stopped = (offline.data?.pages[0]?.items ?? []).map((worker) => ({ ...worker, address }));
   const isListComplete = offline.data !== undefined && !offline.hasNextPage;
   // The alerts and the cards appear together, so that neither moves the other.
-  const isReady = useIsSummaryReady() && workers.isFetched && offline.isFetched;
+  const isReady = useIsSummaryReady() && (workers.isFetched || !awaitsWorkers) && offline.isFetched;
   return (
     <div className="flex flex-col gap-4 max-sm:gap-3">
       <MinerHeader address={address} isKnown={query.data !== undefined} />
