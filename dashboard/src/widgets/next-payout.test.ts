@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Miner, Network, Pool } from "@/api/types";
-import type { Service } from "@/lib/service";
+import type { Service } from "@/api/verdict";
 import { SPAN } from "@/lib/time";
 import { recorded } from "@/testing/recorded";
 import { firstPayout, nextPayout, type PoolState } from "./next-payout";

@@ -1,11 +1,11 @@
 // When a miner can expect the next payout.
 
 import type { Miner, Network, Pool } from "@/api/types";
+import { arePayoutsDelayed, isMiningStopped, type Service } from "@/api/verdict";
 import { parseAtomic } from "@/lib/amount";
 import { workUntil } from "@/lib/block-wait";
 import { adapter } from "@/lib/coin";
 import { expectedBlockTime, isPaidPerShare } from "@/lib/earnings";
-import { arePayoutsDelayed, isMiningStopped, type Service } from "@/lib/service";
 import { SPAN } from "@/lib/time";
 
 type Wait = { low_ms: number; high_ms: number };

@@ -2,9 +2,9 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { nodesQuery, poolQuery, reserveQuery } from "@/api/queries";
+import { arePayoutsDelayed, isMiningStopped } from "@/api/verdict";
 import { isPaidPerShare } from "@/lib/earnings";
 import { trouble as messages } from "@/lib/messages";
-import { arePayoutsDelayed, isMiningStopped } from "@/lib/service";
 import { Banner } from "@/ui/banner";
 
 type Trouble = keyof typeof messages | null;

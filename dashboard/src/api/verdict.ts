@@ -1,7 +1,7 @@
 // Whether the pool works, as the API has judged it. A node of an earlier release reports a stop only
 // as a lost quorum.
 
-import type { Nodes } from "@/api/types";
+import type { Nodes } from "./types";
 
 export type Service = Pick<Nodes, "health" | "is_mining_stopped" | "are_payouts_delayed">;
 
