@@ -23,6 +23,7 @@ function open(
   return openSite("/", [DOZEN], {
     "/api/v1/pool": pool,
     "/api/v1/pool/series": 404,
+    "/api/v1/pool/block-counts": 404,
     "/api/v1/blocks": recorded("/api/v1/blocks"),
     ...more,
   });

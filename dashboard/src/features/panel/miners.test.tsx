@@ -8,7 +8,8 @@ import { Miners } from "./miners";
 
 test("a miner's page has the site's figures, its payouts and a link to the site", async () => {
   const path = `/panel?id=${RECORDED.address}`;
-  renderPanel(<Miners />, {}, { path, operator: { site_url: "https://pool.example" } });
+  const responses = { [`/admin/v1/miners/${RECORDED.address}/workers`]: { items: [] } };
+  renderPanel(<Miners />, responses, { path, operator: { site_url: "https://pool.example" } });
   const funds = within(await screen.findByRole("region", { name: "Funds" }));
   const { atomic } = fundsOf([recorded("/api/v1/miners/{address}")]);
   for (const [name, amount] of [

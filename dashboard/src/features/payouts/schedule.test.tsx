@@ -26,7 +26,7 @@ test("the next payout is never in the past", () => {
   vi.useFakeTimers({ now: 0 });
   const payouts = { next_earliest_at_ms: 5_000, queue: { amount_atomic: "1", miners: 1 } };
   const { container } = render(<Schedule pool={{ payouts } as Pool} />);
-  expect(container.textContent).toContain("in 5 sec");
+  expect(container.textContent).toContain("in 5\u00a0s");
   act(() => vi.advanceTimersByTime(8_000));
   expect(container.textContent).toContain("Earliest next payoutnow");
 });

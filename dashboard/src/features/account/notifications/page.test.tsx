@@ -81,7 +81,7 @@ test("the history shows a notification's subject and why it failed", async () =>
   const about = { id: 1, kind: "worker_silent", contact: 9, way: "sms", subjects, more: 4 };
   open({
     [`${BASE}/notices`]: {
-      items: [{ ...about, state: "failed", tries: 2, words: "barred", due_at_ms: null }],
+      items: [{ ...about, state: "failed", tries: 2, words: "barred", raised_at_ms: 0 }],
     },
   });
   const row = (await screen.findByText("Cellar, two, 4 more")).closest("tr");

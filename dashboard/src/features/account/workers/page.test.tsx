@@ -117,7 +117,7 @@ test("renaming keeps a prefix that takes a whole address", async () => {
 test("a read-only link shows a group's earnings and omissions, and no controls", async () => {
   readOnlyLink.set("rpl_x");
   open("/?group=7");
-  await screen.findByTitle("1.75000000");
+  await screen.findByText("1.75000000");
   await screen.findByText(/the chart shows only the most recent part/);
   await screen.findByText("two");
   screen.getByText(/too many credits to total are not shown/);
