@@ -57,7 +57,8 @@ export function PayoutsTable({
               <td>
                 <PayoutState payout={payout} />
               </td>
-              <td data-align="right" className="text-muted">
+              {/* On a phone, the date is wider than the amount above it. */}
+              <td data-align="right" className="text-muted max-sm:-ml-8">
                 <Moment at_ms={payout.reserved_at_ms} />
               </td>
             </tr>
