@@ -43,11 +43,11 @@ try {
   const { page } = await openPage(browser);
   await page.setViewportSize(SIZE);
   await page.goto(pool.api(1));
-  await save(page, "site", 600);
+  await save(page, "site", 498);
   await page.goto(`${pool.api(1)}/miner/${ALICE}`);
-  await save(page, "miner", 700);
+  await save(page, "miner", 674);
   await enter(page, { pool }, 1);
-  await save(page, "panel", 744);
+  await save(page, "panel", 712);
 } finally {
   await browser?.close();
   await pool.stop();
