@@ -29,7 +29,7 @@ async function inChinese(page, fixture) {
   await open(page, fixture, PAGES.blocks);
   await speaks(page, "zh-CN");
   await heading(page, "区块").waitFor();
-  assert.match(await page.locator("main tbody time").first().innerText(), /前$|现在/);
+  assert.match(await page.locator("main tbody time").first().innerText(), /^\d{4}年\d+月\d+日 /);
   const footer = page.getByRole("contentinfo");
   await footer.getByText("本译文由语言模型生成").waitFor();
   await inspectPage(page, "zh-blocks");
@@ -38,7 +38,7 @@ async function inChinese(page, fixture) {
   await field(page, "语言").selectOption("en");
   await heading(page, "Blocks").waitFor();
   await settled(page);
-  assert.match(await page.locator("main tbody time").first().innerText(), /ago$|now/);
+  assert.match(await page.locator("main tbody time").first().innerText(), /[A-Z][a-z]{2}.* \d{4}/);
 }
 
 async function inRussian(page, fixture) {
