@@ -27,6 +27,7 @@ pub mod logins;
 pub mod miner;
 pub mod node;
 pub mod owner;
+pub mod pages;
 pub mod processes;
 pub mod prometheus;
 pub mod proxy;

@@ -5,7 +5,6 @@
 //! binary. `docs/reference/benchmarks.md` describes the figures and the variables.
 
 mod miners;
-mod pages;
 mod run;
 mod setup;
 mod usage;

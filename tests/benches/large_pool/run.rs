@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use raftpool_tests::cluster::{ClusterPool, Member};
+use raftpool_tests::pages::{Visitors, Visits};
 use raftpool_tests::wait;
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep};
 
 use crate::miners::{self, Miner, Tally};
-use crate::pages::{self, Visits};
 use crate::usage::{Period, Sample, Usage};
 use crate::{Figures, Plan, setup};
 
@@ -62,7 +62,7 @@ async fn measure_pool(plan: &Plan, pool: &ClusterPool, miners: &[Miner]) -> Resu
     let measured = pool.member(visited.id % 3 + 1)?;
     let mut tasks = JoinSet::new();
     let responses = miners::start(plan, miners, &nodes, &mut tasks).await?;
-    let visitors = pages::start(plan, pool, &visited, miners, &mut tasks).await?;
+    let visitors = start_visitors(plan, pool, &visited, miners, &mut tasks).await?;
     // A large pool credits its first block alone, and later ones in groups.
     let (first, blocks) = blocks.split_at(1);
     find_blocks(plan, pool, &measured, first, WARM_UP).await?;
@@ -102,6 +102,23 @@ async fn measure_pool(plan: &Plan, pool: &ClusterPool, miners: &[Miner]) -> Resu
         growth / 1e6 / (1 + plan.blocks) as f64,
     ));
     Ok(figures.into_iter().map(|(label, value)| (label.to_owned(), value)).collect())
+}
+
+/// Opens the pages on `visited` and scrapes every node, until `tasks` is dropped.
+async fn start_visitors(
+    plan: &Plan,
+    pool: &ClusterPool,
+    visited: &Member,
+    miners: &[Miner],
+    tasks: &mut JoinSet<()>,
+) -> Result<Visitors> {
+    let visitors = Visitors::default();
+    let addresses = miners.iter().map(|miner| miner.address.clone()).cycle();
+    visitors.open_pages(visited, addresses.take(plan.pages as usize).collect(), tasks).await?;
+    for member in pool.members() {
+        tasks.spawn(visitors.clone().scrape(member));
+    }
+    Ok(visitors)
 }
 
 /// Records a block in each interval, and waits until `observer` has distributed them all.

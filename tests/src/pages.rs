@@ -7,14 +7,12 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use futures_util::future::join_all;
 use raftpool_server::system::local_http_client;
-use raftpool_tests::cluster::{ClusterPool, Member};
 use reqwest::header::ACCEPT_ENCODING;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::Plan;
-use crate::miners::Miner;
+use crate::cluster::Member;
 
 const MINUTE: Duration = Duration::from_secs(60);
 const SCRAPE_INTERVAL: Duration = Duration::from_secs(15);
@@ -49,10 +47,52 @@ pub struct Visits {
     pub bytes: usize,
 }
 
+/// Open pages and scrapers. Clones share their counts.
 #[derive(Clone, Default)]
 pub struct Visitors(Arc<Mutex<Visits>>);
 
 impl Visitors {
+    /// Opens the page of each address on `visited`, until `tasks` is dropped.
+    pub async fn open_pages(
+        &self,
+        visited: &Member,
+        addresses: Vec<String>,
+        tasks: &mut JoinSet<()>,
+    ) -> Result<()> {
+        let api = visited.process.addresses().context("the node does not run")?.api;
+        let probe =
+            local_http_client().build()?.get(format!("http://{api}/api/v1/events?compact=true"));
+        let is_compact = probe.send().await?.status() != reqwest::StatusCode::BAD_REQUEST;
+        let pages = u32::try_from(addresses.len())?;
+        for (number, address) in (0..pages).zip(addresses) {
+            // The API limits each IP address.
+            let source = Ipv4Addr::from_bits(Ipv4Addr::new(127, 1, 0, 1).to_bits() + number);
+            let page = Page {
+                http: local_http_client().local_address(IpAddr::V4(source)).build()?,
+                base: format!("http://{api}/api/v1"),
+                address,
+                is_compact,
+                blocks_changed: Notify::new(),
+                visitors: self.clone(),
+            };
+            tasks.spawn(async move {
+                let phase = f64::from(number) / f64::from(pages);
+                // A node responds with "busy" to some of the streams that open at the same moment.
+                sleep(RECONNECT_PAUSE.mul_f64(phase)).await;
+                tokio::join!(page.refresh(phase), page.follow_events(), page.follow_blocks());
+            });
+        }
+        Ok(())
+    }
+
+    /// Scrapes a node's metrics until the future is dropped.
+    pub async fn scrape(self, member: Arc<Member>) {
+        loop {
+            self.count(member.process.metrics().await);
+            sleep(SCRAPE_INTERVAL).await;
+        }
+    }
+
     pub fn take(&self) -> Visits {
         std::mem::take(&mut self.lock())
     }
@@ -70,51 +110,6 @@ impl Visitors {
 
     fn lock(&self) -> MutexGuard<'_, Visits> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// Opens the pages on `visited` and scrapes every node, until `tasks` is dropped.
-pub async fn start(
-    plan: &Plan,
-    pool: &ClusterPool,
-    visited: &Member,
-    miners: &[Miner],
-    tasks: &mut JoinSet<()>,
-) -> Result<Visitors> {
-    let visitors = Visitors::default();
-    let api = visited.process.addresses().context("the node does not run")?.api;
-    let probe =
-        local_http_client().build()?.get(format!("http://{api}/api/v1/events?compact=true"));
-    let is_compact = probe.send().await?.status() != reqwest::StatusCode::BAD_REQUEST;
-    let pages = u32::try_from(plan.pages)?;
-    for (number, miner) in (0..pages).zip(miners.iter().cycle()) {
-        // The API limits each IP address.
-        let source = Ipv4Addr::from_bits(Ipv4Addr::new(127, 1, 0, 1).to_bits() + number);
-        let page = Page {
-            http: local_http_client().local_address(IpAddr::V4(source)).build()?,
-            base: format!("http://{api}/api/v1"),
-            address: miner.address.clone(),
-            is_compact,
-            blocks_changed: Notify::new(),
-            visitors: visitors.clone(),
-        };
-        tasks.spawn(async move {
-            let phase = f64::from(number) / f64::from(pages);
-            // A node responds with "busy" to some of the streams that open at the same moment.
-            sleep(RECONNECT_PAUSE.mul_f64(phase)).await;
-            tokio::join!(page.refresh(phase), page.follow_events(), page.follow_blocks());
-        });
-    }
-    for member in pool.members() {
-        tasks.spawn(scrape(member, visitors.clone()));
-    }
-    Ok(visitors)
-}
-
-async fn scrape(member: Arc<Member>, visitors: Visitors) {
-    loop {
-        visitors.count(member.process.metrics().await);
-        sleep(SCRAPE_INTERVAL).await;
     }
 }
 
