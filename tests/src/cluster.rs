@@ -188,6 +188,19 @@ impl ClusterPool {
         Ok(member)
     }
 
+    /// Creates the host of another node, for `cluster join`. It has no certificate, no configuration
+    /// and no proxy in front of it, and is not listed until [`Self::admit`].
+    pub async fn prepare_host(&self) -> Result<Arc<Member>> {
+        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
+        let options = ClusterOptions { is_plain: true, ..self.options.clone() };
+        Member::new(id, &self.root, &options, &self.links, false).await.map(Arc::new)
+    }
+
+    /// Adds a node that has joined to the member list.
+    pub fn admit(&self, member: Arc<Member>) {
+        self.lock().insert(member.id, member);
+    }
+
     /// Removes a stopped node from the member list, keeping its files.
     pub fn forget(&self, id: u64) {
         self.lock().remove(&id);

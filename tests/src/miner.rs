@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use raftpool_xelis_chain::Hash;
 use raftpool_xelis_pow::{Algorithm, Difficulty, Hasher, WORK_SIZE};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -35,6 +36,20 @@ pub struct ScriptedMiner {
     close_message: String,
 }
 
+/// A nonce that was hashed with a job.
+pub struct Attempt {
+    pub nonce: u64,
+    /// The block's hash on the chain, if this nonce solves one.
+    pub block_hash: Hash,
+    proof: [u8; 32],
+}
+
+impl Attempt {
+    pub fn meets(&self, difficulty: u64) -> Result<bool> {
+        Ok(Difficulty::from_u64(difficulty)?.target().is_met_by(&self.proof))
+    }
+}
+
 impl ScriptedMiner {
     /// Connects, subscribes, authorizes, and waits for the first job.
     pub async fn connect(
@@ -44,6 +59,16 @@ impl ScriptedMiner {
         password: &str,
     ) -> Result<Self> {
         let stream = TcpStream::connect(pool).await.context("connect to the pool")?;
+        Self::log_in(stream, address, worker, password).await
+    }
+
+    /// Like [`Self::connect`], on a connection that is already open.
+    pub async fn log_in(
+        stream: TcpStream,
+        address: &str,
+        worker: &str,
+        password: &str,
+    ) -> Result<Self> {
         stream.set_nodelay(true).context("set nodelay")?;
         let (reader, writer) = stream.into_split();
         let mut miner = Self {
@@ -125,6 +150,11 @@ impl ScriptedMiner {
     }
 
     fn next_nonce_meets(&mut self, difficulty: u64) -> Result<bool> {
+        self.hash_next_nonce()?.meets(difficulty)
+    }
+
+    /// Hashes the latest job with a nonce that this connection has not used yet.
+    pub fn hash_next_nonce(&mut self) -> Result<Attempt> {
         let [_, timestamp, work_hash, algorithm] = self.job.as_ref().context("a job")?;
         let mut work = [0; WORK_SIZE];
         hex::decode_to_slice(work_hash, &mut work[..32]).context("work hash")?;
@@ -132,10 +162,10 @@ impl ScriptedMiner {
         hex::decode_to_slice(&self.extra_nonce, &mut work[48..80]).context("extra nonce")?;
         hex::decode_to_slice(&self.pool_key, &mut work[80..]).context("pool key")?;
         let algorithm: Algorithm = algorithm.parse()?;
-        let target = Difficulty::from_u64(difficulty)?.target();
         self.next_nonce += 1;
         work[40..48].copy_from_slice(&self.next_nonce.to_be_bytes());
-        Ok(target.is_met_by(&self.hasher.hash(algorithm, &work)?))
+        let proof = self.hasher.hash(algorithm, &work)?;
+        Ok(Attempt { nonce: self.next_nonce, block_hash: Hash::of(&work), proof })
     }
 
     /// Returns the number of shares that await a response.

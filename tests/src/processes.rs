@@ -212,6 +212,19 @@ pub fn executable() -> Result<PathBuf> {
     Ok(path)
 }
 
+/// Returns the path of `raftpool`, which has no test hooks, or the binary that
+/// `RAFTPOOL_BENCH_BINARY` names.
+pub fn production_executable() -> Result<PathBuf> {
+    let mut path = executable()?;
+    if path.ends_with("raftpool-under-test") {
+        path.set_file_name("raftpool");
+    }
+    if !path.is_file() {
+        bail!("{} is not built; `make build` builds it", path.display());
+    }
+    Ok(path)
+}
+
 pub(crate) fn strings(arguments: &[&str]) -> Vec<String> {
     arguments.iter().map(|argument| (*argument).to_owned()).collect()
 }

@@ -1,7 +1,7 @@
 //! Runs a real Prometheus server that scrapes the test's nodes and evaluates the alert rules in
 //! `ops/prometheus`.
 //!
-//! The committed rules are used with shortened durations: `for` clauses become one second, rates
+//! [`Prometheus::start`] uses the committed rules with shortened durations: `for` clauses become one second, rates
 //! use `WINDOW`, and age thresholds become five seconds.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,13 +41,22 @@ pub struct Prometheus {
 impl Prometheus {
     /// Starts a server with no scrape targets.
     pub async fn start() -> Result<Self> {
+        Self::start_with(&shorten_durations(&committed_rules()?)?, "1s").await
+    }
+
+    /// Like [`Self::start`], with the rules exactly as operators load them.
+    pub async fn start_with_committed_rules() -> Result<Self> {
+        Self::start_with(&committed_rules()?, "10s").await
+    }
+
+    async fn start_with(rules: &str, interval: &str) -> Result<Self> {
         let directory = tempfile::tempdir().context("make a directory")?;
         let at = |name: &str| directory.path().join(name);
-        std::fs::write(at("rules.yml"), shorten_durations(&committed_rules()?)?)?;
+        std::fs::write(at("rules.yml"), rules)?;
         std::fs::write(at("targets.json"), "[]")?;
         // JSON is valid YAML.
         let configuration = json!({
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+            "global": {"scrape_interval": interval, "evaluation_interval": interval},
             "rule_files": ["rules.yml"],
             "scrape_configs": [{
                 "job_name": "raftpool",
@@ -111,11 +120,17 @@ impl Prometheus {
 
     /// Returns the names of the firing alerts.
     pub async fn firing(&self) -> Result<BTreeSet<String>> {
+        let labels = self.firing_labels().await?;
+        let names = labels.iter().filter_map(|labels| labels["alertname"].as_str());
+        Ok(names.map(str::to_owned).collect())
+    }
+
+    /// Returns the labels of each firing alert.
+    pub async fn firing_labels(&self) -> Result<Vec<Value>> {
         let response = self.get("/api/v1/alerts").await?;
         let alerts = response["data"]["alerts"].as_array().context("alerts")?;
         let firing = alerts.iter().filter(|alert| alert["state"] == "firing");
-        let names = firing.filter_map(|alert| alert["labels"]["alertname"].as_str());
-        Ok(names.map(str::to_owned).collect())
+        Ok(firing.map(|alert| alert["labels"].clone()).collect())
     }
 
     /// Waits until all of these alerts are firing.

@@ -23,6 +23,8 @@ use tokio::task::{JoinHandle, JoinSet};
 
 /// Added to a node's id to form the last byte of its source address.
 const SOURCE_OFFSET: u64 = 10;
+/// The source of a connection that no node has opened, such as that of `cluster join`.
+const NO_NODE: u64 = 0;
 
 /// Returns the node's current listen address, if it is listening.
 pub type Backend = Arc<dyn Fn() -> Option<SocketAddr> + Send + Sync>;
@@ -111,10 +113,7 @@ async fn accept(mut listener: Port, links: Links, to: u64, backend: Backend) {
         let Ok((incoming, source)) = accepted else {
             continue;
         };
-        let Some(from) = node_of(source) else {
-            reset(incoming);
-            continue;
-        };
+        let from = node_of(source).unwrap_or(NO_NODE);
         connections.spawn(connection::forward_connection(
             links.clone(),
             (from, to),

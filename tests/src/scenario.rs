@@ -132,7 +132,7 @@ pub async fn audit_payouts<'a>(pool: impl Into<PoolView<'a>>) -> Result<u64> {
     let PoolView { network, node } = pool.into();
     let (on_chain, hashes) = executed(network).await?;
     let (mut in_ledger, mut confirmed) = (BTreeMap::<String, u128>::new(), 0);
-    for payout in payouts(node).await? {
+    for payout in all_items(node, "/api/v1/payouts").await? {
         if payout["status"] != json!("confirmed") {
             continue;
         }
@@ -173,11 +173,11 @@ pub async fn executed(network: &SimulatedNetwork) -> Result<(BTreeMap<String, u1
     Ok((paid, hashes))
 }
 
-/// Returns all payouts in the ledger.
-async fn payouts(node: &NodeProcess) -> Result<Vec<Value>> {
+/// Returns the items of every page of a list that is paged backwards, such as `/api/v1/payouts`.
+pub async fn all_items(node: &NodeProcess, list: &str) -> Result<Vec<Value>> {
     let (mut all, mut before) = (Vec::new(), String::new());
     loop {
-        let path = format!("/api/v1/payouts?limit=100{before}");
+        let path = format!("{list}?limit=100{before}");
         let page = node.api(&path).await?;
         all.extend(page["items"].as_array().context("items")?.iter().cloned());
         match page["next_before"].as_u64() {

@@ -191,10 +191,7 @@ pub struct UpgradeBinaries {
 impl UpgradeBinaries {
     /// Creates wrapper scripts that execute the binaries in place.
     pub fn launchers(old: &Path) -> Result<Self> {
-        Self::create(old, |binary, file| {
-            let text = format!("#!/bin/sh\nexec '{}' \"$@\"\n", binary.display());
-            write_program(file, &text)
-        })
+        Self::create(old, write_launcher)
     }
 
     /// Creates stripped binaries, as in the Debian package. Unlike a script, a running binary
@@ -228,6 +225,11 @@ pub fn write_program(file: &Path, text: &str) -> Result<()> {
     std::fs::write(file, text)?;
     std::fs::set_permissions(file, std::fs::Permissions::from_mode(0o755))?;
     Ok(())
+}
+
+/// Writes a script to `file` that executes `binary` in place.
+pub fn write_launcher(binary: &Path, file: &Path) -> Result<()> {
+    write_program(file, &format!("#!/bin/sh\nexec '{}' \"$@\"\n", binary.display()))
 }
 
 /// Builds a `rolling-upgrade.sh` command for all nodes of a pool. Each node's directory acts as its
@@ -264,8 +266,24 @@ pub async fn run_script(
 /// script waits.
 pub async fn run_script_with(
     pool: &ClusterPool,
-    mut command: Command,
+    command: Command,
     mut while_stopped: impl AsyncFnMut(&Member) -> Result<()>,
+    after_restart: impl AsyncFnMut(&Member) -> Result<()>,
+) -> Result<Output> {
+    let restart = async |member: &Member| {
+        let name = member.process.name();
+        ensure!(member.process.stop().await, "{name} did not stop cleanly");
+        while_stopped(member).await?;
+        member.process.start(&[]).await
+    };
+    run_script_restarting(pool, command, restart, after_restart).await
+}
+
+/// Like [`run_script`], but leaves the restart of each node to `restart`.
+pub async fn run_script_restarting(
+    pool: &ClusterPool,
+    mut command: Command,
+    mut restart: impl AsyncFnMut(&Member) -> Result<()>,
     mut after_restart: impl AsyncFnMut(&Member) -> Result<()>,
 ) -> Result<Output> {
     let mut script = tokio::task::spawn_blocking(move || command.output());
@@ -278,10 +296,7 @@ pub async fn run_script_with(
         for member in pool.members() {
             let restart_marker = member.directory().join("restart");
             if restart_marker.exists() {
-                let name = member.process.name();
-                ensure!(member.process.stop().await, "{name} did not stop cleanly");
-                while_stopped(&member).await?;
-                member.process.start(&[]).await?;
+                restart(&member).await?;
                 std::fs::remove_file(restart_marker)?;
                 after_restart(&member).await?;
             }
