@@ -138,8 +138,11 @@ bench-parts: release ## run the component benchmarks (optimised build)
 	$(cargo) bench --locked --workspace --bench large_pool
 	$(cargo) bench --locked --workspace --bench cluster
 
-soak: setup dashboard ## run the crash tests for many more rounds: make soak ROUNDS=200
-	RAFTPOOL_TEST_ROUNDS=$(or $(ROUNDS),200) $(cargo) test --locked --workspace --test system -- crash:: --nocapture
+# BINARY names another binary to rehearse, and saves building the release.
+soak: test-tools earlier-releases $(if $(BINARY),,release) ## rehearse a whole pool with operations and faults: make soak SEED=1 MINUTES=60
+	RAFTPOOL_BENCH_BINARY=$(abspath $(or $(BINARY),$(CARGO_TARGET_DIR)/release/raftpool)) \
+	RAFTPOOL_TEST_SEED=$(or $(SEED),1) RAFTPOOL_SOAK_MINUTES=$(or $(MINUTES),60) \
+	$(cargo) test --locked --workspace --test system -- rehearsal:: --nocapture
 
 raft_assertions := $(foreach crate,openraft validit,--config profile.release.package.$(crate).debug-assertions=true)
 

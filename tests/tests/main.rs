@@ -41,6 +41,7 @@ mod packaging;
 mod payout_faults;
 mod payout_rules;
 mod proxy;
+mod rehearsal;
 mod released;
 mod remote_backups;
 mod runbooks;

@@ -2,7 +2,7 @@
 
 mod certificates;
 mod clocks;
-mod damage;
+pub(crate) mod damage;
 mod health;
 mod links;
 mod poison;

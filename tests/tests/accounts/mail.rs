@@ -89,6 +89,14 @@ password_file = "{directory}/password"
         }
     }
 
+    /// Waits for the next mail, whatever it is.
+    pub async fn next(&mut self) -> Result<Value> {
+        if !self.unread.is_empty() {
+            return Ok(self.unread.remove(0));
+        }
+        Ok(serde_json::from_str(&self.lines.next_line().await?.context("the server has ended")?)?)
+    }
+
     /// Adds a mail contact to an account, and confirms it with the code that is sent to it.
     pub async fn confirm(&mut self, browser: &mut TestBrowser, to: &str) -> Result<()> {
         let added = browser.send("POST", "/contacts", json!({"way": "mail", "to": to}));

@@ -30,7 +30,7 @@ async fn mine_up_to(node: &NodeProcess, total: u64) -> Result<()> {
     .await
 }
 
-fn delete_write_ahead_files(database: &Path) -> Result<()> {
+pub(crate) fn delete_write_ahead_files(database: &Path) -> Result<()> {
     for entry in fs::read_dir(database)? {
         let path = entry?.path();
         if path.extension().is_some_and(|extension| extension == "log") {
@@ -91,7 +91,7 @@ async fn mine_until_purged(node: &NodeProcess) -> Result<u64> {
 }
 
 /// Returns the ledger's tables in the state and in every snapshot.
-fn ledger_tables(data: &Path) -> Result<Vec<PathBuf>> {
+pub(crate) fn ledger_tables(data: &Path) -> Result<Vec<PathBuf>> {
     let mut tables = Vec::new();
     for database in fs::read_dir(data.join("state"))?.chain(fs::read_dir(data.join("snapshots"))?) {
         for file in fs::read_dir(database?.path()).into_iter().flatten() {

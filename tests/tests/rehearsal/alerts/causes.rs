@@ -1,0 +1,116 @@
+//! The actions and faults that may raise an alert, each with the alerts that it explains.
+
+use super::Sighting;
+
+/// What a node that is starting or catching up reports about itself.
+const STARTING: &[&str] =
+    &["NodeDown", "not_serving", "jobs_stopped", "cut_off", "not_replicating"];
+/// What a node reports while it hears from no other node.
+const ALONE: &[&str] = &["NodeDown", "InsufficientMembers", "NoLeader"];
+
+pub struct Cause {
+    pub description: String,
+    effects: Vec<Effect>,
+}
+
+/// Alerts, by their name or the kind of their alarm.
+struct Effect {
+    names: &'static [&'static str],
+    scope: Scope,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Scope {
+    About(u64),
+    ReportedBy(u64),
+    /// About no single node.
+    Pool,
+    /// Raised by whichever node leads.
+    Coin(&'static str),
+    Anywhere,
+}
+
+impl Cause {
+    pub fn upgrade() -> Self {
+        Self::new("the upgrade").with(&["MixedVersions"], Scope::Pool)
+    }
+
+    pub fn drain(node_id: u64) -> Self {
+        Self::new(format!("the drain of node {node_id}"))
+            .with(&["DrainedTooLong"], Scope::About(node_id))
+    }
+
+    /// A node is stopped, frozen or disconnected, and then returns.
+    pub fn absence(what: &str, node_id: u64) -> Self {
+        Self::new(format!("the {what} of node {node_id}"))
+            .with(STARTING, Scope::About(node_id))
+            .with(ALONE, Scope::ReportedBy(node_id))
+            .with(&["links"], Scope::Pool)
+    }
+
+    pub fn full_disk(node_id: u64) -> Self {
+        let names = &["disk_low", "disk_full", "stopped", "DrainedTooLong"];
+        Self::absence("full disk", node_id).with(names, Scope::About(node_id))
+    }
+
+    pub fn damage(node_id: u64) -> Self {
+        Self::absence("damage", node_id).with(&["damaged", "repaired"], Scope::About(node_id))
+    }
+
+    /// The note that stays for an hour after a node has stopped itself.
+    pub fn earlier_stop(node_id: u64) -> Self {
+        Self::new(format!("the stop of node {node_id}"))
+            .with(&["NodeStoppedBefore"], Scope::About(node_id))
+    }
+
+    pub fn dead_wallet(node_id: u64) -> Self {
+        Self::new(format!("the dead wallets of node {node_id}"))
+            .with(&["wallet_unusable"], Scope::About(node_id))
+    }
+
+    /// Prometheus counts the elections of the last 15 minutes.
+    pub fn changes_of_leader() -> Self {
+        Self::new("several changes of leader").with(&["LeaderChangesOften"], Scope::Anywhere)
+    }
+
+    pub fn pause(coin: &'static str) -> Self {
+        Self::new(format!("the pause of {coin}")).with(&["PayoutsPaused"], Scope::Coin(coin))
+    }
+
+    pub fn interrupted_rotation() -> Self {
+        Self::new("an interrupted rotation").with(&["ca_key"], Scope::Anywhere)
+    }
+
+    /// A share that may have solved a block has no receipt.
+    pub fn unrecorded_block(coin: &'static str) -> Self {
+        Self::new(format!("a {coin} block without a receipt"))
+            .with(&["stray_blocks"], Scope::Coin(coin))
+    }
+
+    pub(super) fn explains(&self, sighting: &Sighting) -> bool {
+        self.effects.iter().any(|effect| {
+            let is_in_scope = match effect.scope {
+                Scope::About(node_id) => sighting.about == Some(node_id),
+                Scope::ReportedBy(node_id) => sighting.reporter == Some(node_id),
+                Scope::Pool => sighting.about.is_none(),
+                Scope::Coin(coin) => sighting.coin.as_deref().is_none_or(|name| name == coin),
+                Scope::Anywhere => true,
+            };
+            is_in_scope && effect.names.iter().any(|name| sighting.is(name))
+        })
+    }
+
+    pub(super) fn drains(&self, node_id: u64) -> bool {
+        let mut effects = self.effects.iter().filter(|it| it.scope == Scope::About(node_id));
+        effects.any(|effect| effect.names.contains(&"DrainedTooLong"))
+    }
+
+    fn new(description: impl Into<String>) -> Self {
+        Self { description: description.into(), effects: Vec::new() }
+    }
+
+    fn with(mut self, names: &'static [&'static str], scope: Scope) -> Self {
+        self.effects.push(Effect { names, scope });
+        self
+    }
+}
