@@ -16,6 +16,8 @@ use super::stage::Stage;
 pub const SHARE_DIFFICULTY: u64 = 2;
 /// The fee of each scheme at the start. It is high, so that there are soon fees to withdraw.
 pub const FEE_BPS: u64 = 500;
+/// The XELIS payout threshold. A lower balance would wait anyway, because of the network fee.
+pub const THRESHOLD_ATOMIC: u64 = 3_000_000;
 
 /// The listeners that pages and Prometheus must find again after a restart.
 #[derive(Clone, Copy)]
@@ -139,7 +141,7 @@ pplns_fee_bps = {FEE_BPS}
 pps_fee_bps = {FEE_BPS}
 fpps_fee_bps = {FEE_BPS}
 solo_fee_bps = {FEE_BPS}
-payout_threshold_atomic = 1000000
+payout_threshold_atomic = {THRESHOLD_ATOMIC}
 payout_interval_ms = 30000
 [settings.incentives]
 referral_bps = 1000

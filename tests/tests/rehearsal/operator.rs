@@ -15,7 +15,7 @@ use rand::seq::IndexedRandom;
 use serde_json::Value;
 
 use super::alerts::{Cause, CauseId, await_recovery, findings};
-use super::configuration::FEE_BPS;
+use super::configuration::{FEE_BPS, THRESHOLD_ATOMIC};
 use super::plan::Operation;
 use super::stage::{COINS, MONERO, SURVIVOR, Stage, VOTERS, XELIS};
 use super::xelis;
@@ -24,7 +24,7 @@ const XEL: u64 = 100_000_000;
 /// Several times what the fees of PPS and FPPS require.
 const FIRST_RESERVE_ATOMIC: u64 = 1_000 * XEL;
 /// The payout threshold, so that each withdrawal is paid.
-const WITHDRAWAL_ATOMIC: u64 = XEL / 100;
+const WITHDRAWAL_ATOMIC: u64 = THRESHOLD_ATOMIC;
 /// The time that the pool may need to find and settle a block with a fee.
 const FEES_DEADLINE: Duration = Duration::from_secs(240);
 

@@ -2,9 +2,9 @@
 
 use super::Sighting;
 
-/// What a node that is starting or catching up reports about itself.
+/// What is reported about a node that does not respond, is starting or is catching up.
 const STARTING: &[&str] =
-    &["NodeDown", "not_serving", "jobs_stopped", "cut_off", "not_replicating"];
+    &["NodeDown", "error", "not_serving", "jobs_stopped", "cut_off", "not_replicating"];
 /// What a node reports while it hears from no other node.
 const ALONE: &[&str] = &["NodeDown", "InsufficientMembers", "NoLeader"];
 
