@@ -23,7 +23,7 @@ mod xelis;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
 use tokio::task::JoinSet;
@@ -108,7 +108,9 @@ async fn run_half(
                 faults::overlap(stage, operator, fault, operation).await
             }
         };
-        performed.with_context(|| format!("step {step}"))?;
+        if let Err(error) = performed {
+            stage.journal.violation(format!("step {step}: {error:#}"));
+        }
         let steps_left = u32::try_from(steps.len() - index)?;
         sleep(end.saturating_duration_since(Instant::now()) / steps_left / 2).await;
         users.count_visits(stage, *step);

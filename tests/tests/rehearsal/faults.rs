@@ -119,7 +119,7 @@ impl Incident {
         let node_id = self.victim.id;
         match self.fault {
             Fault::Kill => Cause::absence("crash", node_id),
-            Fault::Pause => Cause::absence("pause", node_id),
+            Fault::Pause => Cause::freeze(node_id),
             Fault::Partition => Cause::absence("partition", node_id),
             Fault::FullDisk => Cause::full_disk(node_id),
             Fault::Damage => Cause::damage(node_id),

@@ -48,6 +48,12 @@ impl Cause {
             .with(&["links"], Scope::Pool)
     }
 
+    /// A frozen node's requests to its daemon have timed out when it continues.
+    pub fn freeze(node_id: u64) -> Self {
+        let names = &["no_daemon", "DaemonUnhealthy", "TemplateStale"];
+        Self::absence("pause", node_id).with(names, Scope::About(node_id))
+    }
+
     pub fn full_disk(node_id: u64) -> Self {
         let names = &["disk_low", "disk_full", "stopped", "DrainedTooLong"];
         Self::absence("full disk", node_id).with(names, Scope::About(node_id))
