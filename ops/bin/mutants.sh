@@ -1,26 +1,26 @@
 #!/usr/bin/env bash
-# Tests a random sample of the mutants that .cargo/mutants.toml selects, and fails if one survives.
-# usage: ops/bin/mutants.sh COUNT SEED [OPTION OF cargo-mutants]...
+# Tests a random sample of mutants, and fails if one survives (docs/internals/testing.md).
+# usage: ops/bin/mutants.sh GROUPS [OPTION OF raftpool-mutants]...
+# GROUPS names files in .cargo/mutants, separated by commas.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/env.sh
 . ops/setup/packages.sh
 
-count=$1
-seed=$2
-shift 2
+IFS=, read -ra groups <<<"$1"
+shift
 command -v cargo-mutants >/dev/null || build_tool cargo-mutants 27.1.0
-[[ " $* " == *" --package"* ]] || set -- --workspace "$@"
 
-# cargo-mutants cannot draw a sample, so each drawn name becomes a pattern.
-sample=$(cargo mutants --list --no-shuffle --colors=never "$@" |
-  awk -v seed="$seed" 'BEGIN { srand(seed) } { printf "%.9f %s\n", rand(), $0 }' |
-  sort | sed -n "1,${count}p" | cut -d' ' -f2- |
-  sed -e 's/[][\\.*+?(){}|^$]/\\&/g' -e 's/.*/--re=^&$/')
-[ -n "$sample" ] || fail "no mutant matches"
-mapfile -t patterns <<<"$sample"
-
-# Later builds would mistake the output of a mutated copy for that of this tree.
-[[ " $* " == *" --in-place "* ]] || unset CARGO_TARGET_DIR
 mkdir -p target
-exec cargo mutants "${patterns[@]}" "$@"
+for group in "${groups[@]}"; do
+  cargo mutants --workspace --list --json --no-shuffle --config ".cargo/mutants/$group.toml"
+done >target/mutants-list.json
+
+# Each of these takes about a minute or more, or needs Monero's programs.
+slow=(
+  properties:: statistics:: random_schedules_ after_disasters_ for_every_crash_and_fault
+  tests::real:: tests::audit:: restore_finds_lost_payout_
+)
+cargo build --quiet --locked --workspace --bin raftpool-mutants
+exec "$CARGO_TARGET_DIR/debug/raftpool-mutants" \
+  target/mutants-list.json "${slow[@]/#/--skip=}" "$@"

@@ -164,6 +164,7 @@ const MAY_USE_ALL: &[&str] = &[
     "raftpool-xelis-testkit",
     "raftpool-tests",
     "raftpool-sim",
+    "raftpool-mutants",
 ];
 
 /// Libraries that a crate must not depend on, even transitively, because they would add I/O or slow

@@ -1,0 +1,143 @@
+//! Tests a random sample of mutants with a single build; `make mutants` runs it.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `mutant` | The list from cargo-mutants, and the rewriting of a source file |
+//! | `guard` | The switch that rewritten functions call |
+//! | `tree` | The rewritten copy of the repository, and its build |
+//! | `suite` | Running tests |
+//! | `report` | Verdicts |
+
+#![forbid(unsafe_code)]
+
+mod guard;
+mod mutant;
+mod report;
+mod suite;
+mod tree;
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::Write;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Parser;
+use parking_lot::Mutex;
+
+use mutant::Mutant;
+use report::{Record, Verdict};
+use suite::{Suite, in_parallel};
+use tree::{Binary, Build, Tree};
+
+/// Tests a random sample of mutants, and fails if one survives
+#[derive(Debug, Parser)]
+struct Options {
+    /// A file with the output of `cargo mutants --list --json`
+    list: PathBuf,
+    /// How many mutants to draw, not counting those that do not compile
+    #[arg(long)]
+    count: usize,
+    #[arg(long)]
+    seed: u64,
+    /// Where to write the verdicts of the drawn mutants
+    #[arg(long, default_value = "target/mutants.jsonl")]
+    results: PathBuf,
+    /// The results of an earlier run: draw none of its mutants, and test its survivors again
+    #[arg(long)]
+    after: Vec<PathBuf>,
+    /// Omit the tests whose names contain this
+    #[arg(long)]
+    skip: Vec<String>,
+    /// Start no further test for a mutant once its tests' usual durations add up to this
+    #[arg(long, default_value_t = 60)]
+    budget_seconds: u64,
+    /// Tests to run at a time
+    #[arg(long, default_value_t = 4)]
+    jobs: usize,
+}
+
+/// The mutants of a complete build.
+struct Sample<'a> {
+    drawn: Vec<&'a Mutant>,
+    repeated: Vec<&'a Mutant>,
+    binaries: Vec<Binary>,
+}
+
+fn main() -> anyhow::Result<ExitCode> {
+    let options = Options::parse();
+    let mutants = mutant::read_shuffled(&options.list, options.seed)?;
+    anyhow::ensure!(!mutants.is_empty(), "no mutant is listed");
+    let sample = draw_and_build(&mutants, &options)?;
+    let suite = Suite::run(&sample.binaries, &options.skip, options.jobs)?;
+    for name in &suite.failed {
+        println!("fails without a mutant, and is omitted: {name}");
+    }
+
+    let repeated = judge(&suite, sample.repeated, &options, std::io::sink())?;
+    if !repeated.is_empty() {
+        report::summarize("earlier survivors", &repeated);
+    }
+    let drawn = judge(&suite, sample.drawn, &options, File::create(&options.results)?)?;
+    report::summarize(&format!("{} of {} mutants", drawn.len(), mutants.len()), &drawn);
+    let has_survivor = drawn.iter().chain(&repeated).any(|it| it.verdict == Verdict::Survived);
+    Ok(ExitCode::from(u8::from(has_survivor || !suite.failed.is_empty())))
+}
+
+/// Builds the first `count` new mutants that compile, and the survivors of earlier runs.
+fn draw_and_build<'a>(mutants: &'a [Mutant], options: &Options) -> anyhow::Result<Sample<'a>> {
+    let mut earlier = Vec::new();
+    for path in &options.after {
+        earlier.extend(report::read(path)?);
+    }
+    let record_of = |mutant: &Mutant| earlier.iter().find(|it| it.mutant == mutant.name);
+    let has_survived =
+        |it: &&Mutant| record_of(it).is_some_and(|it| it.verdict == Verdict::Survived);
+    for record in earlier.iter().filter(|it| mutants.iter().all(|mutant| mutant.name != it.mutant))
+    {
+        println!("has moved or is gone: {}", record.mutant);
+    }
+    let fresh: Vec<_> = mutants.iter().filter(|it| record_of(it).is_none()).collect();
+
+    let tree = Tree::new(mutants)?;
+    let mut rejected = BTreeSet::new();
+    // With spares, a mutant that is rejected in one crate does not change the crates that are built.
+    let mut candidates = options.count * 3 / 2;
+    loop {
+        let is_viable = |mutant: &&Mutant| !rejected.contains(&mutant.id);
+        let mut drawn: Vec<_> = fresh.iter().copied().take(candidates).filter(is_viable).collect();
+        if drawn.len() < options.count && candidates < fresh.len() {
+            candidates += 2 * (options.count - drawn.len());
+            continue;
+        }
+        let repeated: Vec<_> = mutants.iter().filter(has_survived).filter(is_viable).collect();
+        let embedded = [drawn.as_slice(), &repeated].concat();
+        eprintln!("building {} mutants; {} do not compile", embedded.len(), rejected.len());
+        match tree.build(&embedded)? {
+            Build::Rejected(ids) => rejected.extend(ids),
+            Build::Complete(binaries) => {
+                drawn.truncate(options.count);
+                return Ok(Sample { drawn, repeated, binaries });
+            }
+        }
+    }
+}
+
+/// Writes each verdict as soon as it is known, so that an interrupted run keeps its results.
+fn judge(
+    suite: &Suite,
+    mutants: Vec<&Mutant>,
+    options: &Options,
+    results: impl Write + Send,
+) -> anyhow::Result<Vec<Record>> {
+    let results = Mutex::new(results);
+    let budget = Duration::from_secs(options.budget_seconds);
+    in_parallel(mutants, options.jobs, |mutant| {
+        let (verdict, evidence) = suite.judge(mutant.id, budget)?;
+        eprintln!("{verdict:?}: {} ({evidence})", mutant.name);
+        let record = Record { verdict, mutant: mutant.name.clone(), evidence };
+        writeln!(results.lock(), "{}", serde_json::to_string(&record)?)?;
+        Ok(record)
+    })
+}
