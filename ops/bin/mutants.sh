@@ -16,9 +16,10 @@ for group in "${groups[@]}"; do
   cargo mutants --workspace --list --json --no-shuffle --config ".cargo/mutants/$group.toml"
 done >target/mutants-list.json
 
-# Each of these takes about a minute or more, or needs Monero's programs.
+# These tests are slow, or need Monero's programs.
 slow=(
   properties:: statistics:: random_schedules_ after_disasters_ for_every_crash_and_fault
+  archive:: incentives::simulated:: distance:: polling_status_ throughput::
   tests::real:: tests::audit:: restore_finds_lost_payout_
 )
 cargo build --quiet --locked --workspace --bin raftpool-mutants
