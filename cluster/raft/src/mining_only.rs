@@ -175,3 +175,20 @@ pub(crate) fn own_status(node_id: u64, status: peer::StatusResponse) -> peer::St
         ..peer::StatusResponse::default()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn status_of_a_mining_only_node_is_that_of_a_learner_unless_it_has_stopped() {
+        for (claimed, believed) in [
+            (Role::Leader, Role::Learner),
+            (Role::Learner, Role::Learner),
+            (Role::Stopped, Role::Stopped),
+        ] {
+            let status = peer::StatusResponse { role: claimed.name().into(), ..Default::default() };
+            assert_eq!(own_status(4, status).role, believed.name());
+        }
+    }
+}

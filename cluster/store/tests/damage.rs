@@ -518,3 +518,35 @@ async fn entry_that_needs_an_undecodable_record_can_be_skipped() {
     let skipped = skip_entry(&options(directory.path()), 3).unwrap().unwrap();
     assert_contains(skipped.failure, "cannot decode ledger record");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn older_snapshot_at_the_purge_position_replaces_a_damaged_newer_one() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    append_durably(&mut store.log(), (0..WRITTEN).map(sample_entry).collect()).await;
+    apply_samples(&store, 0..SYNCED).await;
+    let older = snapshot(&store).await;
+    store.log().purge(log_id(1, SYNCED - 1)).await.unwrap();
+    apply_samples(&store, SYNCED..WRITTEN).await;
+    let newer = snapshot(&store).await;
+    assert_eq!(store.state().newest_intact_snapshot().unwrap(), newer.meta().last_log_id);
+
+    let is_new = |table: &PathBuf| !older.path().join(table.file_name().unwrap()).exists();
+    let table = files_of(newer.path(), "sst").into_iter().find(is_new).unwrap();
+    rewrite(&table, |bytes| bytes[0] ^= 1);
+    assert_eq!(store.state().newest_intact_snapshot().unwrap(), older.meta().last_log_id);
+    store.close().await.unwrap();
+
+    let damage = Damage::find(&options(directory.path())).unwrap().unwrap();
+    assert_eq!(damage.need, Need::Nothing, "{damage:?}");
+    damage.set_aside(&options(directory.path())).unwrap();
+    assert!(older.path().exists() && !newer.path().exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn deleted_log_of_a_node_that_has_applied_entries_is_damage() {
+    let directory = killed_after_a_restart().await;
+    fs::remove_dir_all(directory.path().join("raft")).unwrap();
+    let damage = Damage::find_at_start(&options(directory.path())).unwrap();
+    assert_eq!(damage.map(|it| it.need), Some(Need::Log));
+}

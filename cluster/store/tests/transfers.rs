@@ -98,3 +98,17 @@ async fn snapshot_that_does_not_fit_is_rejected_before_its_first_byte() {
     target.close().await.unwrap();
     source.close().await.unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn received_snapshot_that_is_not_installed_leaves_no_files() {
+    let (source, _from) = source().await;
+    let to = tempfile::tempdir().unwrap();
+    let target = open(to.path());
+    let received = send(&snapshot(&source).await, &target, usize::MAX).0.finish().unwrap();
+    let path = received.path().to_owned();
+    assert!(path.exists());
+    drop(received);
+    assert!(!path.exists());
+    target.close().await.unwrap();
+    source.close().await.unwrap();
+}

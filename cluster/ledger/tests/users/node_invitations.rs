@@ -133,3 +133,35 @@ fn mining_only_invitation_keeps_its_restriction_and_replaces_no_voter() {
     let restrictions = Vec::from_iter(invitations.iter().map(|it| (it.node_id, it.is_mining_only)));
     assert_eq!(restrictions, [(4, true)]);
 }
+
+#[test]
+fn invitation_keeps_its_restriction_to_mining() {
+    let mut ledger = TestLedger::new();
+    for is_mining_only in [false, true] {
+        ledger.apply_ok(Body::InviteNode(InviteNode {
+            hash: vec![is_mining_only.into(); 32],
+            lifetime_ms: HOUR_MS,
+            reason: "test".into(),
+            is_mining_only,
+            ..InviteNode::default()
+        }));
+        let stored = ledger.view().node_invitations().unwrap().pop().unwrap();
+        assert_eq!(stored.is_mining_only, is_mining_only);
+    }
+}
+
+#[test]
+fn change_of_trust_names_at_most_one_fingerprint() {
+    let change = |bytes| {
+        Body::RecordTrustChange(RecordTrustChange {
+            kind: record_trust_change::Kind::RotationFinished.into(),
+            node_id: 2,
+            authority_fingerprint: vec![4; bytes],
+            reason: "test".into(),
+        })
+    };
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(change(0));
+    ledger.apply_ok(change(32));
+    ledger.assert_invalid(change(33), "authority_fingerprint");
+}

@@ -241,3 +241,14 @@ fn ending_quiet_hours_releases_postponed_notifications() {
         ledger.notifications()[0].due_at_ms > ledger.now_ms
     });
 }
+
+#[test]
+fn restore_casts_doubt_only_on_what_was_created_before_it() {
+    let mut ledger = TestLedger::new();
+    let created_at_ms = ledger.now_ms;
+    ledger.now_ms += 1_000;
+    ledger.apply_ok(record_restore());
+    let restore = ledger.view().last_restore().unwrap().unwrap();
+    assert!(restore.is_after(created_at_ms));
+    assert!(!restore.is_after(ledger.now_ms + 1));
+}

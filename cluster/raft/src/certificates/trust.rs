@@ -177,3 +177,16 @@ fn parse_history(bytes: &[u8]) -> Option<String> {
         && (checksum.is_empty() || checksum == checksum_line(history));
     is_intact.then(|| history.to_owned())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn history_with_a_changed_fingerprint_is_damaged() {
+        let history = format!("{}\n", "ab".repeat(32));
+        let stored = format!("{history}{}", checksum_line(&history));
+        assert_eq!(parse_history(stored.as_bytes()), Some(history));
+        assert_eq!(parse_history(stored.replacen("ab", "ac", 1).as_bytes()), None);
+    }
+}

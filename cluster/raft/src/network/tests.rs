@@ -23,9 +23,9 @@ use tonic::{Code, Request};
 use self::fixture::{DEADLINE, TestClient, TestCluster, now_ms};
 use super::envelope::Caller;
 use super::{ANY_NODE, PeerClient, PeerRpcError, Purpose, convert, envelope, peer, service};
-use crate::Identity;
 use crate::certificates::{PeerCertificate, PeerName};
 use crate::testing::{CLUSTER, identity};
+use crate::{EnrollmentError, Identity, Inviter};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_with_a_cluster_certificate_is_served() {
@@ -204,4 +204,19 @@ fn status_has_the_latest_checkpoints_and_skips_malformed_ones() {
     assert_eq!(convert::checkpoints_of(&status), checkpoints[36..]);
     status.checkpoints[0].digest = vec![1; 31].into();
     assert_eq!(convert::checkpoints_of(&status), checkpoints[37..]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn joining_host_accepts_only_the_inviting_node_of_the_pinned_authority() {
+    let cluster = TestCluster::single_node().await;
+    let connect = async |node_id, authority_fingerprint| {
+        let name = PeerName { cluster_id: CLUSTER, node_id };
+        let inviter = Inviter { address: cluster.address(1), name, authority_fingerprint };
+        inviter.connect().await.map(drop)
+    };
+    let (own, other) = (cluster.authority.fingerprint(), cluster.authority("other").fingerprint());
+    connect(1, own).await.unwrap();
+    assert!(matches!(connect(1, other).await, Err(EnrollmentError::OtherCluster)));
+    assert!(matches!(connect(2, own).await, Err(EnrollmentError::NotAuthenticated(_))));
+    cluster.shutdown().await;
 }

@@ -205,6 +205,29 @@ async fn payout_beyond_a_lowered_wallet_limit_is_replanned_unless_it_is_signed()
 }
 
 #[tokio::test]
+async fn limited_wallet_passes_every_other_call_on() {
+    let fixture = limited(settings());
+    let wallet = fixture.coin().wallet.unwrap();
+    for _ in 0..3 {
+        fixture.chain.lock().send("earlier", 99);
+    }
+    fixture.chain.lock().deposit(LIMIT);
+    let chain = fixture.chain.lock().clone();
+    assert_eq!(wallet.address().await.unwrap(), chain.pool().as_str());
+    assert_eq!(wallet.topoheight().await.unwrap(), chain.top());
+    assert_eq!(wallet.balance_atomic().await.unwrap(), chain.balance());
+    assert_eq!(wallet.nonce().await.unwrap(), 3);
+    assert_eq!(wallet.spends(1).await.unwrap().len(), 2);
+
+    fixture.wallet.lock().is_offline = true;
+    assert!(!wallet.is_online().await.unwrap());
+    wallet.reconnect().await.unwrap();
+    assert!(wallet.is_online().await.unwrap());
+    wallet.rescan(0).await.unwrap();
+    assert_eq!(fixture.wallet.lock().rescans, 1);
+}
+
+#[tokio::test]
 async fn wallet_without_a_limit_is_not_asked_for_its_history_to_sign() {
     let fixture = PayoutFixture::new();
     fixture.credit(&miner(1), LIMIT);
