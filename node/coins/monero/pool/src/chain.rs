@@ -184,18 +184,7 @@ impl Chain for MoneroChain {
     }
 
     fn daemons(&self) -> Vec<DaemonState> {
-        let mut members = self.daemons.statuses();
-        members.retain(|it| self.own.iter().any(|own| own.name() == it.daemon.name()));
-        let states = members.into_iter().map(|member| {
-            let healthy = member.health == Health::Healthy;
-            DaemonState {
-                name: member.daemon.name().to_owned(),
-                healthy,
-                height: member.info.map(|info| info.tip_height),
-                problem: (!healthy).then(|| format!("the daemon {}", member.health)),
-            }
-        });
-        states.collect()
+        own_daemon_states(&self.daemons, &self.own)
     }
 
     fn warnings(&self) -> Vec<Alarm> {
@@ -249,6 +238,23 @@ impl Chain for MoneroChain {
     }
 }
 
+/// Omits a daemon until its first poll has ended, so that a starting node raises no alarm about it.
+fn own_daemon_states(daemons: &DaemonSet, own: &[Daemon]) -> Vec<DaemonState> {
+    let mut members = daemons.statuses();
+    members.retain(|member| member.health != Health::Unchecked);
+    members.retain(|member| own.iter().any(|own| own.name() == member.daemon.name()));
+    let states = members.into_iter().map(|member| {
+        let healthy = member.health == Health::Healthy;
+        DaemonState {
+            name: member.daemon.name().to_owned(),
+            healthy,
+            height: member.info.map(|info| info.tip_height),
+            problem: (!healthy).then(|| format!("the daemon {}", member.health)),
+        }
+    });
+    states.collect()
+}
+
 async fn fork_schedule(daemon: Daemon) -> Option<ForkSchedule> {
     let forks = daemon.hard_forks().await.ok()?;
     Some(ForkSchedule { height: daemon.info().await.ok()?.tip_height, forks })
@@ -267,4 +273,24 @@ fn hasher_condition(status: &Status) -> Condition {
         (false, None) => "the hasher is starting".to_owned(),
     };
     Condition::hint("hasher", status.is_up, detail)
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_monero_chain::HttpTransport;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn daemon_is_reported_as_unusable_only_after_a_poll() -> anyhow::Result<()> {
+        let url = format!("http://{}", raftpool_testkit::free_address());
+        let transport = HttpTransport::new(&url, None, Duration::from_secs(60))?;
+        let own = [Daemon::new(Arc::new(transport))];
+        let daemons = DaemonSet::new(Network::Regtest, own.to_vec());
+        assert_eq!(own_daemon_states(&daemons, &own), []);
+        daemons.poll().await;
+        let states = own_daemon_states(&daemons, &own);
+        assert_eq!(Vec::from_iter(states.iter().map(|state| state.healthy)), [false]);
+        Ok(())
+    }
 }
