@@ -120,6 +120,10 @@ impl Reconciliation {
             self.problems.extend(history.gaps.iter().map(ToString::to_string));
             return Ok(());
         }
+        if let Some(nonces) = history.nonces.filter(|_| statements.shortfall_atomic > 0) {
+            // A foreign transaction in the slot of a payout looks like a shortfall until it is stable.
+            nonces.free_slot()?;
+        }
         let (_, funds) = evidence.wallet?;
         match await_settlement(ctx, &tip, self.is_paused).await? {
             0 => self.plan_balance(&funds, chain.currency, statements),

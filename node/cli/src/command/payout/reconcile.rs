@@ -118,7 +118,7 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
         return Ok(ExitCode::SUCCESS);
     }
     println!(
-        "reconciled the ledger at log index {}; run {} to resume payouts",
+        "reconciled the ledger at log index {}; if payouts are paused, run {}",
         changed.index,
         coin.command("payout resume")
     );

@@ -39,6 +39,8 @@ pub(crate) struct Spend {
     pub(crate) sent: WalletSpend,
     /// Whether it belongs to an open or abandoned payout.
     is_known: bool,
+    /// Whether that payout is open.
+    is_open: bool,
     /// How the ledger would record it. It has a block only once that is known to be stable.
     pub(crate) record: ExecutedSpend,
 }
@@ -58,6 +60,9 @@ impl History {
         };
         if depth == Depth::All {
             history.locate(ctx, tip).await?;
+            if snapshot.paused.is_none() {
+                history.omit_open_payouts();
+            }
         }
         Ok(history)
     }
@@ -75,6 +80,18 @@ impl History {
             }
         }
         Ok(())
+    }
+
+    /// Leaves the open payouts to the driver, which confirms them. Without a pause, no transaction
+    /// can be recorded anyway, and a busy pool almost always has an open payout.
+    fn omit_open_payouts(&mut self) {
+        let open = self.spends.extract_if(.., |spend| spend.is_open);
+        let open = Vec::from_iter(open.map(|spend| hex::encode(spend.sent.hash)));
+        self.gaps.retain(|gap| match gap {
+            WaitReason::NotFinal(hash) => !open.contains(hash),
+            WaitReason::SlotUnsettled { .. } => self.newest_unknown.is_some(),
+            _ => true,
+        });
     }
 
     /// Returns the transactions that belong to no payout, newest first.
@@ -120,7 +137,8 @@ fn unconfirmed(ctx: &Context, history: Vec<WalletSpend>) -> Result<Vec<Spend>, W
             payees: owner.as_ref().map(payees_of).unwrap_or_default(),
             ..ExecutedSpend::default()
         };
-        spends.push(Spend { sent, is_known: owner.is_some(), record });
+        let is_open = owner.as_ref().is_some_and(|it| it.status == PayoutStatus::Signed);
+        spends.push(Spend { sent, is_known: owner.is_some(), is_open, record });
     }
     Ok(spends)
 }

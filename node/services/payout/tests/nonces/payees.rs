@@ -139,6 +139,7 @@ async fn recorded_payout_needs_no_guess() {
         assert!(driver.step().await.acted());
     }
     fixture.mine_to_stability();
+    fixture.pause(true);
     let found = reconcile(&fixture, &[]).await;
     assert_charged_as_paid(&fixture, &found, 2);
     assert_eq!(found.uncertain, []);

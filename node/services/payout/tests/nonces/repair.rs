@@ -206,3 +206,38 @@ async fn stray_block_is_no_surplus_however_far_behind_the_scanner_is() {
     }
     repair(&fixture, stated(777)).await.unwrap();
 }
+
+#[tokio::test]
+async fn surplus_can_be_recorded_at_every_stage_of_a_running_payout() {
+    let fixture = PayoutFixture::new();
+    fixture.credit(&miner(1), AMOUNT);
+    let mut driver = fixture.driver();
+    let mut deposited_atomic = 0;
+    while !fixture.is_all_paid() {
+        fixture.chain.lock().deposit(7);
+        deposited_atomic += 7;
+        let stated = Statements { surplus_atomic: 7, ..Statements::default() };
+        let found = driver.queries().reconciliation_with(&stated).await.unwrap();
+        assert_eq!(found.spends, []);
+        for command in found.commands("test").unwrap() {
+            assert_eq!(fixture.propose(command), Outcome::Done);
+        }
+        driver.step().await;
+        fixture.mine(1);
+    }
+    assert_eq!(fixture.view(|view| view.accounts()).deposits_atomic, deposited_atomic);
+    assert_eq!((fixture.confirmed().len(), driver.alarms()), (1, vec![]));
+}
+
+/// Guarantee P4: the transaction would be charged a second time once it is stable.
+#[tokio::test]
+async fn unstable_spend_in_the_slot_of_a_payout_cannot_be_recorded_as_a_shortfall() {
+    let fixture = PayoutFixture::new();
+    fixture.credit(&miner(1), AMOUNT);
+    let mut driver = fixture.driver();
+    driver.run_steps(2).await;
+    fixture.chain.lock().foreign_spend();
+    let stated = Statements { shortfall_atomic: 1, ..Statements::default() };
+    let rejection = repair(&fixture, stated).await.unwrap_err();
+    assert!(rejection.contains("at the chain tip"), "{rejection}");
+}

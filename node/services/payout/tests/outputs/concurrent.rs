@@ -21,6 +21,8 @@ async fn round_fills_all_lanes_and_continues_without_interval() {
         fixture.run(&mut leader, 1).await;
         assert_eq!(leader.alarms(), []);
         assert_eq!(leader.queries().wallet_surplus_atomic().await, Ok(0));
+        let found = leader.queries().reconciliation().await.unwrap();
+        assert_eq!((found.problems, found.spends), (vec![], vec![]));
     }
     fixture.assert_paid_once();
     let payouts = fixture.view(|view| view.miner_payouts("alone", None, 9));

@@ -48,7 +48,7 @@ pub(super) async fn read(
     // hold in flight.
     sent.sort_by_key(|spend| (matching_payout(&payouts, spend).is_none(), spend.topoheight));
     let mut spends = unconfirmed(ctx, sent)?;
-    for Spend { sent, is_known, record } in &mut spends {
+    for Spend { sent, is_known, record, .. } in &mut spends {
         sent.transfers.clear();
         record.inputs = sent.inputs.iter().map(|input| input.to_vec()).collect();
         record.amount_atomic = sent.amount_atomic;
