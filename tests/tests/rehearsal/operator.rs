@@ -175,7 +175,7 @@ impl<'a> Operator<'a> {
         Ok(Command::new("pool withdraw-fees", options).once(outcome))
     }
 
-    /// Records a surplus as `LedgerMismatch` says, and compares each coin while it is paused.
+    /// Records a surplus as `LedgerMismatch` says, compares each coin, and pauses it briefly.
     async fn reconcile(&mut self) -> Result<Vec<Command>> {
         let surplus_atomic = self.random.random_range(1..XEL);
         let outcome = self.send_coins(surplus_atomic).await?;
@@ -184,8 +184,8 @@ impl<'a> Operator<'a> {
         for coin in [XELIS, MONERO] {
             let options = format!("--coin {coin} --reason comparison");
             commands.extend([
-                Command::new("payout pause", &options).once(Outcome::Paused(coin, true)),
                 Command::new("payout reconcile", format!("--coin {coin}")),
+                Command::new("payout pause", &options).once(Outcome::Paused(coin, true)),
                 Command::new("payout resume", &options).once(Outcome::Paused(coin, false)),
             ]);
         }
