@@ -146,7 +146,8 @@ pub trait Chain: Send + Sync + 'static {
     /// Starts the payout service. Fails if its configuration is invalid.
     fn start_payouts(&self, deps: PayoutStartDeps) -> anyhow::Result<PayoutService>;
 
-    /// Returns the cached state of this node's own daemons.
+    /// Returns the cached state of this node's own daemons. One whose first check has not ended is
+    /// omitted, so that a starting node raises no alarm about it.
     fn daemons(&self) -> Vec<DaemonState>;
 
     /// Returns the cached warnings about the network, which do not stop mining. See

@@ -238,7 +238,6 @@ impl Chain for MoneroChain {
     }
 }
 
-/// Omits a daemon until its first poll has ended, so that a starting node raises no alarm about it.
 fn own_daemon_states(daemons: &DaemonSet, own: &[Daemon]) -> Vec<DaemonState> {
     let mut members = daemons.statuses();
     members.retain(|member| member.health != Health::Unchecked);

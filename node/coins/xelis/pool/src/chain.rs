@@ -170,7 +170,7 @@ impl Chain for XelisChain {
     }
 
     fn daemons(&self) -> Vec<DaemonState> {
-        let daemons = self.local.health().into_iter();
+        let daemons = self.local.health().into_iter().filter(|daemon| daemon.is_checked);
         let daemons = daemons.map(|daemon| DaemonState {
             name: daemon.name,
             healthy: daemon.healthy,

@@ -64,6 +64,8 @@ impl HealthSettings {
 pub struct DaemonHealth {
     /// Host and port.
     pub name: String,
+    /// Whether its first check has ended.
+    pub is_checked: bool,
     /// Whether the daemon is used for reads.
     pub healthy: bool,
     /// The reported height; `None` while the daemon does not respond.
@@ -153,6 +155,7 @@ impl HealthTracker {
         let seen = self.names.iter().zip(observations).zip(problems);
         seen.map(|((name, observation), problem)| DaemonHealth {
             name: name.clone(),
+            is_checked: observation != Observation::Unchecked,
             healthy: problem.is_none(),
             height: match observation {
                 Observation::Responding { height, .. } => Some(height),
@@ -204,7 +207,6 @@ impl HealthTracker {
         let daemon = &self.names[index];
         match problem {
             None => info!(%daemon, "daemon is healthy"),
-            Some("not checked yet") => {}
             Some(problem) => warn!(%daemon, problem, "daemon is unhealthy and not in use"),
         }
     }

@@ -69,6 +69,17 @@ async fn nonce(set: &DaemonSet) -> u64 {
 }
 
 #[tokio::test]
+async fn daemon_counts_as_checked_once_its_first_check_has_failed() {
+    let daemon = FakeDaemon::start().await;
+    daemon.set(|state| state.fault = Some(Reply::Raw(503, b"starting".to_vec())));
+    let daemons = vec![client(&daemon.endpoint.url, NEVER)];
+    let set = DaemonSet::start_with(daemons, Network::Devnet, ONCE);
+    assert!(!set.health()[0].is_checked);
+    with_timeout("the first check", set.board.wait_until_checked()).await;
+    assert_eq!((set.health()[0].is_checked, is_healthy(&set)), (true, vec![false]));
+}
+
+#[tokio::test]
 async fn reads_fail_over_and_return_to_the_first_daemon() {
     let (first, second, set) = start_two(QUICK).await;
     first.set(|state| state.nonce = 1);
