@@ -13,7 +13,7 @@ use rand::seq::IndexedRandom;
 use serde_json::json;
 use tokio::time::sleep;
 
-use super::alerts::{Cause, CauseId, await_recovery, ensure_recovered};
+use super::alerts::{Cause, CauseId, ensure_recovered};
 use super::operator::{Operator, follow_runbooks};
 use super::plan::{Fault, Operation};
 use super::stage::{SURVIVOR, Stage, VOTERS, ensure_serving};
@@ -45,8 +45,6 @@ pub async fn overlap(
     let [fault_delay, operation_delay] =
         [(); 2].map(|()| Duration::from_millis(operator.random.random_range(0..1_500)));
     let mut task = operator.prepare(operation, node_id).await?;
-    let rotation = (operation == Operation::RotateCa).then(Cause::interrupted_rotation);
-    let rotation = rotation.map(|cause| stage.alerts.begin(cause));
     let (suffered, attempt) = tokio::join!(incident.suffer(stage, fault_delay), async {
         sleep(operation_delay).await;
         task.advance(stage).await
@@ -56,9 +54,6 @@ pub async fn overlap(
         stage.journal.note(format!("{error:#}"));
         stage.journal.count("Commands that failed during a fault", 1);
         task.resume(stage).await.context("the command fails again after the recovery")?;
-    }
-    if let Some(cause) = rotation {
-        await_recovery(stage, cause).await?;
     }
     task.close(stage).await
 }

@@ -113,7 +113,10 @@ impl<'a> Operator<'a> {
                 let options = if stage.plan.is_long() { "" } else { "--over 3s" };
                 vec![Command::new("node drain", options), Command::new("node undrain", "")]
             }
-            Operation::RotateCa => vec![Command::new("cluster ca rotate", "")],
+            Operation::RotateCa => {
+                causes.push(stage.alerts.begin(Cause::rotation()));
+                vec![Command::new("cluster ca rotate", "")]
+            }
         };
         Ok(Task { member: stage.pool.member(node_id)?, commands: commands.into(), causes })
     }

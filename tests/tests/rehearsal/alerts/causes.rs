@@ -48,10 +48,13 @@ impl Cause {
             .with(&["links"], Scope::Pool)
     }
 
-    /// A frozen node's requests to its daemon have timed out when it continues.
+    /// When a frozen node continues, its requests to its daemon have timed out, and it may not know
+    /// yet that it has been replaced as the leader.
     pub fn freeze(node_id: u64) -> Self {
         let names = &["no_daemon", "DaemonUnhealthy", "TemplateStale"];
-        Self::absence("pause", node_id).with(names, Scope::About(node_id))
+        Self::absence("pause", node_id)
+            .with(names, Scope::About(node_id))
+            .with(&["not_replicating"], Scope::ReportedBy(node_id))
     }
 
     pub fn full_disk(node_id: u64) -> Self {
@@ -83,8 +86,9 @@ impl Cause {
         Self::new(format!("the pause of {coin}")).with(&["PayoutsPaused"], Scope::Coin(coin))
     }
 
-    pub fn interrupted_rotation() -> Self {
-        Self::new("an interrupted rotation").with(&["ca_key"], Scope::Anywhere)
+    /// No CA can sign from the start of a rotation until its end.
+    pub fn rotation() -> Self {
+        Self::new("the rotation").with(&["ca_key"], Scope::Anywhere)
     }
 
     /// A share that may have solved a block has no receipt.
