@@ -67,7 +67,10 @@ impl Context {
 
     fn read_failed(&self, error: &ReadError) -> WaitReason {
         self.metrics.failed("read_ledger");
-        WaitReason::Ledger(error::chain(error))
+        match error {
+            ReadError::State(_) => WaitReason::Ledger(error::chain(error)),
+            ReadError::NotCurrent(_) => WaitReason::NotCurrent(error::chain(error)),
+        }
     }
 
     /// Proposes a command. An unknown outcome is an error; the next step reads the result from the

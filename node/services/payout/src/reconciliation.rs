@@ -87,6 +87,7 @@ pub(crate) async fn reconcile(
         // Waiting does not help with these.
         Err(
             reason @ (WaitReason::Ledger(_)
+            | WaitReason::NotCurrent(_)
             | WaitReason::Daemon { .. }
             | WaitReason::Wallet { .. }
             | WaitReason::WalletAddress { .. }),

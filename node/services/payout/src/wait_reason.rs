@@ -76,6 +76,9 @@ pub(crate) enum WaitReason {
     NoWallet,
     #[error("cannot read the ledger: {0}")]
     Ledger(String),
+    /// This node may no longer be the leader.
+    #[error("cannot read the ledger: {0}")]
+    NotCurrent(String),
     #[error("daemon request failed ({operation}): {error}")]
     Daemon { operation: &'static str, error: String },
     #[error("the daemon is on {found}, but the pool is on {wanted}")]

@@ -96,8 +96,9 @@ impl StallDetector {
 impl PayoutDriver {
     /// Raises the stall alarm after too long without progress, and clears it when progress resumes.
     pub(super) fn check_stall(&mut self, outcome: &Result<PayoutStep, WaitReason>) {
-        if let Err(WaitReason::Retrying(_)) = outcome {
-            // The failure was recorded when it occurred.
+        // A retried failure was recorded when it occurred. A leader without a majority cannot know
+        // whether another one pays, and the cluster's own alerts report that.
+        if let Err(WaitReason::Retrying(_) | WaitReason::NotCurrent(_)) = outcome {
             return;
         }
         let stall = &mut self.lane.stall;

@@ -79,6 +79,16 @@ async fn stall_cause_is_reported_within_a_minute() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn leader_that_is_cut_off_reports_no_stall_but_a_later_one_is_reported() {
+    let fixture = with_unpaid_miner();
+    let mut driver = after_steps(&fixture, 3).await;
+    fixture.ledger.fail_linearize("no quorum");
+    assert_eq!(alarm_within(&mut driver, 2 * MINUTE).await, None);
+    fixture.ledger.heal();
+    assert!(alarm_within(&mut driver, MINUTE).await.is_some());
+}
+
+#[tokio::test(start_paused = true)]
 async fn unmined_transaction_raises_alarm_but_maturing_one_does_not() {
     let fixture = with_unpaid_miner();
     let mut driver = after_steps(&fixture, 3).await;
