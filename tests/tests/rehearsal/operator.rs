@@ -17,12 +17,12 @@ use serde_json::Value;
 use super::alerts::{Cause, CauseId, await_recovery, findings};
 use super::configuration::{FEE_BPS, THRESHOLD_ATOMIC};
 use super::plan::Operation;
-use super::stage::{COINS, MONERO, SURVIVOR, Stage, VOTERS, XELIS};
+use super::stage::{COINS, SURVIVOR, Stage, VOTERS, XELIS};
 use super::xelis;
 
 const XEL: u64 = 100_000_000;
 /// Several times what the fees of PPS and FPPS require.
-const FIRST_RESERVE_ATOMIC: u64 = 1_000 * XEL;
+const FIRST_RESERVE_ATOMIC: u64 = 10_000 * XEL;
 /// The payout threshold, so that each withdrawal is paid.
 const WITHDRAWAL_ATOMIC: u64 = THRESHOLD_ATOMIC;
 /// The time that the pool may need to find and settle a block with a fee.
@@ -103,7 +103,7 @@ impl<'a> Operator<'a> {
             Operation::WithdrawFees => vec![self.withdraw().await?],
             Operation::Reconcile => {
                 causes.extend(COINS.map(|coin| stage.alerts.begin(Cause::pause(coin))));
-                self.reconcile().await?
+                self.reconcile(node_id).await?
             }
             Operation::Drain => {
                 if stage.pool.leader().await? == node_id {
@@ -114,6 +114,8 @@ impl<'a> Operator<'a> {
                 vec![Command::new("node drain", options), Command::new("node undrain", "")]
             }
             Operation::RotateCa => {
+                // Each member's last step closes its connections, which can cause an election.
+                VOTERS.iter().for_each(|_| stage.alerts.depose_leader());
                 causes.push(stage.alerts.begin(Cause::rotation()));
                 vec![Command::new("cluster ca rotate", "")]
             }
@@ -179,15 +181,18 @@ impl<'a> Operator<'a> {
     }
 
     /// Records a surplus as `LedgerMismatch` says, compares each coin, and pauses it briefly.
-    async fn reconcile(&mut self) -> Result<Vec<Command>> {
+    async fn reconcile(&mut self, node_id: u64) -> Result<Vec<Command>> {
         let surplus_atomic = self.random.random_range(1..XEL);
         let outcome = self.send_coins(surplus_atomic).await?;
         let options = format!("--apply --surplus {surplus_atomic} --coin xelis --reason surplus");
         let mut commands = vec![Command::new("payout reconcile", options).once(outcome)];
-        for coin in [XELIS, MONERO] {
+        for coin in COINS {
+            // The comparison needs a node with a wallet.
+            if coin == XELIS || self.stage.monero.wallets.contains_key(&node_id) {
+                commands.push(Command::new("payout reconcile", format!("--coin {coin}")));
+            }
             let options = format!("--coin {coin} --reason comparison");
             commands.extend([
-                Command::new("payout reconcile", format!("--coin {coin}")),
                 Command::new("payout pause", &options).once(Outcome::Paused(coin, true)),
                 Command::new("payout resume", &options).once(Outcome::Paused(coin, false)),
             ]);

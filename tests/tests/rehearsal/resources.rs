@@ -4,7 +4,7 @@
 //! last third of a process's life is therefore compared with that of its middle third.
 
 use std::collections::BTreeMap;
-use std::fs::read_dir;
+use std::fs::{read_dir, read_to_string};
 use std::os::unix::fs::MetadataExt;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -19,9 +19,10 @@ use super::stage::{SURVIVOR, Stage};
 const INTERVAL: Duration = Duration::from_secs(5);
 /// A process that has lived for less than three minutes is still filling its caches.
 const SAMPLES_MIN: usize = 36;
+const SAMPLES_PER_NOTE: usize = 60;
 /// Each resource, and by how much it may grow.
 const GROWTH_MAX: [(&str, u64); 4] =
-    [("MiB of memory", 24), ("open files", 16), ("threads", 8), ("MiB of data", 12)];
+    [("MiB of memory", 24), ("open files", 16), ("threads", 8), ("KiB of data", 12 << 10)];
 
 /// In the order of [`GROWTH_MAX`].
 type Sample = [u64; 4];
@@ -60,7 +61,15 @@ pub async fn sample(stage: Arc<Stage>) -> Result<()> {
         for member in stage.pool.members() {
             // A node can exit at any moment.
             if let Ok((process_id, sample)) = measure(&member).await {
-                lock(&stage.resources.0).entry((member.id, process_id)).or_default().push(sample);
+                let mut processes = lock(&stage.resources.0);
+                let samples = processes.entry((member.id, process_id)).or_default();
+                samples.push(sample);
+                if member.id == SURVIVOR && samples.len() % SAMPLES_PER_NOTE == 0 {
+                    let figures = sample.iter().zip(GROWTH_MAX);
+                    let figures = figures.map(|(value, (unit, _))| format!("{value} {unit}"));
+                    let figures = Vec::from_iter(figures).join(", ");
+                    stage.journal.note(format!("node {SURVIVOR} has {figures}"));
+                }
             }
         }
         tokio::time::sleep(INTERVAL).await;
@@ -75,7 +84,13 @@ async fn measure(member: &Member) -> Result<(u32, Sample)> {
     for file in files_under(&member.data_directory(), |name| name.starts_with("damaged-"))? {
         lengths.extend(file.metadata().ok().map(|metadata| (metadata.ino(), metadata.len())));
     }
-    let (memory_bytes, data_bytes) =
-        (member.process.resident_bytes().await?, lengths.values().sum::<u64>());
-    Ok((process_id, [memory_bytes >> 20, count("fd")?, count("task")?, data_bytes >> 20]))
+    let (memory_kib, data_bytes) = (anonymous_kib(process_id)?, lengths.values().sum::<u64>());
+    Ok((process_id, [memory_kib >> 10, count("fd")?, count("task")?, data_bytes >> 10]))
+}
+
+/// Omits mapped files, which the kernel loads and evicts as it sees fit.
+fn anonymous_kib(process_id: u32) -> Result<u64> {
+    let status = read_to_string(format!("/proc/{process_id}/status"))?;
+    let value = status.lines().find_map(|line| line.strip_prefix("RssAnon:"));
+    Ok(value.context("the process has exited")?.trim_end_matches("kB").trim().parse()?)
 }

@@ -3,8 +3,15 @@
 use super::Sighting;
 
 /// What is reported about a node that does not respond, is starting or is catching up.
-const STARTING: &[&str] =
-    &["NodeDown", "error", "not_serving", "jobs_stopped", "cut_off", "not_replicating"];
+const STARTING: &[&str] = &[
+    "NodeDown",
+    "error",
+    "not_serving",
+    "jobs_stopped",
+    "cut_off",
+    "not_replicating",
+    "FollowerLags",
+];
 /// What a node reports while it hears from no other node.
 const ALONE: &[&str] = &["NodeDown", "InsufficientMembers", "NoLeader"];
 
