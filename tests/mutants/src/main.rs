@@ -134,7 +134,7 @@ fn judge(
     let results = Mutex::new(results);
     let budget = Duration::from_secs(options.budget_seconds);
     in_parallel(mutants, options.jobs, |mutant| {
-        let (verdict, evidence) = suite.judge(mutant.id, budget)?;
+        let (verdict, evidence) = suite.judge(mutant, budget)?;
         eprintln!("{verdict:?}: {} ({evidence})", mutant.name);
         let record = Record { verdict, mutant: mutant.name.clone(), evidence };
         writeln!(results.lock(), "{}", serde_json::to_string(&record)?)?;

@@ -89,6 +89,13 @@ pub fn embed(source: &str, mutants: &[&Mutant]) -> anyhow::Result<Embedded> {
 }
 
 impl Mutant {
+    /// Returns the words in the path of the mutant's module, such as `audit` and `finality`.
+    pub fn subjects(&self) -> Vec<&str> {
+        let path = self.file.to_str().unwrap_or_default();
+        let module = path.rsplit("/src/").next().unwrap_or_default().trim_end_matches(".rs");
+        module.split(['/', '_']).map(|word| word.trim_end_matches('s')).collect()
+    }
+
     /// Returns the offset at which the function's body starts, and the branch to insert there.
     fn branch(&self, source: &str) -> Option<(usize, String)> {
         let function = self.function.as_ref()?.span.bytes(source)?;

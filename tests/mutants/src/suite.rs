@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::guard::{ACTIVE_VARIABLE, REACHED_VARIABLE};
+use crate::mutant::Mutant;
 use crate::report::Verdict;
 use crate::tree::Binary;
 
@@ -63,8 +64,12 @@ impl<'a> Suite<'a> {
 
     /// Runs the tests that reach a mutant, until one catches it or their usual durations add up to
     /// the budget. Returns the verdict and its evidence.
-    pub fn judge(&self, id: usize, budget: Duration) -> anyhow::Result<(Verdict, String)> {
-        let tests: Vec<_> = self.passed.iter().filter(|it| it.1.reached.contains(&id)).collect();
+    pub fn judge(&self, mutant: &Mutant, budget: Duration) -> anyhow::Result<(Verdict, String)> {
+        let id = mutant.id;
+        let mut tests = Vec::from_iter(self.passed.iter().filter(|it| it.1.reached.contains(&id)));
+        // Most tests reach a safeguard, but only those about it make it act.
+        let subjects = mutant.subjects();
+        tests.sort_by_key(|(test, _)| !subjects.iter().any(|word| test.name.contains(word)));
         let mut spent = Duration::ZERO;
         let mut count = 0;
         for (test, usual) in &tests {
@@ -73,8 +78,11 @@ impl<'a> Suite<'a> {
             }
             let timeout = usual.duration * 5 + Duration::from_secs(30);
             let mut outcome = test.run(Some(id), timeout)?.outcome;
-            if outcome == Outcome::Failed {
-                // A busy machine can cause a single failure.
+            if outcome != Outcome::Passed {
+                // A busy machine can cause a failure or a timeout, so both need a control run.
+                if test.run(None, timeout)?.outcome != Outcome::Passed {
+                    continue;
+                }
                 outcome = test.run(Some(id), timeout)?.outcome;
             }
             match outcome {
