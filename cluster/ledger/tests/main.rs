@@ -16,6 +16,7 @@ mod integrity;
 mod memory_cluster;
 mod payout_queue;
 mod properties;
+mod repairs;
 mod repayment;
 mod script;
 mod scripts;

@@ -29,8 +29,9 @@ pub const MINING_ONLY_NAME: &str = "mining-only.raftpool.invalid";
 
 /// Limit on the expected rewards of blocks that are not final. Forged blocks could otherwise overflow
 /// that account, and concurrent ones would each pass their dry run. It is far above any real amount,
-/// and leaves room for every proposal that can be in flight.
-const IMMATURE_ATOMIC_MAX: u128 = 1 << 61;
+/// and leaves room for every proposal that can be in flight. Tests lower it, because
+/// reaching it takes at least 32,768 blocks.
+const IMMATURE_ATOMIC_MAX: u128 = if cfg!(test) { 1 << 41 } else { 1 << 61 };
 
 impl RaftNode {
     /// Returns whether a member, which may be this node, is mining-only. A restriction counts as soon
@@ -190,5 +191,23 @@ mod tests {
             let status = peer::StatusResponse { role: claimed.name().into(), ..Default::default() };
             assert_eq!(own_status(4, status).role, believed.name());
         }
+    }
+
+    #[test]
+    fn status_of_a_mining_only_node_keeps_its_progress_and_versions() {
+        let status = peer::StatusResponse {
+            node_id: 4,
+            role: Role::Learner.name().into(),
+            term: 7,
+            is_initialized: true,
+            last_log_index: 9,
+            applied_index: 8,
+            command_format: 1,
+            command_version: 14,
+            finalized_version: 13,
+            uptime_ms: 5,
+            ..Default::default()
+        };
+        assert_eq!(own_status(4, status.clone()), status);
     }
 }

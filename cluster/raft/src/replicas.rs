@@ -189,4 +189,14 @@ mod tests {
         }
         assert!(excludes_other_leader(&BTreeSet::from([1, 3, 4]), 2, |_| false), "a learner");
     }
+
+    #[test]
+    fn record_of_a_follower_lasts_for_one_leadership() {
+        let (mut all, now) = (BTreeMap::new(), Instant::now());
+        let [earlier, current, later] = [1, 2, 3].map(|term| Vote::new(term, 1));
+        replica_of(&mut all, 2, current).unwrap().reverted_at = Some(now);
+        assert!(replica_of(&mut all, 2, earlier).is_none());
+        assert_eq!(replica_of(&mut all, 2, current).unwrap().reverted_at, Some(now));
+        assert_eq!(replica_of(&mut all, 2, later).unwrap().reverted_at, None);
+    }
 }

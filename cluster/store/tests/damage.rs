@@ -550,3 +550,76 @@ async fn deleted_log_of_a_node_that_has_applied_entries_is_damage() {
     let damage = Damage::find_at_start(&options(directory.path())).unwrap();
     assert_eq!(damage.map(|it| it.need), Some(Need::Log));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn log_without_a_mark_is_damaged_only_if_its_write_ahead_file_is_missing_too() {
+    let directory = killed_after_a_restart().await;
+    let need = || Damage::find_at_start(&options(directory.path())).unwrap().map(|it| it.need);
+    fs::remove_file(directory.path().join("raft/SYNCED")).unwrap();
+    assert_eq!(need(), None);
+    files_of(&directory.path().join("raft"), "log").iter().try_for_each(fs::remove_file).unwrap();
+    assert_eq!(need(), Some(Need::Log));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn damage_in_the_middle_of_the_log_is_found() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    append_durably(&mut store.log(), (0..5_000).map(sample_entry).collect()).await;
+    store.close().await.unwrap();
+    let tables = files_of(&directory.path().join("raft"), "sst").into_iter();
+    rewrite(&tables.max_by_key(|table| fs::metadata(table).unwrap().len()).unwrap(), |bytes| {
+        let middle = bytes.len() / 2;
+        bytes[middle] ^= 1;
+    });
+    let damage = Damage::find(&options(directory.path())).unwrap();
+    assert_eq!(damage.map(|it| it.need), Some(Need::Log));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshot_ahead_of_the_state_is_verified_and_its_damage_spares_the_state() {
+    let [directory, saved] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let state = directory.path().join("state");
+    let store = open(directory.path());
+    append_durably(&mut store.log(), (0..WRITTEN).map(sample_entry).collect()).await;
+    apply_samples(&store, 0..SYNCED).await;
+    store.close().await.unwrap();
+    copy_directory(&state, saved.path());
+    let store = open(directory.path());
+    apply_samples(&store, SYNCED..WRITTEN).await;
+    let tables = files_of(snapshot(&store).await.path(), "sst");
+    store.close().await.unwrap();
+    fs::remove_dir_all(&state).unwrap();
+    copy_directory(saved.path(), &state);
+
+    tables.iter().for_each(|table| rewrite(table, |bytes| bytes[0] ^= 1));
+    let damage = Damage::find_at_start(&options(directory.path())).unwrap().unwrap();
+    damage.set_aside(&options(directory.path())).unwrap();
+    let store = open(directory.path());
+    assert_eq!(store.reader().status().applied_index, Some(SYNCED - 1));
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn store_knows_that_it_has_kept_a_replacement() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    apply_samples(&store, 0..SYNCED).await;
+    let files = snapshot(&store).await;
+    assert!(!store.state().has_replacement());
+    store.state().keep_replacement(&files).unwrap();
+    assert!(store.state().has_replacement());
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn log_whose_creation_was_interrupted_is_no_damage() {
+    let directory = tempfile::tempdir().unwrap();
+    open(directory.path()).close().await.unwrap();
+    let raft = directory.path().join("raft");
+    fs::remove_dir_all(&raft).unwrap();
+    fs::create_dir(&raft).unwrap();
+    fs::write(raft.join("LOCK"), []).unwrap();
+    let damage = Damage::find(&options(directory.path())).unwrap();
+    assert!(damage.is_none(), "{damage:?}");
+}

@@ -84,6 +84,14 @@ fn one_owner_cannot_redirect_fees_while_two_approvals_are_required() {
 }
 
 #[test]
+fn lowering_the_number_of_payees_makes_the_approval_threshold_cumulative() {
+    let mut ledger = with_operators(8, 3_000);
+    let lower = Settings { payout_payees_max: 200, ..settings(3_000) };
+    assert!(act(&mut ledger, "ann", change_settings(lower)));
+    assert!(is_paid(&mut ledger, 1) && !is_paid(&mut ledger, 2));
+}
+
+#[test]
 fn fee_withdrawal_makes_the_approval_threshold_cumulative() {
     let mut ledger = with_operators(8, 3_000);
     for (from, to) in [(Account::Deposits, Account::Reserve), (Account::Reserve, Account::FeesPps)]

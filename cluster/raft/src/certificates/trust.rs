@@ -189,4 +189,19 @@ mod tests {
         assert_eq!(parse_history(stored.as_bytes()), Some(history));
         assert_eq!(parse_history(stored.replacen("ab", "ac", 1).as_bytes()), None);
     }
+
+    #[test]
+    fn only_a_rotation_with_several_authorities_is_unfinished() {
+        for (history, count, is_rotating) in
+            [("", 1, false), ("", 2, false), ("seen", 1, false), ("seen", 2, true)]
+        {
+            let trust = Trust {
+                path: PathBuf::new(),
+                pem: String::new(),
+                authorities: vec![CertificateDer::from(Vec::new()); count],
+                history: history.to_owned(),
+            };
+            assert_eq!(trust.is_rotating(), is_rotating, "{history:?}, {count}");
+        }
+    }
 }

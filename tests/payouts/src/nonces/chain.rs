@@ -210,10 +210,14 @@ impl FakeChain {
     }
 
     pub fn send(&mut self, to: &str, amount: u64) {
+        self.send_all(vec![(to.into(), amount)]);
+    }
+
+    pub fn send_all(&mut self, transfers: Vec<(String, u64)>) {
         let nonce = self.nonce_at(self.blocks.len() as u64);
         self.counter += 1;
         let salt = FOREIGN_SALT + self.counter;
-        let tx = Tx { nonce, fee: 1, salt, reference: 0, transfers: vec![(to.into(), amount)] };
+        let tx = Tx { nonce, fee: 1, salt, reference: 0, transfers };
         self.mempool.clear();
         self.mempool.insert(tx.hash(), tx);
         self.mine(1);

@@ -8,7 +8,7 @@ use prost::Message;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BatchId, Command, CreditShares};
-use raftpool_ledger::testing::{change_settings, sample_settings, sample_share};
+use raftpool_ledger::testing::{change_settings, record_block, sample_settings, sample_share};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, Cluster, compose};
 use raftpool_store::{TypeConfig, Vote};
@@ -97,6 +97,29 @@ async fn mining_only_node_proposes_only_its_own_shares_by_any_route() {
     assert!(time_ms() <= now_ms());
     assert_eq!(propose(&ordinary, &leader, &batch(5, 9, ahead_ms), (1, 5)).await, None);
     assert_eq!(time_ms(), ahead_ms);
+    cluster.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn forged_rewards_stop_the_blocks_of_a_mining_only_node_but_not_its_shares() {
+    let (cluster, one) = with_learners().await;
+    assert_eq!([4, 5].map(|node_id| one.is_mining_only(node_id)), [true, false]);
+    one.propose(compose("test", 1, change_settings(sample_settings()))).await.unwrap();
+    let (mining, leader) = (cluster.client(4), cluster.peer(1));
+    let forge = async |number: u8| {
+        let mut share = sample_share("miner", 10, 1_000_000);
+        share.expected_reward_atomic = 1 << 40;
+        let mut body = record_block([number; 32], number.into(), share);
+        if let Body::RecordBlock(block) = &mut body {
+            block.node_id = 4;
+        }
+        propose(&mining, &leader, &compose("node 4", 1, body), (1, 4)).await
+    };
+    for number in 1..=3 {
+        assert_eq!(forge(number).await, None);
+    }
+    assert_contains(forge(4).await.unwrap(), "implausibly high");
+    assert_eq!(propose(&mining, &leader, &batch(4, 1, 1), (1, 4)).await, None);
     cluster.shutdown().await;
 }
 

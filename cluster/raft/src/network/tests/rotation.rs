@@ -146,7 +146,9 @@ async fn consent_replaces_a_lost_key_for_one_rotation_by_one_node() {
     assert_contains(rotate(&cluster, 3, None).await.unwrap_err(), "allow-rotation 3");
 
     cluster.nodes[&1].allow_rotation(3);
-    rotate(&cluster, 3, None).await.unwrap();
+    let rotation = Rotation::new(cluster.nodes[&3].clone(), None).await.unwrap();
+    assert!(rotation.is_by_consent());
+    rotation.run().await.unwrap();
     assert_all_connect(&cluster, "rotated").await;
     assert_eq!((trusted_counts(&cluster), holders(&cluster)), ([1, 1, 1], [false, false, true]));
     assert_eq!(cluster.nodes[&1].consent_message(), None);

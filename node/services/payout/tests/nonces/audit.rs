@@ -255,6 +255,18 @@ async fn audit_cost_ignores_age_and_new_blocks_hide_no_loss() {
 }
 
 #[tokio::test]
+async fn loss_of_the_oldest_block_that_a_pruned_daemon_keeps_is_found() {
+    let fixture = PayoutFixture::new();
+    let height = fixture.chain.lock().top();
+    fixture.credit(&miner(1), AMOUNT);
+    let position = fixture.view(|view| view.final_blocks(u64::MAX, 1))[0].topoheight;
+    fixture.chain.lock().fork(height);
+    fixture.chain.lock().pruned = Some(position);
+    let found = fixture.driver().queries().reconciliation_with(&trusting()).await;
+    assert!(found.unwrap().is_reversal());
+}
+
+#[tokio::test]
 async fn nonce_of_an_abandoned_payout_is_reused_if_the_chain_frees_it() {
     let fixture = PayoutFixture::new();
     fixture.credit(&miner(1), AMOUNT);

@@ -145,6 +145,18 @@ async fn recorded_payout_needs_no_guess() {
     assert_eq!(found.uncertain, []);
 }
 
+#[tokio::test]
+async fn transfer_of_nothing_has_no_payee() {
+    let fixture = PayoutFixture::new();
+    fixture.credit(&miner(1), 1_000_000);
+    fixture.finish(&mut fixture.driver()).await;
+    fixture.chain.lock().deposit(100);
+    fixture.chain.lock().send_all(vec![(miner(1), 5), (miner(2), 0)]);
+    fixture.mine_to_stability();
+    let found = reconcile(&fixture, &[]).await;
+    assert_eq!(found.spends[0].payees, [PaidTo { address: miner(1), amount_atomic: 5 }]);
+}
+
 #[test]
 fn unreadable_data_is_unattributed_but_matches_any_address_of_its_key() {
     let fixture = PayoutFixture::new();

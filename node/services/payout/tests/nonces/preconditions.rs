@@ -1,5 +1,7 @@
 //! Preconditions for reserving and signing a payout, and payee selection.
 
+use raftpool_ledger::Outcome;
+use raftpool_ledger::testing::abandon_payout;
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_payout::{AlarmKind, PayoutStep};
 use raftpool_xelis_chain::{BuiltTransaction, Hash, PeersNeeded};
@@ -143,6 +145,25 @@ async fn insolvent_wallet_blocks_payouts() {
     let mut driver = fixture.driver();
     fixture.finish(&mut driver).await;
     assert_eq!(driver.alarms(), []);
+}
+
+#[tokio::test]
+async fn insolvency_is_reported_at_once_unless_a_transaction_may_execute() {
+    for may_execute in [false, true] {
+        let fixture = fixture_with_balance();
+        let mut driver = fixture.driver();
+        if may_execute {
+            driver.run_steps(2).await;
+            fixture.pause(true);
+            assert_eq!(fixture.propose(abandon_payout(1, "test", true)), Outcome::Done);
+            fixture.pause(false);
+            fixture.clock.advance(1_000);
+        }
+        fixture.wallet.lock().shortfall = 1_000;
+        let step = driver.step().await;
+        assert!(step.to_string().contains("the pool owes"), "{step}");
+        assert_eq!(driver.alarms().contains(&AlarmKind::Insolvent), !may_execute);
+    }
 }
 
 #[tokio::test]

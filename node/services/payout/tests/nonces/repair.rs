@@ -203,6 +203,7 @@ async fn stray_block_is_no_surplus_however_far_behind_the_scanner_is() {
         assert!(found.commands("test").is_err());
         let listed = found.differences.iter().find(|it| it.kind() == DifferenceKind::Surplus);
         assert_eq!(listed.map(|it| it.amount_atomic), surplus_atomic);
+        assert_eq!(queries.reconciliation().await.unwrap().problems, [""; 0]);
     }
     repair(&fixture, stated(777)).await.unwrap();
 }

@@ -10,7 +10,7 @@ use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, import_balance};
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::testing::surplus_atomic;
-use raftpool_payout::{AlarmKind, PayoutService, Reconciliation};
+use raftpool_payout::{AlarmKind, PayoutService, Reconciliation, Statements};
 
 use super::endpoints::CallOutcome;
 use super::fixtures::{miner, pool, settings};
@@ -153,6 +153,21 @@ async fn reorged_reward_is_not_surplus_and_one_rescan_corrects_it() {
     assert_eq!(surplus_atomic(&context).await, Ok(0));
     fixture.finish(&mut driver).await;
     assert_eq!((fixture.wallet.lock().rescans, driver.alarms()), (1, vec![]));
+}
+
+#[tokio::test]
+async fn reorged_reward_cannot_be_recorded_as_a_surplus() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = fixture.chain.lock().mine_for_pool(AMOUNT);
+    fixture.record(hash, height, &miner(1));
+    let queries = fixture.driver().queries();
+    assert_eq!(queries.reconciliation().await.unwrap().differences, []);
+    reorganize(&fixture, 1);
+    let stated = Statements { surplus_atomic: AMOUNT, ..Statements::default() };
+    for cause in ["rescanning", "surplus is only"] {
+        let rejection = fixture.repair(&queries, &stated).await.unwrap_err();
+        assert!(rejection.contains(cause), "{rejection}");
+    }
 }
 
 /// Guarantee P4: a deposit of the reward would count it twice once the block is settled.
