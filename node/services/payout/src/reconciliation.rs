@@ -20,6 +20,7 @@ use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::settler::await_settlement;
 use crate::wait_reason::WaitReason;
+use crate::wallet_trust::require_exact_balance;
 
 pub use payees::{Statements, UncertainTransfer};
 
@@ -63,6 +64,10 @@ pub(crate) async fn reconcile(
     ctx: &Context,
     statements: &Statements,
 ) -> Result<Reconciliation, WaitReason> {
+    if statements.surplus_atomic > 0 {
+        // A stale balance must not be recorded as a deposit.
+        require_exact_balance(ctx).await;
+    }
     let snapshot = LedgerSnapshot::current(ctx).await?;
     let wallet = ctx.chain.wallet.as_ref().ok_or(WaitReason::NoWallet)?;
     // An unsuitable wallet would otherwise fail on its balance, with an error that hides the cause.
@@ -77,10 +82,6 @@ pub(crate) async fn reconcile(
         let NonceRange { first, chain, .. } = NonceRange::read(ctx, &snapshot, account).await?;
         (report.ledger_nonce, report.stable_nonce, report.top_nonce) =
             (first, chain.stable, chain.top);
-    }
-    if statements.surplus_atomic > 0 {
-        // A stale balance must not be recorded as a deposit.
-        ctx.chain.rescans.hurry(ctx.config.wallet_timeout);
     }
     match report.prepare(ctx, &snapshot, statements).await {
         Ok(()) => {}

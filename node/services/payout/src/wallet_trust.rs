@@ -17,7 +17,7 @@ use raftpool_coin_traits::payout::{
 };
 use raftpool_ledger::view::{Block, BlockStatus, LedgerView, PayoutStatus};
 use raftpool_ledger::{Rule, StateError};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use crate::context::Context;
 use crate::wait_reason::WaitReason;
@@ -32,6 +32,7 @@ const RESCAN_RETRY: Duration = Duration::from_secs(300);
 const LOST_GAPS: u32 = 3;
 /// Observation intervals between two rescans for lost blocks. The wallet is unusable for one.
 const LOST_RESCAN_GAPS: u32 = 6;
+const RESCAN_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Schedules rescans. A node that loses this state requests another rescan.
 #[derive(Default)]
@@ -229,6 +230,28 @@ async fn check_balance(
     })
 }
 
+/// Prepares an operator's request that needs the exact balance. Any lost block then causes a rescan,
+/// even an ordinary side block, so this waits for it instead of failing the request.
+pub(crate) async fn require_exact_balance(ctx: &Context) {
+    let deadline = Instant::now() + ctx.config.observation_gap.saturating_mul(2);
+    let check = async || ctx.trusted_wallet(ctx.chain.trusted_tip().await?.topoheight).await;
+    let mut has_rescanned = false;
+    loop {
+        ctx.chain.rescans.hurry(ctx.config.wallet_timeout);
+        if ctx.chain.has_outputs() || Instant::now() >= deadline {
+            return;
+        }
+        match check().await {
+            Err(WaitReason::WalletRescanning) => has_rescanned = true,
+            // The wallet lags until it has finished.
+            Err(_) if has_rescanned => {}
+            // The request reports any other problem.
+            _ => return,
+        }
+        sleep(RESCAN_POLL_INTERVAL).await;
+    }
+}
+
 /// Returns the lost blocks since the newest settled one, whose reward made the wallet refresh its
 /// balance.
 async fn lost_blocks(ctx: &Context) -> Result<Vec<StaleSignal>, WaitReason> {
@@ -254,9 +277,8 @@ async fn lost_blocks(ctx: &Context) -> Result<Vec<StaleSignal>, WaitReason> {
 }
 
 impl Rescans {
-    /// Makes any lost block cause a rescan at once for the next `time`, for an operator's request
-    /// that needs the exact balance.
-    pub(crate) fn hurry(&self, time: Duration) {
+    /// Makes any lost block cause a rescan at once for the next `time`.
+    fn hurry(&self, time: Duration) {
         *self.hurried_until.lock() = Some(Instant::now() + time);
     }
 

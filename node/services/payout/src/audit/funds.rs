@@ -9,6 +9,7 @@ use crate::driver::snapshot::LedgerSnapshot;
 use crate::scanner::unscanned::unrecorded_rewards_atomic;
 use crate::wait_reason::WaitReason;
 use crate::wallet_start;
+use crate::wallet_trust::require_exact_balance;
 
 /// Number of attempts if the wallet's balance changes during the query.
 const ATTEMPTS: usize = 3;
@@ -102,7 +103,7 @@ pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, WaitReason> {
         // that lacks it.
         wallet_start::record_missing(ctx).await?;
     }
-    ctx.chain.rescans.hurry(ctx.config.wallet_timeout);
+    require_exact_balance(ctx).await;
     let snapshot = LedgerSnapshot::current(ctx).await?;
     let tip = ctx.chain.trusted_tip().await?;
     let wallet = ctx.trusted_wallet(tip.topoheight).await?;

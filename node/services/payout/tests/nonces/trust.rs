@@ -155,6 +155,21 @@ async fn reorged_reward_is_not_surplus_and_one_rescan_corrects_it() {
     assert_eq!((fixture.wallet.lock().rescans, driver.alarms()), (1, vec![]));
 }
 
+#[tokio::test(start_paused = true)]
+async fn deposit_waits_for_the_rescan_that_it_causes() {
+    let mut fixture = PayoutFixture::new();
+    fixture.config.observation_gap = Duration::from_secs(10);
+    fixture.chain.lock().deposit(777);
+    fixture.mine_to_stability();
+    let (hash, height) = fixture.chain.lock().mine_for_pool(AMOUNT);
+    fixture.record(hash, height, &miner(1));
+    let queries = fixture.driver().queries();
+    assert_eq!(queries.wallet_surplus_atomic().await, Ok(777));
+    reorganize(&fixture, 1);
+    assert_eq!(queries.wallet_surplus_atomic().await, Ok(777));
+    assert_eq!(fixture.wallet.lock().rescans, 1);
+}
+
 #[tokio::test]
 async fn reorged_reward_cannot_be_recorded_as_a_surplus() {
     let fixture = PayoutFixture::new();
