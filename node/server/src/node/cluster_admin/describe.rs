@@ -60,6 +60,11 @@ pub(super) fn describe(
             node.unreachable_ids = status.unreachable_ids;
             node.term = Some(status.term);
             node.applied_index = Some(status.applied_index);
+            if member.matched_index.is_none() {
+                // A new leader counts its whole log until the member has responded to it.
+                let stored = status.last_log_index.saturating_add(1);
+                node.lag = node.lag.map(|lag| lag.saturating_sub(stored));
+            }
         }
         Err(reason) => node.errors.push(reason),
     }
@@ -129,5 +134,44 @@ fn public_info(public: PublicReport) -> PublicInfo {
         region: non_empty(public.region),
         api_url: non_empty(public.api_url),
         endpoints: public.endpoints.into_iter().filter_map(endpoint).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lag_comes_from_the_member_until_the_leader_knows_it() {
+        // The leader's log ends at index 2,999, and the member says that its own ends at 2,990.
+        for (matched_index, known_lag, lag) in [(None, 3_000, 9), (Some(999), 2_000, 2_000)] {
+            let member = Member {
+                node_id: 2,
+                address: String::new(),
+                is_voter: true,
+                is_mining_only: false,
+                is_leader: false,
+                matched_index,
+                lag: Some(known_lag),
+                since_contact_ms: None,
+                is_stalled: false,
+            };
+            let status = NodeStatus {
+                role: "follower".into(),
+                term: 1,
+                leader_id: None,
+                last_log_index: 2_990,
+                applied_index: 2_990,
+                command_format: 1,
+                command_version: 1,
+                finalized_version: 1,
+                checkpoints: Vec::new(),
+                unreachable_ids: Vec::new(),
+            };
+            assert_eq!(
+                describe(member, Ok(status), Ok(NodeReport::default()), None).lag,
+                Some(lag)
+            );
+        }
     }
 }
