@@ -1,5 +1,4 @@
-//! The operator, who runs the manual's commands once, and repeats one only after a fault made it
-//! fail.
+//! The operator, who runs the manual's commands, and repeats one only after it has failed.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -13,6 +12,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use serde_json::Value;
+use tokio::time::sleep;
 
 use super::alerts::{Cause, CauseId, await_recovery, findings};
 use super::configuration::{FEE_BPS, THRESHOLD_ATOMIC};
@@ -27,6 +27,7 @@ const FIRST_RESERVE_ATOMIC: u64 = 10_000 * XEL;
 const WITHDRAWAL_ATOMIC: u64 = THRESHOLD_ATOMIC;
 /// The time that the pool may need to find and settle a block with a fee.
 const FEES_DEADLINE: Duration = Duration::from_secs(240);
+const RETRY_DELAY: Duration = Duration::from_secs(30);
 
 /// What the operator has done with the pool's funds and fees.
 pub struct Records {
@@ -87,7 +88,12 @@ impl<'a> Operator<'a> {
     pub async fn perform(&mut self, operation: Operation) -> Result<()> {
         let node_id = *VOTERS.choose(&mut self.random).context("no voter")?;
         let mut task = self.prepare(operation, node_id).await?;
-        task.advance(self.stage).await?;
+        if let Err(error) = task.advance(self.stage).await {
+            self.stage.journal.violation(format!("{error:#}"));
+            // An unfinished operation would make the verdict on the funds fail too.
+            sleep(RETRY_DELAY).await;
+            task.resume(self.stage).await?;
+        }
         task.close(self.stage).await
     }
 
@@ -169,7 +175,7 @@ impl<'a> Operator<'a> {
         wait::until("the pool has earned fees", FEES_DEADLINE, || async {
             let pool = first.process.api("/api/v1/pool").await?;
             let fees_atomic = amount(&pool["accounts"], "pool_fees")?;
-            tokio::time::sleep(Duration::from_millis(500)).await;
+            sleep(Duration::from_millis(500)).await;
             Ok((fees_atomic >= u128::from(WITHDRAWAL_ATOMIC)).then_some(()))
         })
         .await?;

@@ -64,7 +64,7 @@ pub async fn sample(stage: Arc<Stage>) -> Result<()> {
                 let mut processes = lock(&stage.resources.0);
                 let samples = processes.entry((member.id, process_id)).or_default();
                 samples.push(sample);
-                if member.id == SURVIVOR && samples.len() % SAMPLES_PER_NOTE == 0 {
+                if member.id == SURVIVOR && samples.len().is_multiple_of(SAMPLES_PER_NOTE) {
                     let figures = sample.iter().zip(GROWTH_MAX);
                     let figures = figures.map(|(value, (unit, _))| format!("{value} {unit}"));
                     let figures = Vec::from_iter(figures).join(", ");
