@@ -154,7 +154,8 @@ impl Incident {
         let names: &[&str] = match self.fault {
             Fault::Kill | Fault::Pause | Fault::Damage => &["NodeDown"],
             Fault::Partition => &["NodeDown", "links", "cut_off"],
-            Fault::FullDisk => &["disk_full", "NodeDown"],
+            // A flush may free a preallocated file right after the disk has filled.
+            Fault::FullDisk => &["disk_full", "disk_low", "NodeDown"],
             Fault::DeadWallet => return Ok(()),
         };
         wait::until_true("an alert reports the fault", || async {
