@@ -1,8 +1,8 @@
 //! Runs a real Prometheus server that scrapes the test's nodes and evaluates the alert rules in
 //! `ops/prometheus`.
 //!
-//! [`Prometheus::start`] uses the committed rules with shortened durations: `for` clauses become one second, rates
-//! use `WINDOW`, and age thresholds become five seconds.
+//! [`Prometheus::start`] uses the committed rules with shortened durations: `for` clauses become
+//! one second, rates use `WINDOW`, and age thresholds become five seconds.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -220,7 +220,7 @@ pub async fn watch_prometheus(stage: Arc<Stage>) -> Result<()> {
 #[derive(Default)]
 struct Unexplained {
     since: BTreeMap<Sighting, Instant>,
-    /// By name and node, so that each is one violation, whoever reports it and for how long.
+    /// Keyed by name and node, so that repeated reports of an alert count as one violation.
     reported: BTreeSet<(String, Option<u64>)>,
 }
 
