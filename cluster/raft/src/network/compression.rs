@@ -16,11 +16,13 @@ use zstd::stream::raw::{CParameter, DParameter, Decoder, Encoder, InBuffer, Oper
 
 use super::Connection;
 
-/// The ALPN protocol. Another window size needs another name.
+/// The ALPN protocol. A larger window needs another name.
 pub(crate) const COMPRESSED_PROTOCOL: &[u8] = b"raftpool-h2-zstd";
 /// 4 MiB hold about 25,000 shares. A peer cannot make this node allocate a larger window.
 const WINDOW_LOG: u32 = 22;
-const LEVEL: i32 = 3;
+const REQUESTS: Encoding = Encoding { level: 3, window_log: WINDOW_LOG };
+/// Responses carry no shares, and would only fill the memory of a large window at both ends.
+const RESPONSES: Encoding = Encoding { level: 1, window_log: 16 };
 const BUFFER_BYTES: usize = 16 << 10;
 
 /// Returns a configuration that also offers compression.
@@ -33,9 +35,17 @@ pub(super) fn offer(config: &ClientConfig) -> Arc<ClientConfig> {
 /// Compresses the connection if its handshake has agreed on that.
 pub(super) fn as_negotiated(stream: TlsStream<impl Connection>) -> io::Result<Box<dyn Connection>> {
     if stream.get_ref().1.alpn_protocol() == Some(COMPRESSED_PROTOCOL) {
-        return Ok(Box::new(Compressed::new(stream)?));
+        let encoding = if matches!(stream, TlsStream::Client(_)) { REQUESTS } else { RESPONSES };
+        return Ok(Box::new(Compressed::new(stream, encoding)?));
     }
     Ok(Box::new(stream))
+}
+
+/// How one direction is compressed. The decoder reads the size of the window from the stream.
+#[derive(Clone, Copy)]
+struct Encoding {
+    level: i32,
+    window_log: u32,
 }
 
 struct Compressed<S> {
@@ -50,11 +60,11 @@ struct Compressed<S> {
 }
 
 impl<S: Connection> Compressed<S> {
-    fn new(stream: S) -> io::Result<Self> {
+    fn new(stream: S, encoding: Encoding) -> io::Result<Self> {
         let mut decoder = Decoder::new()?;
         decoder.set_parameter(DParameter::WindowLogMax(WINDOW_LOG))?;
-        let mut encoder = Encoder::new(LEVEL)?;
-        encoder.set_parameter(CParameter::WindowLog(WINDOW_LOG))?;
+        let mut encoder = Encoder::new(encoding.level)?;
+        encoder.set_parameter(CParameter::WindowLog(encoding.window_log))?;
         Ok(Self {
             stream: BufReader::with_capacity(BUFFER_BYTES, stream),
             decoder,
@@ -150,10 +160,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn flushed_bytes_arrive_whatever_the_sizes_of_writes_reads_and_the_socket() {
         let mut random = StdRng::seed_from_u64(raftpool_testkit::seed(1));
-        for socket_bytes in [61, 4_096, 1 << 20] {
+        for (socket_bytes, encoding) in [(61, REQUESTS), (4_096, RESPONSES), (1 << 20, REQUESTS)] {
             let (near, far) = duplex(socket_bytes);
-            let mut near = Compressed::new(near).unwrap();
-            let mut far = Compressed::new(far).unwrap();
+            let mut near = Compressed::new(near, encoding).unwrap();
+            let mut far = Compressed::new(far, REQUESTS).unwrap();
             for _ in 0..200 {
                 let length = (1 << random.random_range(0..19)) + random.random_range(0..2);
                 let mut sent = vec![random.random::<u8>(); length];
@@ -194,7 +204,7 @@ mod tests {
         ] {
             let (mut near, far) = duplex(100);
             near.write_all(&bytes).await.unwrap();
-            assert_eq!(Compressed::new(far).unwrap().read_u8().await.ok(), expected);
+            assert_eq!(Compressed::new(far, RESPONSES).unwrap().read_u8().await.ok(), expected);
         }
     }
 }
