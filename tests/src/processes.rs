@@ -225,6 +225,13 @@ pub fn production_executable() -> Result<PathBuf> {
     Ok(path)
 }
 
+/// Returns a process's memory without mapped files, which the kernel loads and evicts as it sees fit.
+pub fn anonymous_kib(process_id: u32) -> Result<u64> {
+    let status = std::fs::read_to_string(format!("/proc/{process_id}/status"))?;
+    let value = status.lines().find_map(|line| line.strip_prefix("RssAnon:"));
+    Ok(value.context("the process has exited")?.trim_end_matches("kB").trim().parse()?)
+}
+
 pub(crate) fn strings(arguments: &[&str]) -> Vec<String> {
     arguments.iter().map(|argument| (*argument).to_owned()).collect()
 }

@@ -1,10 +1,12 @@
 //! Tests that need several crates or real processes.
 
-#![forbid(unsafe_code)]
+#![deny(unsafe_code)]
 
 mod accounts;
 mod acme;
 mod alerts;
+#[cfg(target_env = "gnu")]
+mod allocator;
 mod architecture;
 mod archive;
 mod availability;

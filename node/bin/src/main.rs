@@ -2,6 +2,8 @@
 
 #![deny(unsafe_code)]
 
+#[cfg(target_env = "gnu")]
+mod allocator;
 #[cfg(all(target_arch = "x86_64", target_feature = "sse4.2"))]
 mod cpu;
 
@@ -10,5 +12,7 @@ use std::process::ExitCode;
 use raftpool_server::node::TestHooks;
 
 fn main() -> ExitCode {
+    #[cfg(target_env = "gnu")]
+    allocator::configure();
     raftpool_cli::command::main(raftpool_bin::embedded(), TestHooks::none)
 }

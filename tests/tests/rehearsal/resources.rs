@@ -4,7 +4,7 @@
 //! last third of a process's life is therefore compared with that of its middle third.
 
 use std::collections::BTreeMap;
-use std::fs::{read_dir, read_to_string};
+use std::fs::read_dir;
 use std::os::unix::fs::MetadataExt;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -12,6 +12,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use raftpool_tests::cluster::Member;
 use raftpool_tests::files::files_under;
+use raftpool_tests::processes::anonymous_kib;
 
 use super::journal::{Journal, lock};
 use super::stage::{SURVIVOR, Stage};
@@ -86,11 +87,4 @@ async fn measure(member: &Member) -> Result<(u32, Sample)> {
     }
     let (memory_kib, data_bytes) = (anonymous_kib(process_id)?, lengths.values().sum::<u64>());
     Ok((process_id, [memory_kib >> 10, count("fd")?, count("task")?, data_bytes >> 10]))
-}
-
-/// Omits mapped files, which the kernel loads and evicts as it sees fit.
-fn anonymous_kib(process_id: u32) -> Result<u64> {
-    let status = read_to_string(format!("/proc/{process_id}/status"))?;
-    let value = status.lines().find_map(|line| line.strip_prefix("RssAnon:"));
-    Ok(value.context("the process has exited")?.trim_end_matches("kB").trim().parse()?)
 }
