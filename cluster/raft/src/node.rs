@@ -212,6 +212,7 @@ impl RaftNode {
         let mut monitors = monitor::spawn(&config, &raft, &store, leadership.0);
         if let Some(peer_setup) = peer_setup {
             monitors.push(tokio::spawn(peer_setup.certificates.clone().watch_files()));
+            monitors.push(tokio::spawn(peer_setup.channels.clone().follow_certificates()));
             let watcher = divergence::DivergenceWatcher {
                 node_id: config.identity.node_id,
                 interval: config.digest_interval,

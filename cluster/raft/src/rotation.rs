@@ -1,9 +1,12 @@
 //! Replaces the cluster's CA while the cluster runs.
 //!
-//! One voter creates a CA and takes every member through three steps: trust the new CA too, present
-//! a certificate from it, and trust only it. All members finish a step before any begins the next,
-//! so they trust each other at every moment, and a rotation may stop anywhere. The next one starts
-//! over with another CA, and retires all earlier ones.
+//! One voter creates a CA and takes every member through four steps: trust the new CA too, present
+//! a certificate from it, reconnect, and trust only it. All members finish a step before any begins
+//! the next, so they trust each other at every moment, and a rotation may stop anywhere. The next one
+//! starts over with another CA, and retires all earlier ones.
+//!
+//! The last step closes every connection that was opened with an old certificate. Without the third,
+//! it would interrupt heartbeats and other calls.
 //!
 //! A member takes the first step only if the coordinator proves that it has the key of a CA that the
 //! member trusts, or if operators have given their [`consent`]. The new key is stored in the second
@@ -120,6 +123,10 @@ impl RaftNode {
                 tracing::warn!(by_node = coordinator, reason, "CA rotation rejected");
             })?;
         }
+        if let (Some(Step::Reconnect(_)), Some(channels)) = (&request.step, &self.channels) {
+            // A broken link between two members must not stop the rotation.
+            let _ = tokio::time::timeout(STEP_TIMEOUT / 2, channels.reconnect(|_| true)).await;
+        }
         let taken = tokio::task::spawn_blocking(move || self.take_step(coordinator, request)).await;
         taken.map_err(|error| error.to_string())?.map_err(|error| chain(&*error))
     }
@@ -184,6 +191,9 @@ impl RaftNode {
                 Trust::store_key(data_directory, authority_key)?;
                 certificates.save_renewed(&certificate, &key)?;
             }
+            Step::Reconnect(_) => {
+                followed?;
+            }
             Step::Retire(_) => {
                 Trust::store_only(data_directory, &followed?.authority)?;
                 *pending = None;
@@ -222,7 +232,7 @@ impl RaftNode {
 }
 
 impl Rotation {
-    const STEPS: usize = 3;
+    const STEPS: usize = 4;
 
     pub(crate) async fn new(
         node: Arc<RaftNode>,
@@ -320,6 +330,10 @@ impl Rotation {
                 if self.receives_key(node_id, proof) {
                     self.authority.key_pem().clone_into(&mut request.key);
                 }
+                self.call(node_id, request).await?;
+            }
+            2 => {
+                request.step = Some(Step::Reconnect(true));
                 self.call(node_id, request).await?;
             }
             _ => {

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use raftpool_ledger::Cluster;
+use raftpool_ledger::{COMMAND_VERSION, Cluster};
 use raftpool_raft::RaftNodeConfig;
+use raftpool_testkit::TestClock;
 use tokio::time::{Instant, sleep};
 
-use crate::common::cluster::{Nodes, default_timing, propose_with_retry, wait_credited};
+use crate::common::cluster::{Nodes, default_timing, now_ms, propose_with_retry, wait_credited};
 use crate::common::log::Log;
 use crate::common::network::Network;
 use crate::common::{assert_one_credited, batch, credit};
@@ -111,6 +112,45 @@ async fn transfer_to_a_restarted_node_takes_one_election() {
         leader.transfer(target).await.unwrap();
         assert_eq!((nodes.leader().await, leader.leadership().term), (target, term + 1));
         sleep(SETTLING).await;
+    }
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn new_certificates_and_rotations_delay_no_heartbeat() {
+    let with_clock = |config: &mut RaftNodeConfig| {
+        default_timing(config);
+        config.clock = Some(TestClock::at(now_ms()));
+    };
+    let (mut nodes, network) = form(ROUND_TRIP, with_clock).await;
+    network.delay_connections(Duration::from_millis(350));
+    let leader = nodes.get(nodes.leader().await);
+    leader.finalize(COMMAND_VERSION, "test", "for rotations").await.unwrap();
+    let replace_certificates = async {
+        for id in 1..=3 {
+            nodes.authority.issue(&nodes.certificates(id), id, &[], now_ms()).unwrap();
+            nodes.authority.share_key(&nodes.certificates(id)).unwrap();
+            sleep(SETTLING).await;
+            assert_eq!(nodes.get(id).status().peer.unwrap().certificate_generation, 2);
+        }
+        for id in 1..=3 {
+            nodes.get(id).prepare_rotation(None).await.unwrap().run().await.unwrap();
+            sleep(SETTLING).await;
+        }
+    };
+    let watch_heartbeats = async {
+        loop {
+            sleep(ROUND_TRIP / 2).await;
+            assert!(leader.leadership().is_leader());
+            for member in leader.members().await.iter().filter(|member| !member.is_leader) {
+                let silence = Duration::from_millis(member.since_contact_ms.unwrap());
+                assert!(silence <= 3 * ROUND_TRIP, "node {}: {silence:?}", member.node_id);
+            }
+        }
+    };
+    tokio::select! {
+        () = replace_certificates => {}
+        () = watch_heartbeats => {}
     }
     nodes.stop_all().await;
 }

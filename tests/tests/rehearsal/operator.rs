@@ -120,8 +120,6 @@ impl<'a> Operator<'a> {
                 vec![Command::new("node drain", options), Command::new("node undrain", "")]
             }
             Operation::RotateCa => {
-                // Each member's last step closes its connections, which can cause an election.
-                VOTERS.iter().for_each(|_| stage.alerts.depose_leader());
                 causes.push(stage.alerts.begin(Cause::rotation()));
                 vec![Command::new("cluster ca rotate", "")]
             }

@@ -17,7 +17,7 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::error::CertificateError;
 use super::name::{PeerCertificate, PeerName, extra_names, lineage_from_ms, valid_from_ms};
-use super::pinned::enrollment_server_config;
+use super::pinned::{self, enrollment_server_config};
 use super::proof::AuthorityKey;
 use super::source::{Credentials, Fingerprint, Source};
 use super::tls::tls_configs;
@@ -46,6 +46,8 @@ pub struct CertificateStore {
 pub(crate) struct Material {
     /// Incremented on every reload.
     pub(crate) generation: u64,
+    /// Identifies the node's own certificate, which a reload of the CAs leaves unchanged.
+    pub(crate) node_certificate: [u8; 32],
     pub(crate) server: Arc<ServerConfig>,
     /// For joining hosts, which have no certificate yet.
     pub(crate) enrollment: Arc<ServerConfig>,
@@ -164,19 +166,27 @@ impl CertificateStore {
         Some(PeerCertificate::from_chain(Some(&chain))?.from_ms)
     }
 
+    /// Waits until `generation` has been replaced, and returns the current certificates.
+    pub(crate) async fn next_after(&self, generation: u64) -> Arc<Material> {
+        loop {
+            let reloaded = self.reloaded.notified();
+            let current = self.current();
+            if current.generation != generation {
+                return current;
+            }
+            reloaded.await;
+        }
+    }
+
     /// Waits until a peer's `chain`, which `generation` has accepted, is no longer trusted.
     pub(crate) async fn until_distrusted(
         self: Arc<Self>,
         chain: Vec<CertificateDer<'static>>,
         generation: u64,
     ) {
-        loop {
-            let reloaded = self.reloaded.notified();
-            let current = self.current();
-            if current.generation != generation && current.trust.issuer_of(&chain).is_none() {
-                return;
-            }
-            reloaded.await;
+        let mut current = self.next_after(generation).await;
+        while current.trust.issuer_of(&chain).is_some() {
+            current = self.next_after(current.generation).await;
         }
     }
 
@@ -323,6 +333,7 @@ impl Material {
         let enrollment = enrollment.map_err(|error| mismatch(error.into()))?;
         Ok(Self {
             generation,
+            node_certificate: pinned::fingerprint(&chain[0]),
             server: Arc::new(server),
             enrollment: Arc::new(enrollment),
             client: Arc::new(client),

@@ -1,10 +1,11 @@
 //! Maintains one gRPC channel per peer and purpose, and makes calls with deadlines over them.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -37,7 +38,7 @@ const IDLE_MAX: Duration = Duration::from_millis(500);
 
 /// The kind of traffic on a channel. Each kind has its own channel, so that large messages do not
 /// delay small ones.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Purpose {
     /// Log entries.
     Replication,
@@ -113,7 +114,9 @@ pub(crate) struct Channels {
     certificates: Arc<CertificateStore>,
     registry: Arc<MemberRegistry>,
     dialer: Arc<Dialer>,
-    entries: Mutex<HashMap<(u64, Purpose), Entry>>,
+    entries: Mutex<BTreeMap<(u64, Purpose), Entry>>,
+    /// Keeps a slow reconnection from replacing the channels of a later one.
+    reconnecting: tokio::sync::Mutex<()>,
     /// Whether each member responded to its latest ping.
     pings: watch::Sender<BTreeMap<u64, bool>>,
 }
@@ -123,12 +126,27 @@ type BoxError = Box<dyn std::error::Error + Send + Sync>;
 struct Entry {
     channel: Channel,
     address: String,
-    /// The certificate generation with which the channel was created.
-    generation: u64,
+    /// The fingerprint of this node's certificate when the channel was created.
+    certificate: [u8; 32],
     /// When the channel was created or last received a response.
     last_active_at: Instant,
     /// Whether the channel has ever received a response. Until then, it may still be connecting.
     has_responded: bool,
+}
+
+impl Entry {
+    fn link(&self, target: u64, purpose: Purpose) -> Link {
+        let client = PeerClient::new(self.channel.clone())
+            .max_decoding_message_size(MESSAGE_BYTES_MAX)
+            .max_encoding_message_size(MESSAGE_BYTES_MAX);
+        Link {
+            client,
+            target,
+            purpose,
+            address: self.address.clone(),
+            certificate: self.certificate,
+        }
+    }
 }
 
 /// A handle to a channel, for one call.
@@ -137,7 +155,7 @@ pub(crate) struct Link {
     target: u64,
     purpose: Purpose,
     address: String,
-    generation: u64,
+    certificate: [u8; 32],
 }
 
 impl Channels {
@@ -155,6 +173,7 @@ impl Channels {
             registry,
             dialer: Arc::new(dialer),
             entries: Mutex::default(),
+            reconnecting: tokio::sync::Mutex::default(),
             pings: watch::Sender::default(),
         }
     }
@@ -243,21 +262,54 @@ impl Channels {
         purpose: Purpose,
         until: Instant,
     ) -> Result<Link, PeerRpcError> {
-        let generation = self.certificates.generation();
-        let link = |channel| Link {
-            client: PeerClient::new(channel)
-                .max_decoding_message_size(MESSAGE_BYTES_MAX)
-                .max_encoding_message_size(MESSAGE_BYTES_MAX),
-            target,
-            purpose,
-            address: address.to_owned(),
-            generation,
-        };
         if let Some(entry) = self.entries.lock().get(&(target, purpose))
-            && (entry.address.as_str(), entry.generation) == (address, generation)
+            && entry.address == address
+            && (purpose == Purpose::Control || entry.certificate == self.own_certificate())
         {
-            return Ok(link(entry.channel.clone()));
+            return Ok(entry.link(target, purpose));
         }
+        self.open((target, address), purpose, purpose.connects_first().then_some(until)).await
+    }
+
+    /// Reconnects the control channels whenever this node's certificate changes.
+    ///
+    /// Other channels are replaced on their next use, but a heartbeat that waited for the handshakes
+    /// could cost the leader its lease.
+    pub(crate) async fn follow_certificates(self: Arc<Self>) {
+        let mut known = self.certificates.current();
+        loop {
+            known = self.certificates.next_after(known.generation).await;
+            let is_outdated = |link: &Link| link.certificate != known.node_certificate;
+            self.reconnect(|link| link.purpose == Purpose::Control && is_outdated(link)).await;
+        }
+    }
+
+    /// Replaces the selected channels with ones that use both ends' current certificates. Each stays
+    /// in use until its replacement has connected.
+    pub(crate) async fn reconnect(&self, is_selected: impl Fn(&Link) -> bool) {
+        let _reconnecting = self.reconnecting.lock().await;
+        let mut links = Vec::new();
+        for (&(target, purpose), entry) in self.entries.lock().iter() {
+            links.push(entry.link(target, purpose));
+        }
+        links.retain(is_selected);
+        let until = Instant::now() + self.connect_timeout();
+        join_all(links.into_iter().map(|link| async move {
+            if self.open((link.target, &link.address), link.purpose, Some(until)).await.is_err() {
+                self.discard(&link, Duration::ZERO);
+            }
+        }))
+        .await;
+    }
+
+    /// Creates a channel in place of any earlier one. Without `connect_by`, it connects lazily.
+    async fn open(
+        &self,
+        (target, address): (u64, &str),
+        purpose: Purpose,
+        connect_by: Option<Instant>,
+    ) -> Result<Link, PeerRpcError> {
+        let certificate = self.own_certificate();
         let not_sent = |reason: String| {
             PeerRpcError::NotSent(format!(
                 "{} is unreachable: {reason}",
@@ -272,7 +324,7 @@ impl Channels {
         let endpoint = endpoint.connect_timeout(self.connect_timeout());
         let server = ServerName::try_from(name).map_err(|error| not_sent(error.to_string()))?;
         let connector = self.connector((target, address), server, purpose);
-        let channel = if purpose.connects_first() {
+        let channel = if let Some(until) = connect_by {
             let connected = endpoint.connect_with_connector(connector);
             match tokio::time::timeout_at(until, connected).await {
                 Ok(connected) => connected.map_err(|error| not_sent(chain(&error)))?,
@@ -281,19 +333,19 @@ impl Channels {
         } else {
             endpoint.connect_with_connector_lazy(connector)
         };
-        // Do not cache the channel: later calls address the node by its ID.
-        if target == ANY_NODE {
-            return Ok(link(channel));
-        }
         let entry = Entry {
-            channel: channel.clone(),
+            channel,
             address: address.to_owned(),
-            generation,
+            certificate,
             last_active_at: Instant::now(),
             has_responded: false,
         };
-        self.entries.lock().insert((target, purpose), entry);
-        Ok(link(channel))
+        let link = entry.link(target, purpose);
+        // Later calls address a seed by its ID.
+        if target != ANY_NODE {
+            self.entries.lock().insert((target, purpose), entry);
+        }
+        Ok(link)
     }
 
     /// Returns whether `address` refuses connections, which means that the host is up but nothing
@@ -303,6 +355,10 @@ impl Channels {
             self.dialer.open(address).await,
             Err(DialError::Connect { source, .. }) if source.kind() == ErrorKind::ConnectionRefused
         )
+    }
+
+    fn own_certificate(&self) -> [u8; 32] {
+        self.certificates.current().node_certificate
     }
 
     /// Returns the name that the target's certificate must have.
@@ -414,7 +470,7 @@ impl Channels {
                 self.connect_timeout()
             };
             entry.address == link.address
-                && entry.generation == link.generation
+                && entry.certificate == link.certificate
                 && entry.last_active_at.elapsed() >= unresponsive
         };
         if entries.get(&key).is_some_and(is_same) {

@@ -21,6 +21,8 @@ type Backlog = mpsc::UnboundedSender<Box<dyn Connection>>;
 
 pub struct Network {
     round_trip: Duration,
+    /// What a new connection takes beyond its round trips.
+    connect_delay: Mutex<Duration>,
     /// The listening nodes by port.
     listeners: Mutex<BTreeMap<u16, (u64, Backlog)>>,
     /// Pairs of nodes between which nothing is delivered.
@@ -34,6 +36,7 @@ impl Network {
     pub fn new(round_trip: Duration) -> Arc<Self> {
         Arc::new(Self {
             round_trip,
+            connect_delay: Mutex::default(),
             listeners: Mutex::default(),
             cut: watch::Sender::default(),
             rejected: Mutex::default(),
@@ -46,6 +49,11 @@ impl Network {
         let host = Arc::new(Host { network: self.clone(), id: config.identity.node_id });
         config.transport = Some(host.clone());
         config.fault = Some(host);
+    }
+
+    /// Makes new connections slow, as a name server or a busy host does.
+    pub fn delay_connections(&self, delay: Duration) {
+        *self.connect_delay.lock().unwrap() = delay;
     }
 
     /// Silently holds all traffic between `node` and each of `others`.
@@ -124,7 +132,8 @@ impl Transport for Host {
                 return Err(io::ErrorKind::ConnectionRefused.into());
             }
             network.wait_open((self.id, target)).await;
-            sleep(network.round_trip).await;
+            let delay = *network.connect_delay.lock().unwrap();
+            sleep(delay + network.round_trip).await;
             let (own, near) = duplex(BUFFER_BYTES);
             let (far, theirs) = duplex(BUFFER_BYTES);
             let accepted = listener().unwrap().1.send(Box::new(theirs));

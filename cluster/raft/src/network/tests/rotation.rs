@@ -159,7 +159,7 @@ async fn consent_replaces_a_lost_key_for_one_rotation_by_one_node() {
 async fn any_holder_can_repeat_a_rotation_wherever_it_stops() {
     let cluster = cluster_with_key_on(&[2, 3]).await;
     // In each step, and while only one holder has the new key or only one member has dropped the old.
-    for (calls, repeater) in [(2, 3), (5, 2), (5, 3), (7, 2), (7, 3)] {
+    for (calls, repeater) in [(2, 3), (5, 2), (5, 3), (8, 3), (10, 2), (10, 3)] {
         rotate_partly(&cluster, 2, calls).await;
         let repeated = rotate(&cluster, repeater, None).await;
         assert_eq!(repeated, Ok(()), "on node {repeater} after {calls} calls");
@@ -210,8 +210,8 @@ async fn old_ca_is_useless_after_a_rotation_even_on_open_connections() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn members_trust_each_other_wherever_a_rotation_stops_or_is_overtaken() {
     let cluster = cluster_with_key_on(&[2, 3]).await;
-    // A rotation of three members takes nine calls.
-    for (calls, overtaking_calls) in [(2, 1), (5, 4), (7, 5), (3, 9)] {
+    // A rotation of three members takes twelve calls.
+    for (calls, overtaking_calls) in [(2, 1), (5, 4), (7, 5), (10, 5), (3, 12)] {
         let context = format!("after {calls} and {overtaking_calls} calls");
         let mut first = rotate_partly(&cluster, 2, calls).await;
         assert_all_connect(&cluster, &context).await;
