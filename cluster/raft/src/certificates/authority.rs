@@ -8,7 +8,7 @@ use std::path::Path;
 use raftpool_base::durable;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyPair, KeyUsagePurpose, PublicKeyData, SubjectPublicKeyInfo,
+    Issuer, KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PublicKeyData, SubjectPublicKeyInfo,
 };
 use time::{Duration, OffsetDateTime};
 
@@ -54,7 +54,7 @@ impl NodeKey {
     ///
     /// Fails if the system provides no randomness.
     pub fn generate() -> Result<Self, CertificateError> {
-        KeyPair::generate().map(Self).map_err(CertificateError::generate("the node key"))
+        generate_key().map(Self).map_err(CertificateError::generate("the node key"))
     }
 
     /// Returns the public key as DER.
@@ -125,7 +125,7 @@ impl CertificateAuthority {
 
     /// Creates a CA in memory.
     pub(crate) fn generate(cluster_id: [u8; 16], now_ms: u64) -> Result<Self, CertificateError> {
-        let key = KeyPair::generate().map_err(CertificateError::generate("the CA key"))?;
+        let key = generate_key().map_err(CertificateError::generate("the CA key"))?;
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
@@ -347,6 +347,12 @@ pub(super) fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), Certif
         .map_err(|step| CertificateError::file(step.action, &step.path)(step.source))
 }
 
+/// rcgen's default is P-384, for which ring has no fast code. Handshakes run on the same threads as
+/// heartbeats, and with that curve a node's reconnections delay them for long enough to cause elections.
+pub(super) fn generate_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)
+}
+
 /// Copies ownership and group read access to `file`. Otherwise, a file written by root would be
 /// unreadable to the node's user.
 fn adopt_owner(file: &File, path: &Path, mode: u32) -> std::io::Result<()> {
@@ -373,6 +379,7 @@ fn adopt_owner(file: &File, path: &Path, mode: u32) -> std::io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::certificates::{Trust, self_signed};
 
     const NOW_MS: u64 = 1_800_000_000_000;
 
@@ -412,6 +419,20 @@ mod tests {
         CertificateAuthority::generate([3; 16], NOW_MS).unwrap().share_key(path).unwrap();
         let mixed = CertificateAuthority::load(path).err().unwrap();
         assert!(mixed.to_string().contains("ca.key: not the key of the CA"), "{mixed}");
+    }
+
+    #[test]
+    fn new_keys_are_p256_and_a_p384_key_is_still_certified() {
+        let directory = tempfile::tempdir().unwrap();
+        let authority = CertificateAuthority::create(directory.path(), [3; 16], NOW_MS).unwrap();
+        let (_, for_miners) = self_signed("pool.example").unwrap();
+        for pem in [authority.key_pem(), &NodeKey::generate().unwrap().pem(), &for_miners] {
+            assert_eq!(KeyPair::from_pem(pem).unwrap().algorithm(), &PKCS_ECDSA_P256_SHA256);
+        }
+        let other = NodeKey(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P384_SHA384).unwrap());
+        let signed = authority.renew(7, &other.public_key(), Vec::new(), NOW_MS).unwrap();
+        let chain = parse_all(directory.path(), signed.as_bytes()).unwrap();
+        assert_eq!(Trust::read(directory.path()).unwrap().issuer_of(&chain), Some(0));
     }
 
     #[test]

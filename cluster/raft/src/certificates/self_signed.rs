@@ -1,6 +1,9 @@
 //! A certificate for clients that do not verify it, such as miners.
 
+use rcgen::CertificateParams;
+
 use super::CertificateError;
+use super::authority::generate_key;
 
 /// Generates a key and a self-signed certificate for `name`. Returns the certificate and the key, as
 /// PEM.
@@ -9,7 +12,8 @@ use super::CertificateError;
 ///
 /// Fails if the name is invalid or the system provides no randomness.
 pub fn self_signed(name: &str) -> Result<(String, String), CertificateError> {
-    let generated = rcgen::generate_simple_self_signed([name.to_owned()]);
-    let generated = generated.map_err(CertificateError::generate("a self-signed certificate"))?;
-    Ok((generated.cert.pem(), generated.signing_key.serialize_pem()))
+    let key = generate_key().map_err(CertificateError::generate("a key"))?;
+    let signed = CertificateParams::new([name.to_owned()]).and_then(|it| it.self_signed(&key));
+    let signed = signed.map_err(CertificateError::generate("a self-signed certificate"))?;
+    Ok((signed.pem(), key.serialize_pem()))
 }
