@@ -49,6 +49,14 @@ impl RaftNode {
         *self.leader_contact.last.lock() = (Some(leader), Instant::now());
     }
 
+    /// Records a leader's contact with its majority, which openraft forgets when the leader steps down.
+    pub(crate) fn record_own_leadership(&self) {
+        if self.is_leader() {
+            let time = Instant::now() - self.time_since_leader_contact();
+            *self.leader_contact.last.lock() = (Some(self.config.identity.node_id), time);
+        }
+    }
+
     /// Returns the time since the last contact with a leader. On the leader, an acknowledgement by
     /// a majority counts as contact, and a sole voter is its own majority.
     pub(crate) fn time_since_leader_contact(&self) -> Duration {

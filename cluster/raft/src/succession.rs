@@ -24,6 +24,7 @@ pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
     let mut ended_term = 0;
     let mut is_broken = false;
     while let Some(node) = node.upgrade() {
+        node.record_own_leadership();
         let pause = node.check_leader(&mut ended_term, is_broken).await;
         let broken = node.leader_contact.broken.clone();
         drop(node);

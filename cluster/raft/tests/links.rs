@@ -56,3 +56,22 @@ async fn sole_voter_with_a_stopped_learner_is_not_cut_off() {
     assert_eq!(nodes.get(1).status().address_problem, None);
     nodes.stop_all().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn leader_that_steps_down_is_not_cut_off() {
+    let network = Network::new(Duration::from_millis(100));
+    let mut nodes = Nodes::form_on(&network, &[1, 2, 3], |_| {}).await;
+    sleep(SETTLING).await;
+    let leader = nodes.get(1);
+    let watch = async {
+        loop {
+            assert_eq!(leader.status().address_problem, None);
+            sleep(Duration::from_millis(10)).await;
+        }
+    };
+    tokio::select! {
+        transferred = leader.transfer(2) => transferred.unwrap(),
+        () = watch => {}
+    }
+    nodes.stop_all().await;
+}
