@@ -254,6 +254,17 @@ tests:
             exp_annotations:
               summary: 'more than three leader elections in 15 minutes'
               runbook: raftpool help LeaderChangesOften
+  # Prometheus extrapolates to the ends of a range, so a count at its limit appears slightly above it.
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_raft_term{instance="node-1:9100"}', values: '1x10 2 3 4' }
+      - { series: 'raftpool_blocks{instance="node-1:9100",status="orphaned"}', values: '1x10 2 3 4' }
+      - { series: 'raftpool_blocks{instance="node-1:9100",status="settled"}', values: '1x13' }
+      - { series: 'raftpool_backup_copy_failures_total{instance="node-1:9100"}', values: '1x10 2 4 6x12' }
+    alert_rule_test:
+      - { alertname: LeaderChangesOften, eval_time: 13m }
+      - { alertname: OrphanRateHigh, eval_time: 13m }
+      - { alertname: BackupNotCopied, eval_time: 24m }
   - interval: 1m
     input_series:
       - { series: 'raftpool_raft_committed_index{instance="node-2:9100"}', values: '5000x10' }

@@ -55,7 +55,7 @@ groups:
           summary: '{{ $labels.instance }} cannot read its ledger'
           runbook: raftpool help LedgerUnreadable
       - alert: LeaderChangesOften
-        expr: 'delta(raftpool_raft_term[15m]) > 3'
+        expr: 'delta(raftpool_raft_term[15m]) > 3.5'
         labels: { severity: ticket }
         annotations:
           summary: 'more than three leader elections in 15 minutes'
@@ -154,7 +154,7 @@ groups:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the pool hashrate is below half of its six-hour average'
           runbook: raftpool help HashrateDrop
       - alert: OrphanRateHigh
-        expr: 'max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])) > 3 and max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])) > 0.1 * (max by (coin) (delta(raftpool_blocks{status="settled"}[1d])) + max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])))'
+        expr: 'max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])) > 3.5 and max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])) > 0.1 * (max by (coin) (delta(raftpool_blocks{status="settled"}[1d])) + max by (coin) (delta(raftpool_blocks{status="orphaned"}[1d])))'
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}more than 10% of blocks were orphaned in the last day'
@@ -214,7 +214,7 @@ groups:
           summary: '{{ $labels.instance }} has no recent ledger backup'
           runbook: raftpool help BackupOld
       - alert: BackupNotCopied
-        expr: 'increase(raftpool_backup_copy_failures_total[30m]) > 5'
+        expr: 'increase(raftpool_backup_copy_failures_total[30m]) > 5.5'
         for: 10m
         labels: { severity: ticket }
         annotations:
