@@ -234,14 +234,13 @@ async fn check_balance(
 /// even an ordinary side block, so this waits for it instead of failing the request.
 pub(crate) async fn require_exact_balance(ctx: &Context) {
     let deadline = Instant::now() + ctx.config.observation_gap.saturating_mul(2);
-    let check = async || ctx.trusted_wallet(ctx.chain.trusted_tip().await?.topoheight).await;
     let mut has_rescanned = false;
     loop {
         ctx.chain.rescans.hurry(ctx.config.wallet_timeout);
         if ctx.chain.has_outputs() || Instant::now() >= deadline {
             return;
         }
-        match check().await {
+        match ctx.wallet_for_balance().await {
             Err(WaitReason::WalletRescanning) => has_rescanned = true,
             // The wallet lags until it has finished.
             Err(_) if has_rescanned => {}

@@ -105,7 +105,6 @@ pub(crate) async fn surplus_atomic(ctx: &Context) -> Result<i128, WaitReason> {
     }
     require_exact_balance(ctx).await;
     let snapshot = LedgerSnapshot::current(ctx).await?;
-    let tip = ctx.chain.trusted_tip().await?;
-    let wallet = ctx.trusted_wallet(tip.topoheight).await?;
+    let wallet = ctx.wallet_for_balance().await?;
     Funds::read(ctx, &snapshot, &wallet, 0, Depth::All).await?.surplus_atomic
 }

@@ -43,6 +43,19 @@ impl Context {
         self.chain.first_wallet(Some(topoheight), Some(self)).await
     }
 
+    /// Like [`Self::trusted_wallet`], for an operator's request for the balance, on any node.
+    ///
+    /// On a chain of nonces, reading it clears the wallet's unsent transactions, which a peer does
+    /// only for the leader. A follower therefore uses its own wallet, even if that failed recently.
+    pub(crate) async fn wallet_for_balance(&self) -> Result<PoolWallet, WaitReason> {
+        let topoheight = self.chain.trusted_tip().await?.topoheight;
+        let may_use_peers = self.chain.has_outputs() || self.cluster.leadership().is_leader();
+        if may_use_peers || self.chain.wallet.is_none() {
+            return self.trusted_wallet(topoheight).await;
+        }
+        self.own_trusted_wallet(topoheight).await
+    }
+
     /// Like [`Self::trusted_wallet`], but never returns a peer's wallet.
     pub(crate) async fn own_trusted_wallet(
         &self,

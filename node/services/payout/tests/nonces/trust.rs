@@ -4,11 +4,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::RecordRestore;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{MemoryCluster, import_balance};
-use raftpool_ledger::{COMMAND_VERSION, Outcome};
+use raftpool_ledger::{COMMAND_VERSION, Cluster, Outcome};
 use raftpool_payout::testing::surplus_atomic;
 use raftpool_payout::{AlarmKind, PayoutService, Reconciliation, Statements};
 
@@ -168,6 +169,25 @@ async fn deposit_waits_for_the_rescan_that_it_causes() {
     reorganize(&fixture, 1);
     assert_eq!(queries.wallet_surplus_atomic().await, Ok(777));
     assert_eq!(fixture.wallet.lock().rescans, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_leader_checks_a_deposit_with_a_peers_wallet() {
+    let mut fixture = PayoutFixture::new();
+    fixture.peer_wallets = vec![Arc::default()];
+    fixture.chain.lock().deposit(777);
+    fixture.mine_to_stability();
+    let queries = fixture.driver().queries();
+    fixture.wallet.lock().is_offline = true;
+    assert_eq!(queries.wallet_surplus_atomic().await, Ok(777));
+
+    let leadership = fixture.ledger.leadership();
+    fixture.ledger.set_leadership(Leadership { leader_id: Some(2), ..leadership });
+    fixture.peer_wallets[0].lock().cached = 1;
+    assert!(queries.wallet_surplus_atomic().await.is_err());
+    fixture.wallet.lock().is_offline = false;
+    assert_eq!(queries.wallet_surplus_atomic().await, Ok(777));
+    assert_eq!(fixture.peer_wallets[0].lock().cached, 1, "a real peer denies clearing its cache");
 }
 
 #[tokio::test]
