@@ -205,7 +205,10 @@ mod tests {
             command_format: 1,
             command_version: 14,
             finalized_version: 13,
+            instance: 6,
             uptime_ms: 5,
+            certificate_from_ms: 3,
+            is_certificate_renewed: true,
             ..Default::default()
         };
         assert_eq!(own_status(4, status.clone()), status);

@@ -314,3 +314,32 @@ impl RaftNode {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use raftpool_testkit::assert_contains;
+
+    use super::*;
+    use crate::network::peer::Member;
+
+    #[test]
+    fn log_is_discarded_only_by_a_member_whose_peers_follow_one_leader() {
+        let voter = |node_id| Member { node_id, is_voter: true, ..Member::default() };
+        let status = |node_id, term, leader_id| StatusResponse {
+            node_id,
+            term,
+            leader_id,
+            last_log_index: 40 + node_id,
+            members: [1, 2, 3].map(voter).into(),
+            ..StatusResponse::default()
+        };
+        let floor = floor_of(3, &[status(2, 7, 1), status(1, 7, 1)]);
+        assert_eq!(floor, Ok(LogId::new(Vote::new(7, 1).leader_id, 41)));
+        for (term, leader_id) in [(8, 1), (6, 1), (7, 0), (7, 3)] {
+            let floor = floor_of(3, &[status(1, 7, 1), status(2, term, leader_id)]);
+            assert_contains(floor.unwrap_err(), "node 2 does not follow the leader");
+        }
+        let floor = floor_of(4, &[1, 2, 3].map(|node_id| status(node_id, 7, 1)));
+        assert_contains(floor.unwrap_err(), "not a member");
+    }
+}

@@ -190,6 +190,21 @@ mod tests {
         assert!(excludes_other_leader(&BTreeSet::from([1, 3, 4]), 2, |_| false), "a learner");
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn only_a_conflict_about_an_acknowledged_entry_stalls_a_follower() {
+        let vote = Vote::new(1, 1);
+        let entry = |index| LogId::new(vote.leader_id, index);
+        let after = |index| Sent { vote, previous: Some(entry(index)), last: Some(entry(index)) };
+        for (index, is_lost) in [(4, true), (5, true), (6, false)] {
+            let replicas = Replicas::default();
+            assert!(replicas.admit(2, after(5), &Ok(Some(entry(5))), true));
+            let conflict = Err(AppendError::Conflict { log_id: entry(index), hint: None });
+            assert_eq!(replicas.admit(2, after(index), &conflict, true), !is_lost, "{index}");
+            assert_eq!(replicas.is_stalled(2, vote), is_lost, "{index}");
+            assert!(!replicas.is_stalled(2, Vote::new(2, 1)), "in another leadership");
+        }
+    }
+
     #[test]
     fn record_of_a_follower_lasts_for_one_leadership() {
         let (mut all, now) = (BTreeMap::new(), Instant::now());

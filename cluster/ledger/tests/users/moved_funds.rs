@@ -396,3 +396,15 @@ fn a_miner_is_notified_of_a_debit_and_of_a_reversed_credit() {
     let expected = vec![("a".to_owned(), 2), ("a".to_owned(), 5)];
     assert_eq!(debits, [vec![], expected]);
 }
+
+#[test]
+fn earnings_need_no_approval_while_moved_funds_exceed_a_lowered_limit() {
+    let mut pool = with_operators(Rule::MovedFunds.version(), two_approvals());
+    by_owner(&mut pool, move_miner_funds(Deposits, Mature, "own", LIMIT));
+    pool.advance(2 * DAY_MS);
+    assert!(is_paid(&mut pool, "own", 9 * COIN));
+    let lowered = Settings { payout_approval_above_atomic: Some(5 * COIN), ..two_approvals() };
+    pool.apply_ok(change_settings(lowered));
+    assert!(is_paid(&mut pool, "b", COIN));
+    assert!(!is_paid(&mut pool, "own", COIN));
+}

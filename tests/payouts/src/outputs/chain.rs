@@ -91,6 +91,11 @@ impl FakeChainState {
         id(self.serial)
     }
 
+    /// Moves a receipt into the newest block, as a reorganization can.
+    pub fn move_receipt(&mut self, input: Input) {
+        self.received_at.insert(input, self.height);
+    }
+
     pub fn undo_receipt(&mut self, input: Input) {
         self.received.retain(|(other, _)| *other != input);
         self.received_at.remove(&input);
@@ -436,8 +441,11 @@ impl Wallet for FakeChain {
             EntryKind::Spend => (state.executed.iter()).any(|(tx, _)| {
                 tx.hash == entry.hash && state.is_seen_spending(tx, self.restore_height)
             }),
-            EntryKind::Reward | EntryKind::Income => {
-                state.height_of(&entry.hash) >= Some(self.restore_height)
+            EntryKind::Reward => state.height_of(&entry.hash) >= Some(self.restore_height),
+            // A real wallet is asked for the transfers at one height.
+            EntryKind::Income => {
+                state.height_of(&entry.hash) == Some(entry.topoheight)
+                    && entry.topoheight >= self.restore_height
             }
         })
     }

@@ -159,6 +159,18 @@ async fn wallet_seeing_only_change_of_payout_is_not_trusted() {
 }
 
 #[tokio::test]
+async fn wallet_stays_trusted_when_its_funding_moves_to_another_block() {
+    let fixture = PayoutFixture::with_miners(0);
+    let funds = fixture.chain().receive(REWARD);
+    fixture.chain().mine(3);
+    let queries = fixture.driver().queries();
+    assert_eq!(queries.wallet_surplus_atomic().await, Ok(REWARD.into()));
+    assert!(fixture.view(|view| view.wallet_history()).funding.is_some());
+    fixture.chain().move_receipt(funds);
+    assert_eq!(queries.wallet_surplus_atomic().await, Ok(REWARD.into()));
+}
+
+#[tokio::test]
 async fn funding_is_corrected_after_reorg_or_older_peer_output() {
     let mut fixture = PayoutFixture::with_miners(0);
     let funded_at = |fixture: &PayoutFixture| {
