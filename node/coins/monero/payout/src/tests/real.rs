@@ -180,7 +180,7 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
     fixture.mine(11).await?;
     let is_executed = async |fixture: &PayoutFixture| {
         let last = fixture.service().status().payouts;
-        Ok(last.is_some_and(|it| it.step.to_string().contains("stable")))
+        Ok(last.is_some_and(|it| it.step.to_string().contains("is confirming")))
     };
     fixture.wait("the leader to see it", is_executed).await?;
     // One call for each tip at which the transaction may have been moving from the mempool to a
