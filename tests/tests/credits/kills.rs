@@ -14,9 +14,8 @@ use raftpool_tests::credits::{Writer, noon_ms};
 use raftpool_tests::processes::PoolOptions;
 use raftpool_tests::scenario::{PoolView, audit_payouts, mine_until_paid};
 use raftpool_tests::wait;
-use serde_json::json;
 
-use super::miners::{STEPS, TestMiners, earned};
+use super::miners::{DEPOSITS_ATOMIC, STEPS, TestMiners, earned};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn credits_are_paid_once_when_leader_crashes_around_every_step() -> Result<()> {
@@ -39,6 +38,8 @@ async fn scenario(pool: &ClusterPool) -> Result<()> {
         let settings = writer.view(|view| view.settings())?.context("settings")?;
         miners.record_work(&writer, settings).await
     };
+    // The audit withholds a bonus that the wallet lacks.
+    pool.network.fund_wallet(DEPOSITS_ATOMIC).await?;
     member.run_in_process(work).await?;
     pool.wait_for_same_ledger().await?;
 
@@ -51,10 +52,8 @@ async fn scenario(pool: &ClusterPool) -> Result<()> {
     restart_until_credited(pool).await?;
 
     let (network, node) = (&pool.network, &member.process);
-    let funds = json!({"count": 10, "miner": network.addresses.pool_address});
-    network.control("produce_blocks", funds).await?;
     pool.wait_for_same_ledger().await?;
-    node.run_cli(&["payout", "resume"], &["--reason=the wallet is filled"])?;
+    node.run_cli(&["payout", "resume"], &["--reason=the run has ended"])?;
     mine_until_paid(PoolView { network, node }).await?;
     ensure!(audit_payouts(PoolView { network, node }).await? > 0);
     pool.wait_for_same_ledger().await?;

@@ -20,6 +20,9 @@ pub const STEPS: [&str; 6] = [
     "bonus_paid",
 ];
 const MINERS: usize = MINERS_PER_STEP + 3;
+const RESERVE_ATOMIC: u64 = 100_000_000_000;
+/// What [`TestMiners::record_work`] records as deposited.
+pub const DEPOSITS_ATOMIC: u64 = RESERVE_ATOMIC + BONUS_POOL_ATOMIC;
 
 /// Miner addresses. Each miner was referred by the previous one, and the first by the last.
 pub struct TestMiners(pub Vec<String>);
@@ -35,7 +38,7 @@ impl TestMiners {
 
     /// Records the day's work, with payouts paused.
     pub async fn record_work(&self, writer: &Writer, settings: Settings) -> Result<()> {
-        writer.enable_incentives(settings, 100_000_000_000).await?;
+        writer.enable_incentives(settings, RESERVE_ATOMIC).await?;
         writer.propose(set_paused(true, "test")).await?;
         let shares = (0..MINERS).map(|miner| pps_share(&self.0[miner], weight(miner)));
         writer.credit_shares(shares.collect()).await?;
