@@ -461,11 +461,13 @@ async fn snapshot_whose_hashes_certify_damage_is_rejected() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn table_of_a_newer_format_is_no_damage_but_a_flipped_version_is() {
-    let killed = killed_after_a_restart().await;
+    let stopped = killed_after_a_restart().await;
+    // A kill can leave tables that a compaction has replaced, and whose damage does not matter.
+    open(stopped.path()).close().await.unwrap();
     for database in ["state/gen-00000001", "raft"] {
         for version in [8, 9].into_iter().chain((0..32).step_by(3).map(|bit| 7 ^ (1_u32 << bit))) {
             let copy = tempfile::tempdir().unwrap();
-            copy_directory(killed.path(), copy.path());
+            copy_directory(stopped.path(), copy.path());
             rewrite(&files_of(&copy.path().join(database), "sst")[0], |bytes| {
                 let footer = bytes.last_chunk_mut::<53>().unwrap();
                 assert_eq!((footer[0], footer[41]), (4, 7), "0.5.0 reads XXH3 and format 7");
