@@ -16,6 +16,7 @@ use crate::error::{StoreError, is_damage, is_io_failure};
 use crate::files::{self, DirectoryLock};
 use crate::header::stored_identity;
 use crate::log::Extent;
+use crate::manifest;
 use crate::options::StoreOptions;
 use crate::replacement;
 use crate::scrub::{scan, verify_checkpoint};
@@ -364,7 +365,7 @@ fn check_continuity(database: &Path) -> Result<(), StoreError> {
         let problem = format!("{} lacks writes before number {first}", database.display());
         return Err(StoreError::damaged("database", problem));
     }
-    Ok(())
+    manifest::check(database)
 }
 
 /// Returns whether a database's creation was completed, and fails if it has data nonetheless.

@@ -66,6 +66,8 @@ mod synced;
 
 mod write_ahead;
 
+mod manifest;
+
 mod scrub;
 
 mod damage;

@@ -15,6 +15,8 @@ const BLOCK_BYTES: usize = 32 << 10;
 const HEADER_BYTES: usize = 7;
 /// The types of a whole record, and of a record's first fragment.
 const RECORD_STARTS: [u8; 2] = [1, 2];
+/// The types of a whole record, and of a record's last fragment.
+const RECORD_ENDS: [u8; 2] = [1, 4];
 /// The type of a file's first fragment if each of its records is a Zstandard frame.
 const SET_COMPRESSION: u8 = 9;
 /// Enough for the first block of a frame, which has up to 128 KiB.
@@ -102,6 +104,15 @@ impl ZeroTails {
 fn resize(path: &Path, length: usize) -> Result<(), StoreError> {
     let file = File::options().write(true).open(path);
     file.and_then(|file| file.set_len(length as u64)).map_err(StoreError::file("resize", path))
+}
+
+/// Returns the records of an uncompressed file before the first one that is incomplete or corrupt.
+pub(crate) fn records(bytes: &[u8]) -> impl Iterator<Item = Vec<u8>> {
+    let mut record = Vec::new();
+    fragments(bytes).filter_map(move |fragment| {
+        record.extend_from_slice(fragment.data);
+        RECORD_ENDS.contains(&fragment.kind).then(|| std::mem::take(&mut record))
+    })
 }
 
 struct Fragment<'a> {

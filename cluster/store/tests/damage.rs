@@ -176,6 +176,37 @@ async fn shortened_manifest_loses_nothing_silently() {
     }
 }
 
+/// No write follows the recovery, so no gap between sequence numbers reveals the loss.
+#[tokio::test(flavor = "multi_thread")]
+async fn manifest_that_ends_within_a_recovery_is_damage() {
+    let [live, killed] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    open(live.path()).close().await.unwrap();
+    let store = open(live.path());
+    store.log().save_vote(&Vote::new(7, 1)).await.unwrap();
+    append_durably(&mut store.log(), (0..WRITTEN).map(sample_entry).collect()).await;
+    apply_samples(&store, 0..WRITTEN).await;
+    copy_directory(live.path(), killed.path());
+    store.close().await.unwrap();
+    open(killed.path()).close().await.unwrap();
+
+    for database in ["raft", "state/gen-00000001"] {
+        let manifest = manifest_of(&killed.path().join(database));
+        let intact = fs::read(&manifest).unwrap();
+        for length in (0..intact.len()).rev().step_by(47) {
+            fs::write(&manifest, &intact[..length]).unwrap();
+            let damage = Damage::find_at_start(&options(killed.path())).unwrap();
+            if damage.is_none() {
+                println!("{database}: {length} of {} bytes", intact.len());
+                let copy = tempfile::tempdir().unwrap();
+                copy_directory(killed.path(), copy.path());
+                assert_complete(copy.path()).await;
+            }
+        }
+        fs::write(manifest, intact).unwrap();
+        assert!(Damage::find_at_start(&options(killed.path())).unwrap().is_none());
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn torn_record_at_the_end_of_a_manifest_is_no_damage() {
     let killed = killed_after_a_restart().await;
