@@ -64,7 +64,7 @@ impl Repairs {
     }
 
     fn set_blocker(&self, blocker: &str) {
-        if self.blocker.lock().replace(blocker.to_owned()).is_none() {
+        if self.blocker.lock().replace(blocker.to_owned()).as_deref() != Some(blocker) {
             tracing::warn!(blocker, "cannot repair this node yet");
         }
     }

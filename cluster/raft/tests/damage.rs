@@ -309,6 +309,32 @@ async fn single_node_rebuilds_its_state_from_an_intact_backup_and_its_log() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn log_names_each_new_obstacle_to_a_repair_once() {
+    let log = Log::default();
+    let _guard = tracing::subscriber::set_default(log.clone());
+    let (mut nodes, network) = form(&[1, 2, 3], |config| {
+        purging(config);
+        config.free_bytes = |directory| directory.join("full").exists().then_some(1 << 20);
+    })
+    .await;
+    credit_up_to(&nodes.get(1), 40).await;
+    nodes.assert_converged().await;
+    lose_state(&mut nodes, 2).await;
+    let full = nodes.directory(2).join("full");
+    fs::write(&full, []).unwrap();
+    network.reject(2, &[1, 3]);
+    let warnings = || log.count("cannot repair this node yet");
+    tokio::join!(nodes.start(2), async {
+        sleep(LONG).await;
+        assert_eq!(warnings(), 1);
+        network.heal();
+        eventually_async("it names the disk", async || warnings() > 1).await;
+        fs::remove_file(&full).unwrap();
+    });
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn node_without_space_says_so_and_sets_nothing_aside() {
     let (mut nodes, _) = form(&[1, 2, 3], |config| {
         scrubbing(config);
