@@ -5,6 +5,7 @@
 
 mod cli;
 mod incentives;
+mod repair;
 
 use std::path::Path;
 use std::sync::Arc;

@@ -420,6 +420,26 @@ async fn node_that_lost_its_log_waits_for_the_only_other_copy() {
     nodes.stop_all().await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn leader_that_lost_its_log_waits_for_a_slow_election() {
+    let (mut nodes, network) = form(&[1, 2, 3], |config| {
+        default_timing(config);
+        config.timing.election_timeout_ms = 3_000;
+    })
+    .await;
+    credit_up_to(&nodes.get(1), 5).await;
+    // The followers cannot see the leader exit, so they wait for its lease.
+    network.cut(1, &[2, 3]);
+    lose_write_ahead_files(&mut nodes, 1).await;
+    tokio::join!(nodes.start(1), async {
+        sleep(3 * LONG).await;
+        network.heal();
+    });
+    nodes.assert_converged().await;
+    assert_credited(&nodes, 5);
+    nodes.stop_all().await;
+}
+
 /// The log of node 1 begins with a membership in which it is the only voter.
 #[tokio::test(start_paused = true)]
 async fn first_node_does_not_elect_itself_halfway_through_its_repair() {

@@ -310,6 +310,17 @@ async fn damage_in_any_block_of_a_table_is_found_if_it_prevents_a_start() {
     }
 }
 
+/// Otherwise the time of every start would grow with the ledger.
+#[tokio::test(flavor = "multi_thread")]
+async fn start_reads_no_table_in_full_without_a_sign_of_damage() {
+    let directory = tempfile::tempdir().unwrap();
+    let (store, table) = store_with_table(directory.path()).await;
+    store.close().await.unwrap();
+    rewrite(&table, |bytes| bytes[20] ^= 1);
+    assert!(Damage::find_at_start(&options(directory.path())).unwrap().is_none());
+    assert!(Damage::find(&options(directory.path())).unwrap().is_some());
+}
+
 fn back_up(store: &Store, root: &Path) -> Result<(), StoreError> {
     let request = BackupRequest {
         directory: root.join("backups"),

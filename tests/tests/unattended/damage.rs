@@ -19,7 +19,7 @@ use super::{alert, run_command, wait_until_alert_clears, wait_until_serving};
 use crate::runbooks::follow_runbook;
 
 /// Submits ten shares, and waits until the miner has `total`.
-async fn mine_up_to(node: &NodeProcess, total: u64) -> Result<()> {
+pub(crate) async fn mine_up_to(node: &NodeProcess, total: u64) -> Result<()> {
     wait_until_serving(node).await?;
     let mut miner = node.connect_miner(MINERS[0], "rig", "x").await?;
     miner.submit_and_wait(10).await?;
@@ -81,7 +81,7 @@ async fn standalone_node_names_a_lost_log_and_the_runbook_keeps_every_share() ->
 }
 
 /// Mines until the second snapshot has purged the log, so that it cannot rebuild the state alone. Returns the total.
-async fn mine_until_purged(node: &NodeProcess) -> Result<u64> {
+pub(crate) async fn mine_until_purged(node: &NodeProcess) -> Result<u64> {
     let mut total = 0;
     while total == 0 || node.metric("raftpool_raft_snapshot_index").await? < 40.0 {
         total += 10;

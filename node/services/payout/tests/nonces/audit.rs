@@ -254,6 +254,32 @@ async fn audit_cost_ignores_age_and_new_blocks_hide_no_loss() {
     assert_eq!(fixture.view(|view| view.accounts()).income_atomic, 70);
 }
 
+#[tokio::test(start_paused = true)]
+async fn audit_of_a_quiet_pool_repeats_at_every_sixth_observation() {
+    let mut fixture = PayoutFixture::new();
+    fixture.config.observation_gap = Duration::from_secs(10);
+    fixture.credit(&miner(1), 1);
+    let mut driver = fixture.driver();
+    driver.run_steps(3).await;
+    let calls = Arc::new(AtomicU32::new(0));
+    let counter = calls.clone();
+    fixture.set_faults(move |_| {
+        counter.fetch_add(1, Relaxed);
+        CallOutcome::Succeeds
+    });
+    driver.step().await;
+    let idle_calls = calls.swap(0, Relaxed);
+    let mut audits = Vec::new();
+    for observation in 1..=12 {
+        tokio::time::advance(fixture.config.observation_gap).await;
+        driver.step().await;
+        if calls.swap(0, Relaxed) > idle_calls {
+            audits.push(observation);
+        }
+    }
+    assert_eq!(audits, [6, 12]);
+}
+
 #[tokio::test]
 async fn loss_of_the_oldest_block_that_a_pruned_daemon_keeps_is_found() {
     let fixture = PayoutFixture::new();
