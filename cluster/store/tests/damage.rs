@@ -283,6 +283,8 @@ async fn damage_to_any_file_outside_the_log_is_repaired_without_a_peer() {
 async fn store_with_table(data: &Path) -> (Store, PathBuf) {
     let store = open(data);
     apply_samples(&store, 0..50).await;
+    // Otherwise RocksDB replaces the table in the background after the first read.
+    store.state().compact().unwrap();
     store.close().await.unwrap();
     let store = open(data);
     let tables = files_of(&data.join("state/gen-00000001"), "sst").into_iter();

@@ -15,6 +15,8 @@ async fn source() -> (Store, TempDir) {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
     apply_samples(&store, 0..100).await;
+    // Otherwise RocksDB replaces the ledger's table, and no later snapshot shares it.
+    store.state().compact().unwrap();
     (store, directory)
 }
 
@@ -41,9 +43,12 @@ async fn transfer_resumes_after_restarts_and_sends_no_byte_twice() {
     // The leader's log has moved on during the transfer.
     apply_samples(&source, 100..101).await;
     let newer = snapshot(&source).await;
-    let tables = files.files().into_iter().filter(|(it, _)| it.extension() == Some("sst".as_ref()));
+    let held = Vec::from_iter(files.files().iter().map(|(file, _)| fs::read(file).unwrap()));
+    let (shared, new): (Vec<_>, Vec<_>) =
+        newer.files().into_iter().partition(|(file, _)| held.contains(&fs::read(file).unwrap()));
+    assert!(shared.iter().any(|(file, _)| file.extension() == Some("sst".as_ref())));
     let (receiver, bytes) = send(&newer, &target, usize::MAX);
-    assert!(bytes as u64 + tables.map(|(_, size)| size).sum::<u64>() <= newer.size_bytes());
+    assert_eq!(bytes as u64, new.iter().map(|(_, size)| size).sum::<u64>());
     let received = Arc::new(receiver.finish().unwrap());
     target.state().install_snapshot(newer.meta(), received).await.unwrap();
     assert_eq!(contents(&target.reader()), contents(&source.reader()));
