@@ -79,10 +79,9 @@ pub struct DaemonSection {
     /// Interval for polling the block template when no event announces a new one.
     #[serde(default = "DaemonSection::default_template_poll_ms")]
     pub template_poll_ms: u64,
-    /// Whether to stop using a daemon that remains without peers, because it may be on a dead
-    /// chain. Enabled by default on mainnet and testnet. On mainnet, or if set to `true`, a daemon
-    /// whose newest block is over 3 minutes old is not used either, unless the whole network has
-    /// stalled. Set it to `false` to allow isolated daemons.
+    /// Whether to stop using a XELIS daemon that remains without peers, or whose newest block is too
+    /// old, because it may be on a dead chain. By default, mainnet checks both, and testnet only the
+    /// peers.
     pub peers_needed: Option<bool>,
     /// How long to keep mining after the newest block while no daemon or peer knows a better one, as
     /// after a hard fork. Defaults to 30 minutes for XELIS and 1 hour for Monero.

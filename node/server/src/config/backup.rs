@@ -30,10 +30,8 @@ pub struct BackupSection {
     /// backups are also retained, and as many daily ones, up to 14.
     #[serde(default = "BackupSection::default_keep")]
     pub keep: u32,
-    /// Command and arguments that copy each new backup off the host, for example to object storage.
-    /// `{path}` is replaced with the backup's directory and `{name}` with its name. The command is
-    /// retried every minute until it succeeds. Arguments are visible to every user of the host, so
-    /// keep credentials in the command's own configuration file.
+    /// Command and arguments that copy each new backup off the host. `{path}` is replaced with the
+    /// backup's directory and `{name}` with its name. Every user of the host can see the arguments.
     #[serde(default)]
     pub copy_command: Vec<String>,
     /// A bucket or directory to which each new backup is copied, storing unchanged files once. Nodes
