@@ -51,8 +51,11 @@ async fn miners_of_every_protocol_are_released_and_rejected_until_the_node_can_c
 #[tokio::test]
 async fn node_whose_batches_fail_releases_its_miners_although_its_commit_check_passes() {
     let pool = Pool::configured(|config| config.limits.no_quorum_wait_ms = 3_000).await;
+    // A monitor can report the node as unavailable until its first check has passed.
+    set_can_commit(&pool.availability, false).await;
     let availability = pool.availability.clone();
     tokio::spawn(async move { availability.monitor(|| ready(Ok(())), || Ok(())).await });
+    pool.availability.until_available().await;
     let mut client = pool.miner(MINER, "x").await;
     pool.cluster.memory.fail_next(1_000, Fault::UnknownLost);
     assert_rejected(&client.share(1).await, 20, "no quorum");
