@@ -49,8 +49,7 @@ impl Context {
     /// only for the leader. A follower therefore uses its own wallet, even if that failed recently.
     pub(crate) async fn wallet_for_balance(&self) -> Result<PoolWallet, WaitReason> {
         let topoheight = self.chain.trusted_tip().await?.topoheight;
-        let may_use_peers = self.chain.has_outputs() || self.cluster.leadership().is_leader();
-        if may_use_peers || self.chain.wallet.is_none() {
+        if self.chain.has_outputs() || self.cluster.leadership().is_leader() {
             return self.trusted_wallet(topoheight).await;
         }
         self.own_trusted_wallet(topoheight).await

@@ -188,6 +188,10 @@ async fn only_the_leader_checks_a_deposit_with_a_peers_wallet() {
     fixture.wallet.lock().is_offline = false;
     assert_eq!(queries.wallet_surplus_atomic().await, Ok(777));
     assert_eq!(fixture.peer_wallets[0].lock().cached, 1, "a real peer denies clearing its cache");
+
+    fixture.has_wallet = false;
+    let surplus = fixture.driver().queries().wallet_surplus_atomic().await;
+    assert_eq!(surplus, Err("this node has no wallet".to_owned()));
 }
 
 #[tokio::test]
