@@ -62,6 +62,7 @@ struct DemoNode {
     /// `None` while the node is down.
     process: Option<Process>,
     addresses: NodeAddresses,
+    started_at: Instant,
     /// When the node's exit was detected.
     died_at: Option<Instant>,
 }
@@ -198,7 +199,12 @@ impl DemoPool {
         let log = self.layout.log(&name);
         let mut process = Process::start(&name, &self.executable, &arguments, &[], &log)?;
         let addresses = process.addresses(&file, START_DEADLINE).await?;
-        Ok(DemoNode { process: Some(process), addresses, died_at: None })
+        Ok(DemoNode {
+            process: Some(process),
+            addresses,
+            started_at: Instant::now(),
+            died_at: None,
+        })
     }
 
     fn client(&self) -> anyhow::Result<AdminClient> {
@@ -370,9 +376,12 @@ impl DemoPool {
         write(&self.layout.processes(), &ids)
     }
 
-    /// Returns a snapshot from the first node that responds.
+    /// Returns a snapshot from the longest-running node that responds.
     pub(super) async fn snapshot(&self) -> anyhow::Result<Option<Snapshot>> {
-        for node in self.nodes.values().filter(|node| node.process.is_some()) {
+        let mut nodes: Vec<_> = self.nodes.values().filter(|node| node.process.is_some()).collect();
+        // A node that has just returned is still catching up, and would show past events again.
+        nodes.sort_by_key(|node| node.started_at);
+        for node in nodes {
             match Snapshot::read(&self.http, node.addresses.api, self.monero.is_some()).await {
                 Ok(snapshot) => return Ok(Some(snapshot)),
                 Err(error) if error.is::<reqwest::Error>() => {}
