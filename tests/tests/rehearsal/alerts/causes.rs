@@ -55,13 +55,10 @@ impl Cause {
             .with(&["links"], Scope::Pool)
     }
 
-    /// When a frozen node continues, its requests to its daemon have timed out, and it may not know
-    /// yet that it has been replaced as the leader.
+    /// When a frozen node continues, its requests to its daemon have timed out.
     pub fn freeze(node_id: u64) -> Self {
         let names = &["no_daemon", "DaemonUnhealthy", "TemplateStale"];
-        Self::absence("pause", node_id)
-            .with(names, Scope::About(node_id))
-            .with(&["not_replicating"], Scope::ReportedBy(node_id))
+        Self::absence("pause", node_id).with(names, Scope::About(node_id))
     }
 
     pub fn full_disk(node_id: u64) -> Self {

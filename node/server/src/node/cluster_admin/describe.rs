@@ -11,6 +11,27 @@ use raftpool_raft::{Member, NodeStatus};
 
 use crate::node::report::CUT_OFF_WIRE_FAULT;
 
+/// Discards the lags and stalls of a survey if the leader that measured them has been replaced.
+///
+/// A leader that returns from a partition or a pause still sees its former followers as stalled.
+pub(super) fn discard_outdated_progress(survey: &mut [(Member, Result<NodeStatus, String>)]) {
+    let Some((leader, Ok(leader_status))) = survey.iter().find(|(member, _)| member.is_leader)
+    else {
+        return;
+    };
+    // A voter that is really stalled may name an earlier leader, but only with an earlier term.
+    let names_successor = |status: &NodeStatus| {
+        status.term >= leader_status.term && status.leader_id.is_some_and(|id| id != leader.node_id)
+    };
+    let voters = survey.iter().filter(|(member, _)| member.is_voter);
+    if voters.filter_map(|(_, status)| status.as_ref().ok()).any(names_successor) {
+        for (member, _) in survey {
+            member.lag = None;
+            member.is_stalled = false;
+        }
+    }
+}
+
 /// Describes a member, using whichever of its status and report are available.
 pub(super) fn describe(
     member: Member,
@@ -141,37 +162,64 @@ fn public_info(public: PublicReport) -> PublicInfo {
 mod tests {
     use super::*;
 
+    fn member(node_id: u64) -> Member {
+        Member {
+            node_id,
+            address: String::new(),
+            is_voter: true,
+            is_mining_only: false,
+            is_leader: false,
+            matched_index: None,
+            lag: None,
+            since_contact_ms: None,
+            is_stalled: false,
+        }
+    }
+
+    fn status(term: u64, leader_id: Option<u64>) -> NodeStatus {
+        NodeStatus {
+            role: "follower".into(),
+            term,
+            leader_id,
+            last_log_index: 2_990,
+            applied_index: 2_990,
+            command_format: 1,
+            command_version: 1,
+            finalized_version: 1,
+            checkpoints: Vec::new(),
+            unreachable_ids: Vec::new(),
+        }
+    }
+
     #[test]
     fn lag_comes_from_the_member_until_the_leader_knows_it() {
         // The leader's log ends at index 2,999, and the member says that its own ends at 2,990.
         for (matched_index, known_lag, lag) in [(None, 3_000, 9), (Some(999), 2_000, 2_000)] {
-            let member = Member {
-                node_id: 2,
-                address: String::new(),
-                is_voter: true,
-                is_mining_only: false,
-                is_leader: false,
-                matched_index,
-                lag: Some(known_lag),
-                since_contact_ms: None,
-                is_stalled: false,
-            };
-            let status = NodeStatus {
-                role: "follower".into(),
-                term: 1,
-                leader_id: None,
-                last_log_index: 2_990,
-                applied_index: 2_990,
-                command_format: 1,
-                command_version: 1,
-                finalized_version: 1,
-                checkpoints: Vec::new(),
-                unreachable_ids: Vec::new(),
-            };
-            assert_eq!(
-                describe(member, Ok(status), Ok(NodeReport::default()), None).lag,
-                Some(lag)
-            );
+            let member = Member { matched_index, lag: Some(known_lag), ..member(2) };
+            let node = describe(member, Ok(status(1, None)), Ok(NodeReport::default()), None);
+            assert_eq!(node.lag, Some(lag));
+        }
+    }
+
+    #[test]
+    fn stall_counts_unless_a_voter_names_the_successor_of_the_leader_that_saw_it() {
+        // Node 1 saw node 2 stalled. Each case has the later statuses of both nodes.
+        let leading = || status(5, Some(1));
+        let cases = [
+            ("the same leader", leading(), status(5, Some(1)), true, true),
+            ("an earlier leader", leading(), status(4, Some(3)), true, true),
+            ("a candidate", leading(), status(6, None), true, true),
+            ("a learner's claim", leading(), status(6, Some(3)), false, true),
+            ("a successor", leading(), status(6, Some(3)), true, false),
+            ("a leader that stepped down", status(6, None), status(6, Some(2)), true, false),
+        ];
+        for (case, first_status, second_status, is_voter, counts) in cases {
+            let first = Member { is_leader: true, ..member(1) };
+            let second = Member { is_voter, is_stalled: true, lag: Some(7), ..member(2) };
+            let mut survey = [(first, Ok(first_status)), (second, Ok(second_status))];
+            discard_outdated_progress(&mut survey);
+            let (second, _) = &survey[1];
+            assert_eq!((second.is_stalled, second.lag), (counts, counts.then_some(7)), "{case}");
         }
     }
 }

@@ -16,7 +16,7 @@ use raftpool_proto::node::NodeReport;
 use raftpool_raft::ChangeError;
 use tokio::time::Instant;
 
-use super::describe::describe;
+use super::describe::{describe, discard_outdated_progress};
 use super::{ClusterAdmin, STATUS_CACHE_TTL, ceil_ms, newest_common_checkpoint};
 use crate::node::coin::NodeCoin;
 use crate::node::live_info::wait_reason;
@@ -55,7 +55,8 @@ impl ClusterAdmin {
     }
 
     async fn survey(&self) -> Statuses {
-        let survey = self.raft.member_statuses().await;
+        let mut survey = self.raft.member_statuses().await;
+        discard_outdated_progress(&mut survey);
         let status = self.raft.status();
         let requests = survey.iter().map(|(member, _)| self.report_of(member));
         let reports = join_all(requests).await;
