@@ -34,14 +34,16 @@ pub enum Release {
     Third,
     /// 0.4.0, the fourth commit in `tests/earlier-releases`.
     Fourth,
-    /// 0.5.0, the commit in `tests/previous-release`.
+    /// 0.5.0, the fifth commit in `tests/earlier-releases`.
+    Fifth,
+    /// 0.6.0, the commit in `tests/previous-release`.
     Previous,
 }
 
 impl Release {
     /// Every release, oldest first.
-    pub const ALL: [Self; 5] =
-        [Self::First, Self::Second, Self::Third, Self::Fourth, Self::Previous];
+    pub const ALL: [Self; 6] =
+        [Self::First, Self::Second, Self::Third, Self::Fourth, Self::Fifth, Self::Previous];
 
     /// Returns the version as it appears in the changelog.
     pub fn version(self) -> &'static str {
@@ -50,7 +52,8 @@ impl Release {
             Self::Second => "0.2.0",
             Self::Third => "0.3.0",
             Self::Fourth => "0.4.0",
-            Self::Previous => "0.5.0",
+            Self::Fifth => "0.5.0",
+            Self::Previous => "0.6.0",
         }
     }
 
@@ -61,7 +64,8 @@ impl Release {
             Self::Second => 3,
             Self::Third => 11,
             Self::Fourth => 12,
-            Self::Previous => 13,
+            Self::Fifth => 13,
+            Self::Previous => 14,
         }
     }
 

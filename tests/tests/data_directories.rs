@@ -46,7 +46,7 @@ enum Contents {
 }
 
 /// The previous release must be last.
-const RECORDED: [Recording; 5] = [
+const RECORDED: [Recording; 6] = [
     Recording {
         name: "version-3",
         store_format: 3,
@@ -75,6 +75,12 @@ const RECORDED: [Recording; 5] = [
         name: "release-0.5.0",
         store_format: 3,
         finalized_version: 13,
+        contents: Contents::Coins,
+    },
+    Recording {
+        name: "release-0.6.0",
+        store_format: 3,
+        finalized_version: 14,
         contents: Contents::Coins,
     },
 ];

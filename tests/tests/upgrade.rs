@@ -264,6 +264,11 @@ async fn an_upgrade_from_the_previous_release_and_back_loses_no_share_and_no_job
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_upgrade_from_the_fifth_release_and_back_loses_no_share_and_no_job() -> Result<()> {
+    upgrade_and_roll_back(Release::Fifth).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_from_the_fourth_release_and_back_loses_no_share_and_no_job() -> Result<()> {
     upgrade_and_roll_back(Release::Fourth).await
 }
@@ -351,6 +356,11 @@ async fn nodes_of_the_previous_release_and_this_one_work_under_either_leader() -
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn nodes_of_the_fifth_release_and_this_one_work_under_either_leader() -> Result<()> {
+    mixed_cluster(Release::Fifth).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn nodes_of_the_fourth_release_and_this_one_work_under_either_leader() -> Result<()> {
     mixed_cluster(Release::Fourth).await
 }
@@ -373,6 +383,11 @@ async fn nodes_of_the_first_release_and_this_one_work_under_either_leader() -> R
 #[tokio::test(flavor = "multi_thread")]
 async fn transfer_between_the_previous_release_and_this_one_takes_one_election() -> Result<()> {
     transfer_in_both_directions(Release::Previous).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn transfer_between_the_fifth_release_and_this_one_takes_one_election() -> Result<()> {
+    transfer_in_both_directions(Release::Fifth).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -411,7 +426,16 @@ async fn transfer_in_both_directions(release: Release) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn snapshots_pass_between_the_previous_release_and_this_one() -> Result<()> {
-    let Some(old) = Release::Previous.program()? else {
+    snapshots_in_both_directions(Release::Previous).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshots_pass_between_the_fifth_release_and_this_one() -> Result<()> {
+    snapshots_in_both_directions(Release::Fifth).await
+}
+
+async fn snapshots_in_both_directions(release: Release) -> Result<()> {
+    let Some(old) = release.program()? else {
         return Ok(());
     };
     let files = UpgradeBinaries::launchers(&old)?;

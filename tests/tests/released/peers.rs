@@ -189,8 +189,8 @@ fn check_decoding(schema: &Schema, recording: &Recording) -> Result<()> {
         }
     }
     // These RPCs need an unresponsive leader, an expiring certificate, a proxy that changes its CA,
-    // or one that streams.
-    let unrecorded = ["PreVote", "Renew", "RotateAuthority", "StreamEntries"];
+    // one that streams, or a damaged state.
+    let unrecorded = ["PreVote", "Renew", "RotateAuthority", "StreamEntries", "FetchSnapshot"];
     missing.retain(|method| !unrecorded.contains(&method.as_str()));
     ensure!(missing.is_empty(), "not recorded: {missing:?}");
     Ok(())
@@ -429,5 +429,10 @@ async fn a_node_follows_and_leads_the_recorded_nodes_of_0_4_0() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_follows_and_leads_the_recorded_nodes_of_0_5_0() -> Result<()> {
+    check(Release::Fifth).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_follows_and_leads_the_recorded_nodes_of_0_6_0() -> Result<()> {
     check(Release::Previous).await
 }
