@@ -48,6 +48,7 @@ mod released;
 mod remote_backups;
 mod runbooks;
 mod status;
+mod stop;
 mod support;
 mod test_modes;
 mod tokens;

@@ -6,13 +6,12 @@
 mod allocator;
 #[cfg(all(target_arch = "x86_64", target_feature = "sse4.2"))]
 mod cpu;
-
-use std::process::ExitCode;
+mod exit;
 
 use raftpool_server::node::TestHooks;
 
-fn main() -> ExitCode {
+fn main() {
     #[cfg(target_env = "gnu")]
     allocator::configure();
-    raftpool_cli::command::main(raftpool_bin::embedded(), TestHooks::none)
+    exit::after(|| raftpool_cli::command::main(raftpool_bin::embedded(), TestHooks::none))
 }

@@ -141,8 +141,7 @@ async fn wait_for_shutdown(node: &Node, stop: &mut ShutdownSignal) {
 }
 
 /// Aborts the process. A graceful shutdown saves nothing once the disk or the ledger has failed.
-/// The database's threads may also be stuck in a write, and a normal exit would run destructors
-/// while they are still active.
+/// The database's threads may also be stuck in a write.
 fn abort_process(reason: &str) -> ! {
     eprintln!("raftpool: the node has stopped: {reason}");
     raftpool_server::log_queue::flush();
