@@ -22,6 +22,7 @@ mod price;
 mod retarget;
 mod screen;
 mod snapshot;
+mod startup;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -238,11 +239,16 @@ async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: AccessInfo) -> an
     let interrupted = tokio::signal::ctrl_c();
     tokio::pin!(interrupted);
     loop {
+        // The restart of a node can take any time.
+        let supervised = async {
+            ticks.tick().await;
+            pool.supervise().await
+        };
         tokio::select! {
-            _ = ticks.tick() => {}
+            biased;
             _ = &mut interrupted => return Ok(()),
+            result = supervised => result?,
         }
-        pool.supervise().await?;
         // There is nothing to show while all nodes are down.
         let Some(snapshot) = pool.snapshot().await? else {
             continue;

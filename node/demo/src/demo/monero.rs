@@ -7,7 +7,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use raftpool_api::dto::cluster::MemberChange;
@@ -40,7 +40,6 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Consecutive failures of the daemon after which the demo stops.
 const FAILURES_MAX: u32 = 10;
-const FINALIZE_DEADLINE: Duration = Duration::from_secs(60);
 const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The running chain. Dropping it kills the programs.
@@ -77,15 +76,8 @@ pub(super) fn check_programs() -> anyhow::Result<()> {
 /// Finalizes the command version. A pool created by an earlier release accepts a new coin only
 /// after that.
 pub(super) async fn allow_coins(client: &AdminClient) -> anyhow::Result<()> {
-    let deadline = Instant::now() + FINALIZE_DEADLINE;
-    loop {
-        let finalize = MemberChange::Finalize { is_check: false, reason: "demo setup".into() };
-        match client.change_members(finalize, |_| {}).await {
-            // The nodes may be electing a leader.
-            Err(_) if Instant::now() < deadline => sleep(Duration::from_millis(500)).await,
-            done => return done.context("cannot finalize the command version"),
-        }
-    }
+    let finalize = MemberChange::Finalize { is_check: false, reason: "demo setup".into() };
+    client.change_members(finalize, |_| {}).await
 }
 
 impl DemoMonero {

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, ensure};
 use futures_util::future::join_all;
 use raftpool_api::dto::cluster::MemberChange;
 use raftpool_api::paths;
@@ -30,10 +30,8 @@ use super::operator::Operator;
 use super::retarget::Retarget;
 use super::screen::AccessInfo;
 use super::snapshot::{self, Snapshot};
+use super::startup::{read_addresses, retry};
 use super::{DemoRunArgs, gateway, history, price};
-
-/// Maximum startup time of a process, allowing for a slow machine.
-const START_DEADLINE: Duration = Duration::from_secs(60);
 
 /// Maximum time for a process to shut down gracefully.
 const STOP_DEADLINE: Duration = Duration::from_secs(10);
@@ -91,8 +89,9 @@ impl DemoPool {
         let arguments = layout.network_arguments(args.dialect, difficulty);
         let log = layout.log("network");
         let mut network = Process::start("network", &executable, &arguments, &[], &log)?;
+        let listening = async || read_addresses(&layout.network_file(), &log);
         let addresses: DevnetAddresses =
-            network.addresses(&layout.network_file(), START_DEADLINE).await?;
+            retry(&mut [&mut network], "the network", listening).await?;
         let shared = SharedConfig {
             network: &addresses,
             site_port: balancer.site,
@@ -136,14 +135,17 @@ impl DemoPool {
             let node = self.start_node(id).await?;
             self.nodes.insert(id, node);
         }
-        self.form_cluster(ports).await?;
+        let client = self.client()?;
+        retry(&mut self.servers(), "the cluster", async || form_cluster(&client, ports).await)
+            .await?;
         for id in NODES {
             self.wait_until_serving(id).await?;
         }
         self.write_process_ids()?;
         let operator = self.find_operator().await?;
         if self.monero.is_some() {
-            monero::allow_coins(&self.client()?).await?;
+            let finalize = async || monero::allow_coins(&client).await;
+            retry(&mut self.servers(), "finalization", finalize).await?;
         }
         Ok(operator)
     }
@@ -158,12 +160,14 @@ impl DemoPool {
         if args.no_sample_data {
             return Ok(None);
         }
-        price::set_if_missing(&self.client()?).await?;
+        let client = self.client()?;
+        let set_price = async || price::set_if_missing(&client).await;
+        retry(&mut self.servers(), "the sample price", set_price).await?;
         let file = self.layout.sample_account_file();
         let account = SampleAccount::load_or_generate(&file)?;
         self.setup.spawn(account.clone().set_up(file, balancer.site, mailbox));
         if args.gateway {
-            self.setup.spawn(gateway::enable(self.client()?));
+            self.setup.spawn(gateway::enable(client));
         }
         Ok(Some(account))
     }
@@ -198,7 +202,8 @@ impl DemoPool {
         let arguments = self.layout.node_arguments(id);
         let log = self.layout.log(&name);
         let mut process = Process::start(&name, &self.executable, &arguments, &[], &log)?;
-        let addresses = process.addresses(&file, START_DEADLINE).await?;
+        let listening = async || read_addresses(&file, &log);
+        let addresses = retry(&mut [&mut process], &name, listening).await?;
         Ok(DemoNode {
             process: Some(process),
             addresses,
@@ -212,74 +217,36 @@ impl DemoPool {
         AdminClient::new(&Config::load(&file, [])?, &file)
     }
 
-    async fn find_operator(&self) -> anyhow::Result<Operator> {
-        let (client, file) = (self.client()?, self.layout.operator_file());
-        let deadline = Instant::now() + START_DEADLINE;
-        loop {
-            match Operator::load_or_create(&client, &file).await {
-                // The nodes may be electing a leader.
-                Err(error) if error.is::<AdminClientError>() && Instant::now() < deadline => {
-                    tokio::time::sleep(Duration::from_millis(500)).await;
-                }
-                found => {
-                    return found.context("cannot create the owner account for the admin panel");
-                }
-            }
-        }
+    /// Returns the processes of the network and the running nodes.
+    fn servers(&mut self) -> Vec<&mut Process> {
+        let nodes = self.nodes.values_mut().filter_map(|node| node.process.as_mut());
+        nodes.chain([&mut self.network]).collect()
     }
 
-    /// Joins the three nodes into one cluster. Idempotent.
-    async fn form_cluster(&self, ports: &[NodePorts]) -> anyhow::Result<()> {
-        let client = self.client()?;
-        let members = client.get(paths::CLUSTER).await?.nodes;
-        if members.iter().filter(|node| node.is_voter).count() == NODES.len() {
-            return Ok(());
-        }
-        if members.len() < NODES.len() {
-            client.change_members(MemberChange::Init, |_| {}).await?;
-        }
-        for (id, ports) in NODES.into_iter().zip(ports).skip(1) {
-            let add =
-                MemberChange::Add { node_id: id, address: format!("localhost:{}", ports.peer) };
-            client.change_members(add, |_| {}).await?;
-        }
-        let deadline = Instant::now() + START_DEADLINE;
-        loop {
-            let promote = MemberChange::Promote { node_ids: NODES[1..].to_vec(), is_forced: false };
-            match client.change_members(promote, |_| {}).await {
-                Ok(()) => return Ok(()),
-                // The learners have not caught up yet.
-                Err(_) if Instant::now() < deadline => {
-                    tokio::time::sleep(Duration::from_millis(100)).await;
-                }
-                Err(error) => return Err(error).context("cannot form the cluster"),
-            }
-        }
+    async fn find_operator(&mut self) -> anyhow::Result<Operator> {
+        let (client, file) = (self.client()?, self.layout.operator_file());
+        let attempt = async || match Operator::load_or_create(&client, &file).await {
+            // The nodes may be electing a leader. Other errors are permanent.
+            Err(error) if error.is::<AdminClientError>() => Err(error),
+            outcome => Ok(outcome),
+        };
+        retry(&mut self.servers(), "the owner account", attempt)
+            .await?
+            .context("cannot create the owner account for the admin panel")
     }
 
     async fn wait_until_serving(&mut self, id: u64) -> anyhow::Result<()> {
-        let file = self.layout.addresses_file(id);
-        let start = Instant::now();
-        let Some(node) = self.nodes.get_mut(&id) else {
-            bail!("node {id} was not started");
+        let name = format!("node-{id}");
+        let (file, log) = (self.layout.addresses_file(id), self.layout.log(&name));
+        let serving = async || {
+            let addresses: NodeAddresses = read_addresses(&file, &log)?;
+            let is_serving = !addresses.stratum.is_empty();
+            ensure!(is_serving, "it serves no miners yet; its log is {}", log.display());
+            Ok(addresses)
         };
-        loop {
-            let Some(process) = &mut node.process else {
-                bail!("node {id} is not running");
-            };
-            node.addresses = process.addresses(&file, START_DEADLINE).await?;
-            if !node.addresses.stratum.is_empty() {
-                return Ok(());
-            }
-            if let Some(error) = process.exit_error() {
-                return Err(error.into());
-            }
-            if start.elapsed() > START_DEADLINE {
-                let log = self.layout.log(&format!("node-{id}"));
-                bail!("node {id} did not start serving miners; see its log, {}", log.display());
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        let addresses = retry(&mut self.servers(), &name, serving).await?;
+        self.nodes.get_mut(&id).context("the node was not started")?.addresses = addresses;
+        Ok(())
     }
 
     fn start_miners(&mut self, workers: &[Worker], load: u8) -> anyhow::Result<()> {
@@ -406,6 +373,23 @@ impl DemoPool {
             monero.stop().await;
         }
     }
+}
+
+/// Joins the three nodes into one cluster. Idempotent; fails until the learners have caught up.
+async fn form_cluster(client: &AdminClient, ports: &[NodePorts]) -> anyhow::Result<()> {
+    let members = client.get(paths::CLUSTER).await?.nodes;
+    if members.iter().filter(|node| node.is_voter).count() == NODES.len() {
+        return Ok(());
+    }
+    if members.len() < NODES.len() {
+        client.change_members(MemberChange::Init, |_| {}).await?;
+    }
+    for (id, ports) in NODES.into_iter().zip(ports).skip(1) {
+        let add = MemberChange::Add { node_id: id, address: format!("localhost:{}", ports.peer) };
+        client.change_members(add, |_| {}).await?;
+    }
+    let promote = MemberChange::Promote { node_ids: NODES[1..].to_vec(), is_forced: false };
+    client.change_members(promote, |_| {}).await
 }
 
 /// Reserves the nodes' ports and creates the history of a new pool. Also returns the network
