@@ -13,7 +13,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use raftpool_server::open_files::OTHER_FILES;
+use raftpool_server::host::open_files::OTHER_FILES;
 use raftpool_tests::environment::number;
 use raftpool_tests::loadgen::Loadgen;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};

@@ -40,11 +40,11 @@ use raftpool_client::coin_option::CoinOption;
 use raftpool_demo::{demo, devnet, loadgen};
 use raftpool_server::config::ConfigError;
 use raftpool_server::embedded::{self, Embedded};
-use raftpool_server::formatting::error_chain;
+use raftpool_server::host::unix_user::NotOwner;
 use raftpool_server::node::{BootstrapError, TestHooks};
-use raftpool_server::output;
-use raftpool_server::owner::NotOwner;
 use raftpool_server::system::runtime;
+use raftpool_server::terminal::formatting::error_chain;
+use raftpool_server::terminal::output;
 
 use anyhow::{Context, ensure};
 use clap::{Parser, Subcommand};
@@ -216,7 +216,7 @@ fn exit_code(error: &anyhow::Error) -> ExitCode {
             error.downcast_ref(),
             Some(BootstrapError::LostLedger(_) | BootstrapError::WrongNetwork { .. })
         );
-    if is_usage && !(can_heal && raftpool_server::service::is_this_process()) {
+    if is_usage && !(can_heal && raftpool_server::host::service::is_this_process()) {
         return ExitCode::from(EXIT_USAGE);
     }
     ExitCode::FAILURE

@@ -324,7 +324,7 @@ impl AdminClient {
             Some(last) => format!("it does not participate in the cluster because {}", last.reason),
             None => format!(
                 "start it with `{}`, or correct node.data_directory",
-                raftpool_server::service::start_command(&self.config_file)
+                raftpool_server::host::service::start_command(&self.config_file)
             ),
         }
     }
@@ -398,7 +398,7 @@ fn connect_failure(error: &reqwest::Error) -> Option<ErrorKind> {
 mod tests {
     use raftpool_api::At;
     use raftpool_api::dto::admin::Verified;
-    use raftpool_server::formatting::error_chain;
+    use raftpool_server::terminal::formatting::error_chain;
     use serde_json::json;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 

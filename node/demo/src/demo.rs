@@ -259,7 +259,7 @@ async fn show(args: &DemoRunArgs, pool: &mut DemoPool, access: AccessInfo) -> an
             event_log.add(line);
         }
         let drawn = screen.draw(&snapshot, &mut event_log, &pool.pending_restarts());
-        if raftpool_server::output::is_closed() {
+        if raftpool_server::terminal::output::is_closed() {
             return Ok(());
         }
         drawn?;

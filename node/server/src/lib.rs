@@ -22,10 +22,11 @@
 //! | `clock` | Guards the node's time against jumps of the host's clock |
 //! | `dns` | The name server |
 //! | `https` | Reloads the API certificate |
-//! | `invitation`, `service` | The invitation and messages of `cluster join`; the paths and control of the systemd service |
-//! | `log_queue`, `open_files` | Keep an unread log and a low file limit from stopping the node |
+//! | `invitation` | The invitation and messages of `cluster join` |
+//! | `log_queue` | Keeps an unread log from stopping the node |
 //! | `signing_record` | Stores what this node's wallet has signed under its daily limit |
-//! | `files`, `owner` | Write files atomically, and decide which user may write to a data directory |
+//! | `host` | Files, disk space, limits, the Unix user and the systemd service; the commands use them too |
+//! | `terminal` | Output, formatting and progress bars for the commands |
 //!
 //! The commands are in `node/cli`, and `node/bin` adds the revision, the dashboard and the manual.
 //! The tests run a separate binary with fault injection (`tests/src/bin/raftpool-under-test.rs`), which
@@ -49,33 +50,26 @@
 
 // Must come first, so that its macros shadow the standard ones in the modules below.
 #[macro_use]
-pub mod output;
+pub mod terminal;
 
 pub mod backup;
 mod clock;
 pub mod coins;
 pub mod config;
-pub mod disk;
 mod dns;
 pub mod embedded;
-pub mod files;
-pub mod formatting;
 pub mod hasher;
+pub mod host;
 mod https;
 pub mod invitation;
-pub mod key_file;
+pub mod ledger_verifier;
 pub mod log_queue;
 pub mod node;
-pub mod open_files;
-pub mod owner;
 pub mod process;
-pub mod progress;
 pub mod recovery;
-pub mod service;
 pub mod shutdown;
 pub mod signing_record;
 pub mod simulation;
 pub mod system;
-pub mod verifier;
 
 pub use raftpool_adapter::finding;

@@ -51,7 +51,7 @@ use tokio::task::JoinSet;
 
 use crate::coins::GetworkAcceptor;
 use crate::config::{ClusterSection, Config};
-use crate::disk::Space;
+use crate::host::disk::Space;
 use crate::https::{AcmeManager, Https};
 use crate::process::NodeAddresses;
 use crate::system::{CertificateClock, SystemClock, guard_clock, now_ms};

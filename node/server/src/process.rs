@@ -195,5 +195,5 @@ impl Process {
 
 /// Writes `addresses` to `file` atomically.
 pub fn write_addresses(file: &Path, addresses: &impl Serialize) -> io::Result<()> {
-    crate::files::write(file, &serde_json::to_vec_pretty(addresses)?)
+    crate::host::files::write(file, &serde_json::to_vec_pretty(addresses)?)
 }

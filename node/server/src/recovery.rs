@@ -18,14 +18,14 @@ use raftpool_store::{Bootstrap, Identity, OfflineLedger, StoreOptions, stored_id
 
 pub use self::identity::Origin;
 use crate::config::Config;
-use crate::owner::{ReadAccess, become_owner};
-use crate::service;
+use crate::host::service;
+use crate::host::unix_user::{ReadAccess, become_owner};
 use crate::system::{now_ms, user_name};
 
 /// Prepares to write a ledger: switches to the directory's owner and makes new files private.
 pub fn write_as_owner(directory: &Path) -> anyhow::Result<()> {
     become_owner(directory, ReadAccess::Owner)?;
-    crate::files::restrict_umask();
+    crate::host::files::restrict_umask();
     Ok(())
 }
 
@@ -39,7 +39,7 @@ pub async fn restore_as_owner(config: &mut Config, origin: &Origin) -> anyhow::R
     }
     identity::prepare(config, origin).await?;
     become_owner(&config.raw.node.data_directory, ReadAccess::Root)?;
-    crate::files::restrict_umask();
+    crate::host::files::restrict_umask();
     Ok(())
 }
 

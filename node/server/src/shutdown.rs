@@ -60,7 +60,7 @@ pub async fn requested(on_stdin_close: bool) -> anyhow::Result<&'static str> {
     let mut signals = ShutdownSignal::listen(on_stdin_close)?;
     let received = tokio::select! {
         received = signals.received() => received,
-        () = crate::output::closed() => return Ok("standard output closed"),
+        () = crate::terminal::output::closed() => return Ok("standard output closed"),
     };
     Ok(match received {
         ShutdownRequest::BySignal(name) => name,

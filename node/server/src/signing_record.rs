@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use raftpool_adapter::SigningRecord;
 
-use crate::files::AtomicFile;
+use crate::host::files::AtomicFile;
 
 /// A coin's record. The file is created by the first write.
 pub struct SigningRecordFile(PathBuf);

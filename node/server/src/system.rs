@@ -94,7 +94,7 @@ pub fn user_name() -> String {
 
 fn name_of_user(id: u32) -> String {
     let unlisted = || if id == 0 { "root".into() } else { format!("user {id}") };
-    crate::owner::user_name(id).unwrap_or_else(unlisted)
+    crate::host::unix_user::user_name(id).unwrap_or_else(unlisted)
 }
 
 /// Sets up text logging to standard error, for commands without a configuration file.

@@ -16,15 +16,15 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_object_storage::StorageError;
 use raftpool_server::backup::{attachments, list_remote, missing_archive_files};
 use raftpool_server::config::{BackupSection, Config, environment};
-use raftpool_server::formatting::{duration, error_chain, pluralize};
-use raftpool_server::owner::{is_safe_to_write_in, leave_root_to_read};
-use raftpool_server::progress::Progress;
+use raftpool_server::host::unix_user::{is_safe_to_write_in, leave_root_to_read};
+use raftpool_server::ledger_verifier::pruned_segments;
 use raftpool_server::recovery::{
     bootstrap, identity_mismatch, identity_of, new_identity, print_next_steps, restore_as_owner,
     store_options, write_as_owner,
 };
 use raftpool_server::system::now_ms;
-use raftpool_server::verifier::pruned_segments;
+use raftpool_server::terminal::formatting::{duration, error_chain, pluralize};
+use raftpool_server::terminal::progress::Progress;
 use raftpool_store::{
     BackupInfo, BackupRequest, Bootstrap, Checks, Store, StoreOptions, backup_files, list_backups,
     restore_backup, verify_backup_ledger, verify_backup_with,

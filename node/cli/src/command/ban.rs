@@ -12,8 +12,8 @@ use raftpool_api::{At, paths};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::bans::{IpNetwork, parse_ip};
-use raftpool_server::formatting::{duration, pluralize};
 use raftpool_server::system::{now_ms, user_name};
+use raftpool_server::terminal::formatting::{duration, pluralize};
 use serde_json::json;
 
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};

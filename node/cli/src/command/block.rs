@@ -11,8 +11,8 @@ use raftpool_api::dto::stray::{AcknowledgeRequest, ConfirmRequest, StrayBlock, S
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::{ago, pluralize, sanitize};
 use raftpool_server::system::{now_ms, user_name};
+use raftpool_server::terminal::formatting::{ago, pluralize, sanitize};
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, QueryArgs};

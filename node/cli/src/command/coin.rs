@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use raftpool_api::dto::coin::{CoinList, CoinSummary};
-use raftpool_server::formatting::table;
+use raftpool_server::terminal::formatting::table;
 use serde_json::json;
 
 use super::examples;

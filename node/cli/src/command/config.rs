@@ -9,8 +9,8 @@ use raftpool_server::config::{
     CERTIFICATES_DIRECTORY, Config, EXAMPLE, Membership, NewNode, NewWallet, environment, example,
     reference,
 };
-use raftpool_server::owner::NodeUser;
-use raftpool_server::service;
+use raftpool_server::host::service;
+use raftpool_server::host::unix_user::NodeUser;
 
 use super::examples;
 
@@ -190,7 +190,7 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         service::create_directory(&data_directory)?;
         NodeUser::of(&data_directory)?.replace_config(file, &text)?;
     } else {
-        raftpool_server::files::write_new(file, text.as_bytes()).with_context(|| {
+        raftpool_server::host::files::write_new(file, text.as_bytes()).with_context(|| {
             let shown = file.display();
             format!("cannot write {shown} (an existing file is never overwritten)")
         })?;

@@ -11,8 +11,8 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command, CommandFactory, Parser, ValueHint};
 use raftpool_api::input::trimmed;
 use raftpool_ledger::bans::IpNetwork;
-use raftpool_server::output;
-use raftpool_server::service::CONFIG_FILE;
+use raftpool_server::host::service::CONFIG_FILE;
+use raftpool_server::terminal::output;
 
 use super::Cli;
 use super::pool::is_setting;

@@ -33,7 +33,7 @@ fn write_pages(directory: &Path) -> std::io::Result<usize> {
         // `clap_mangen` puts the examples under the heading EXTRA.
         let text = std::fs::read_to_string(page.path())?;
         let text = text.replace(".SH EXTRA\nExamples:\n", ".SH EXAMPLES\n");
-        raftpool_server::files::write(&directory.join(page.file_name()), text.as_bytes())?;
+        raftpool_server::host::files::write(&directory.join(page.file_name()), text.as_bytes())?;
         pages += 1;
     }
     Ok(pages)

@@ -10,8 +10,8 @@ use raftpool_api::dto::enums::DrainPhase;
 use raftpool_api::dto::open_enum::OpenEnum;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
-use raftpool_server::formatting::{pluralize, sanitize};
 use raftpool_server::system::user_name;
+use raftpool_server::terminal::formatting::{pluralize, sanitize};
 
 use super::examples;
 use crate::arguments::{ConfigArgs, NodeArgs, OutputFormat, QueryArgs};

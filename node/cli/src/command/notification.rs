@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use raftpool_api::input::trimmed;
 use raftpool_notify::{Contact, Message, Transport};
 use raftpool_server::config::{Config, environment, read_secret};
-use raftpool_server::formatting::sanitize;
+use raftpool_server::terminal::formatting::sanitize;
 use reqwest::Url;
 
 use super::examples;

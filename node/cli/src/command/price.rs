@@ -12,8 +12,8 @@ use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::price::{format_nano, format_price, is_currency, parse_nano};
 use raftpool_server::config::{Config, PriceSection, environment};
-use raftpool_server::formatting::{ago, duration};
 use raftpool_server::system::{now_ms, user_name};
+use raftpool_server::terminal::formatting::{ago, duration};
 
 use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason, QueryArgs};
 

@@ -9,11 +9,11 @@ use std::process::ExitCode;
 use anyhow::Context;
 use clap::Args;
 use raftpool_server::config::{Config, ConfigError, environment};
+use raftpool_server::host::open_files::OpenFiles;
+use raftpool_server::host::service;
+use raftpool_server::host::unix_user::{NotOwner, ensure_owner};
 use raftpool_server::node::{LastStop, Node};
-use raftpool_server::open_files::OpenFiles;
-use raftpool_server::owner::{NotOwner, ensure_owner};
 use raftpool_server::process::write_addresses;
-use raftpool_server::service;
 use raftpool_server::shutdown::{ShutdownRequest, ShutdownSignal, ignore_hangups};
 use raftpool_server::system::log_as_configured;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
@@ -60,7 +60,7 @@ pub(super) fn execute(args: &RunArgs, load_hooks: TestHooksLoader) -> anyhow::Re
         tracing::warn!(target: LOG_TARGET, doubt = warning, "possible configuration mistake");
     }
     check_user(&config)?;
-    raftpool_server::files::restrict_umask();
+    raftpool_server::host::files::restrict_umask();
     OpenFiles::raise(&config.raw).fit(&mut config.raw);
     let runtime = raftpool_server::system::runtime()?;
     let last = LastStop::read(&config.raw.node.data_directory);

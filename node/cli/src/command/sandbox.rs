@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use raftpool_server::config::{Config, environment};
-use raftpool_server::service::Sandbox;
+use raftpool_server::host::service::Sandbox;
 
 /// Prepare and test the sandbox of the systemd service
 #[derive(Debug, Subcommand)]

@@ -16,9 +16,9 @@ use anyhow::Context;
 use clap::Args;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use raftpool_server::files::{AtomicFile, PRIVATE};
-use raftpool_server::formatting::error_chain;
+use raftpool_server::host::files::{AtomicFile, PRIVATE};
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::error_chain;
 
 use crate::arguments::ConfigArgs;
 use collect::{LogSource, collect};

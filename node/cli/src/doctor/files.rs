@@ -7,8 +7,8 @@ use raftpool_raft::certificates::{
 };
 use raftpool_server::config::Config;
 use raftpool_server::finding::{Finding, error_chain};
-use raftpool_server::owner::{NodeUser, Permission, Place};
-use raftpool_server::service;
+use raftpool_server::host::service;
+use raftpool_server::host::unix_user::{NodeUser, Permission, Place};
 
 /// Replaces the advice to run a command on a path that another user can redirect.
 pub(super) const CHECK_FOR_LINKS: &str = "give the node's user access, but first check the path for \

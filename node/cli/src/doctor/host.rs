@@ -7,11 +7,11 @@ use std::time::{Duration, Instant};
 
 use raftpool_server::backup::{LostLedger, find_lost_ledger};
 use raftpool_server::config::Config;
-use raftpool_server::disk::{Level, Space};
 use raftpool_server::finding::{Finding, error_chain};
-use raftpool_server::formatting::{pluralize, size};
-use raftpool_server::open_files::OpenFiles;
-use raftpool_server::owner::Place;
+use raftpool_server::host::disk::{Level, Space};
+use raftpool_server::host::open_files::OpenFiles;
+use raftpool_server::host::unix_user::Place;
+use raftpool_server::terminal::formatting::{pluralize, size};
 use tokio::net::{TcpListener, UdpSocket};
 
 /// Number and size of the benchmark's writes. Each is about the size of a share batch.
@@ -39,7 +39,7 @@ pub(super) fn examine(config: &Config) -> Vec<Finding> {
 pub(super) async fn examine_for_start(config: &Config) -> Vec<Finding> {
     let mut findings = Vec::new();
     // The service's limit comes from its unit, not from this shell.
-    if !raftpool_server::service::is_config(&config.file) {
+    if !raftpool_server::host::service::is_config(&config.file) {
         findings.push(check_open_files(OpenFiles::raise(&config.raw)));
     }
     findings.push(check_disk_speed(&nearest_existing(&config.raw.node.data_directory)));

@@ -7,8 +7,8 @@ use raftpool_raft::certificates::CertificateStore;
 use raftpool_raft::{CertificateError, Identity, certified_name, resolve_peer};
 use raftpool_server::config::{Config, certificate_check};
 use raftpool_server::finding::{Finding, error_chain};
-use raftpool_server::formatting::duration;
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::duration;
 use raftpool_stratum::ServerCertificate;
 
 /// Matches the threshold of the `CertificateExpiring` alert.

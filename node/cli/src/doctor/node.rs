@@ -9,9 +9,9 @@ use raftpool_api::dto::panel::{HealthFinding, Severity};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::disk::forecast_text;
 use raftpool_server::finding::{self, Finding, error_chain};
-use raftpool_server::formatting::pluralize;
+use raftpool_server::host::disk::forecast_text;
+use raftpool_server::terminal::formatting::pluralize;
 
 use crate::causes::causes;
 

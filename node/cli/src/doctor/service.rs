@@ -4,8 +4,8 @@ use std::path::Path;
 
 use raftpool_server::config::Config;
 use raftpool_server::finding::{Finding, error_chain};
-use raftpool_server::owner::{NodeUser, Permission, Place};
-use raftpool_server::service::{self, Sandbox};
+use raftpool_server::host::service::{self, Sandbox};
+use raftpool_server::host::unix_user::{NodeUser, Permission, Place};
 
 use super::host::nearest_existing;
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raftpool_object_storage::{Storage, StorageError};
 use raftpool_server::config::{Config, ConfigError};
 use raftpool_server::finding::{Finding, error_chain};
-use raftpool_server::owner::Place;
+use raftpool_server::host::unix_user::Place;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 

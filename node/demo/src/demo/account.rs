@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context;
-use raftpool_server::files::AtomicFile;
+use raftpool_server::host::files::AtomicFile;
 use reqwest::header::{COOKIE, HeaderValue, SET_COOKIE};
 use reqwest::{Method, StatusCode};
 use serde::{Deserialize, Serialize};

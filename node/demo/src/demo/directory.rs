@@ -54,7 +54,7 @@ pub(super) fn claim(directory: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(directory)
         .with_context(|| format!("cannot create {}", directory.display()))?;
     let marker = directory.join(MARKER);
-    raftpool_server::files::write(&marker, MARKER_TEXT.as_bytes())
+    raftpool_server::host::files::write(&marker, MARKER_TEXT.as_bytes())
         .with_context(|| format!("cannot write {}", marker.display()))
 }
 

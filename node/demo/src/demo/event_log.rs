@@ -9,7 +9,7 @@ use raftpool_api::dto::enums::{BlockState, PayoutStage, Role};
 use raftpool_api::dto::open_enum::OpenEnum;
 use raftpool_api::dto::payout::PayoutSummary;
 use raftpool_ledger::coin::Currency;
-use raftpool_server::formatting::pluralize;
+use raftpool_server::terminal::formatting::pluralize;
 
 use super::frame::EVENT_ROWS_MAX;
 use super::miners::NAMED_MINERS;

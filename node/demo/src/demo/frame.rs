@@ -1,6 +1,6 @@
 //! Fits the demo's screen into a terminal.
 
-use raftpool_server::formatting::sanitize;
+use raftpool_server::terminal::formatting::sanitize;
 
 /// Limits the events on a tall terminal, where they would otherwise dominate the screen.
 pub(super) const EVENT_ROWS_MAX: usize = 12;

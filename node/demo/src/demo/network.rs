@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use raftpool_raft::CertificateAuthority;
-use raftpool_server::key_file::create_key_file;
+use raftpool_server::host::key_file::create_key_file;
 use raftpool_server::process::DevnetAddresses;
 use raftpool_server::system::now_ms;
 use raftpool_xelis_devnet::Dialect;
@@ -361,6 +361,6 @@ operator_second_factor = "optional"
 }
 
 pub(super) fn write(path: &Path, text: &str) -> anyhow::Result<()> {
-    raftpool_server::files::write(path, text.as_bytes())
+    raftpool_server::host::files::write(path, text.as_bytes())
         .with_context(|| format!("cannot write {}", path.display()))
 }

@@ -8,7 +8,7 @@ use raftpool_api::dto::cluster::MemberChange;
 use raftpool_api::dto::panel::CreateUserRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
-use raftpool_server::files::AtomicFile;
+use raftpool_server::host::files::AtomicFile;
 use raftpool_server::system::user_name;
 use serde::{Deserialize, Serialize};
 

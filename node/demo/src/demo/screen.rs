@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use raftpool_api::dto::cluster::Nodes;
 use raftpool_api::dto::enums::Role;
-use raftpool_server::formatting::pluralize;
-use raftpool_server::output::Output;
+use raftpool_server::terminal::formatting::pluralize;
+use raftpool_server::terminal::output::Output;
 
 use super::event_log::EventLog;
 use super::frame::{Size, Style, fit, without_styles};

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context;
-use raftpool_server::formatting::error_chain;
 use raftpool_server::process::Process;
+use raftpool_server::terminal::formatting::error_chain;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
 

@@ -8,7 +8,7 @@ use raftpool_object_storage::{Storage, StorageError};
 use raftpool_store::{BackupFile, Checks, StoreError};
 
 use super::{RemoteBackup, check_key};
-use crate::progress::Progress;
+use crate::terminal::progress::Progress;
 
 /// The result of [`download`].
 #[derive(Default)]

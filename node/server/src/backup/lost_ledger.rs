@@ -10,7 +10,7 @@ use raftpool_store::{FoundBackup, Identity, list_backups, stored_identity};
 
 use super::{RemoteBackup, list_remote, owner_name};
 use crate::config::Config;
-use crate::formatting::error_chain;
+use crate::terminal::formatting::error_chain;
 
 /// Timeout for listing the remote location.
 const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);

@@ -16,7 +16,7 @@ impl Config {
         let text = text.context("the file does not set it")?;
         let changed = Self::parse_without_secrets(&self.file, &text, environment()?)?;
         ensure!(changed.raw.node.id == node_id, "an environment variable overrides the file");
-        Ok(crate::files::write(&self.file, text.as_bytes())?)
+        Ok(crate::host::files::write(&self.file, text.as_bytes())?)
     }
 }
 

@@ -15,8 +15,8 @@ use serde::Deserialize;
 
 use super::ConfigError;
 use super::sections::RawConfig;
-use crate::formatting::error_chain;
 use crate::system::SystemClock;
+use crate::terminal::formatting::error_chain;
 use sms::SmsSection;
 
 const MAIL_PASSWORD: &str = "notifications.mail.password_file";

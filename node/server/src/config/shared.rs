@@ -14,9 +14,9 @@ use toml::{Table, Value};
 use super::document::{self, ParseError};
 use super::paths::beside;
 use super::{Config, environment};
-use crate::files::AtomicFile;
-use crate::owner::{NodeUser, Permission};
-use crate::service;
+use crate::host::files::AtomicFile;
+use crate::host::service;
+use crate::host::unix_user::{NodeUser, Permission};
 
 /// Relative to the configuration file.
 pub const CERTIFICATES_DIRECTORY: &str = "certificates";

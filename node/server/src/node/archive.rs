@@ -31,8 +31,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::sampler::Observations;
 use crate::config::Config;
+use crate::ledger_verifier::NodeVerifier;
 use crate::system::SystemClock;
-use crate::verifier::NodeVerifier;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// An archiver's timeout, in check intervals.

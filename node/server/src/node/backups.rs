@@ -23,8 +23,8 @@ use tokio::time::Instant;
 
 use crate::backup::attachments;
 use crate::config::{BackupSection, Config};
-use crate::formatting::error_chain;
 use crate::system::now_ms;
+use crate::terminal::formatting::error_chain;
 use uploader::{BackupUploader, LocalBackup};
 
 /// Interval for checking whether a backup is due or a payout has advanced.

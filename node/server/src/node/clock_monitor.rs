@@ -21,8 +21,8 @@ use tokio::time::{Instant, sleep};
 
 use super::sampler::Observations;
 use crate::clock::{ClockGuard, confirmed_time, majority_time};
-use crate::formatting::duration;
 use crate::system::{guard_clock, now_ms, wall_ms};
+use crate::terminal::formatting::duration;
 
 /// Interval for comparing the system clock with the trusted time.
 const TICK: Duration = Duration::from_millis(100);

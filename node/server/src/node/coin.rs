@@ -24,7 +24,7 @@ use super::sampler::RecentInterval;
 use super::serving::ServingCell;
 use crate::coins::{ChainConstants, CoinKind};
 use crate::config::{CoinConfig, Config, MAINNET, PublicSection, TestMode};
-use crate::formatting::error_chain;
+use crate::terminal::formatting::error_chain;
 
 /// Every supported coin, beginning with the default coin.
 pub(super) type NodeCoins = Arc<[Arc<NodeCoin>]>;

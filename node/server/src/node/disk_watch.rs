@@ -10,7 +10,7 @@ use std::time::Duration;
 use prometheus::{IntGauge, Registry};
 
 use crate::config::Config;
-use crate::disk::{Space, Usage};
+use crate::host::disk::{Space, Usage};
 use crate::system::now_ms;
 
 const INTERVAL: Duration = Duration::from_secs(60);
@@ -71,7 +71,7 @@ impl DiskWatch {
         }
         if after != before
             && let Ok(text) = serde_json::to_vec(&after)
-            && let Err(error) = crate::files::write(&self.file, &text)
+            && let Err(error) = crate::host::files::write(&self.file, &text)
         {
             tracing::warn!(%error, "cannot save the disk usage history");
         }

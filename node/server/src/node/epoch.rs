@@ -30,7 +30,7 @@ pub(super) fn allocate(directory: &Path, wanted: u64) -> anyhow::Result<u64> {
         Err(error) => return Err(error).with_context(|| format!("cannot read {}", path.display())),
     };
     let epoch = wanted.max(last.saturating_add(1));
-    crate::files::write(&path, format!("{epoch}\n").as_bytes())
+    crate::host::files::write(&path, format!("{epoch}\n").as_bytes())
         .with_context(|| format!("cannot write {}", path.display()))?;
     Ok(epoch)
 }

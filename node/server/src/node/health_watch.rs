@@ -17,7 +17,7 @@ use raftpool_ledger::coin::{Coin, CoinId};
 use super::cluster_admin::ClusterAdmin;
 use super::coin::NodeCoin;
 use super::sampler::Observations;
-use crate::disk::Level;
+use crate::host::disk::Level;
 
 const INTERVAL: Duration = Duration::from_secs(5);
 /// Period over which miners are disconnected from a node whose disk is full.

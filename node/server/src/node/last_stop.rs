@@ -37,7 +37,7 @@ impl LastStop {
         let file = path_in(directory);
         let text =
             serde_json::to_vec(self).context("cannot encode the record of the fatal stop")?;
-        crate::files::write(&file, &text)
+        crate::host::files::write(&file, &text)
             .with_context(|| format!("cannot write {}", file.display()))
     }
 }

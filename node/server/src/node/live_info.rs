@@ -19,8 +19,8 @@ use raftpool_stratum::{SessionSnapshot, WorkerRejections};
 use super::coin::{NodeCoin, NodeCoins};
 use super::drain::DrainState;
 use super::serving::{Mining, Serving};
-use crate::formatting::duration;
 use crate::system::now_ms;
+use crate::terminal::formatting::duration;
 
 /// Interval of the heartbeat that shows that the runtime is responsive.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);

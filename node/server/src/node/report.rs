@@ -26,9 +26,9 @@ use super::live_info::{payout_alarms, payout_status};
 use super::sampler::Observations;
 use super::serving::Serving;
 use crate::config::PublicSection;
-use crate::disk::Level;
-use crate::formatting::duration;
+use crate::host::disk::Level;
 use crate::system::now_ms;
+use crate::terminal::formatting::duration;
 
 /// Interval for sampling the accepted share and work counters.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);

@@ -21,7 +21,7 @@ use super::accounts::keys::KeyStatus;
 use super::archive::NodeArchive;
 use super::coin::NodeCoins;
 use super::onboarding::NodeGateways;
-use crate::disk::{Level, Space};
+use crate::host::disk::{Level, Space};
 
 const INTERVAL: Duration = Duration::from_secs(5);
 

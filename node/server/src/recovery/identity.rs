@@ -14,7 +14,7 @@ use raftpool_store::{Identity, StoreError};
 
 use crate::backup::clusters_with_backups;
 use crate::config::{ClusterSection, Config};
-use crate::owner::NodeUser;
+use crate::host::unix_user::NodeUser;
 use crate::system::now_ms;
 
 /// The cluster that created a backup.

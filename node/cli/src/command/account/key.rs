@@ -6,9 +6,9 @@ use anyhow::{Context, ensure};
 use clap::Args;
 use raftpool_api::dto::panel::ResealRequest;
 use raftpool_api::paths;
-use raftpool_server::formatting::pluralize;
-use raftpool_server::key_file::{add_key, create_key_file};
+use raftpool_server::host::key_file::{add_key, create_key_file};
 use raftpool_server::system::user_name;
+use raftpool_server::terminal::formatting::pluralize;
 
 use crate::arguments::ConfigArgs;
 

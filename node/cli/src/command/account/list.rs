@@ -3,8 +3,8 @@
 use clap::Args;
 use raftpool_api::dto::panel::UserRow;
 use raftpool_api::paths;
-use raftpool_server::formatting::ago;
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::ago;
 use serde_json::json;
 
 use crate::arguments::{OutputFormat, QueryArgs};

@@ -8,7 +8,7 @@ use anyhow::{Context, ensure};
 use raftpool_object_storage::Storage;
 use raftpool_server::backup::{RemoteBackup, download, list_remote, remote_checks};
 use raftpool_server::config::Config;
-use raftpool_server::owner::is_safe_to_write_in;
+use raftpool_server::host::unix_user::is_safe_to_write_in;
 use raftpool_server::recovery::Origin;
 use raftpool_server::system::now_ms;
 use raftpool_store::{BACKUP_MANIFEST, Checks, StoreError, backup_files, list_backups};

@@ -11,8 +11,8 @@ use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::{duration, pluralize};
 use raftpool_server::system::user_name;
+use raftpool_server::terminal::formatting::{duration, pluralize};
 
 use crate::arguments::ConfigArgs;
 

@@ -9,9 +9,9 @@ use raftpool_api::dto::cluster::{MemberChange, PrivateKey};
 use raftpool_raft::certificates::{AUTHORITY_KEY, CertificateStore};
 use raftpool_raft::{CertificateAuthority, CertificateOptions, Identity, PeerName, certified_name};
 use raftpool_server::config::{Config, environment};
-use raftpool_server::formatting::pluralize;
-use raftpool_server::owner::Place;
+use raftpool_server::host::unix_user::Place;
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::pluralize;
 use raftpool_store::stored_identity;
 
 use super::members::change;

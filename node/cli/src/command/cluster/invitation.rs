@@ -4,9 +4,9 @@ use clap::Subcommand;
 use raftpool_api::dto::cluster::{MemberChange, NodeInvitation};
 use raftpool_api::paths;
 use raftpool_ledger::node_invitations::invitation_id;
-use raftpool_server::formatting::{duration, table};
 use raftpool_server::invitation::{Invitation, hash_of};
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::{duration, table};
 
 use super::members::change;
 use crate::arguments::{ChangeArgs, OutputFormat, QueryArgs};

@@ -11,9 +11,9 @@ use raftpool_ledger::node_invitations::NODE_INVITATION_MS_MAX;
 use raftpool_raft::certificates::{AUTHORITY_KEY, CertificateStore};
 use raftpool_raft::{CertificateAuthority, Identity, Inviter, PeerName, certified_name};
 use raftpool_server::config::{CERTIFICATES_DIRECTORY, ClusterSection, Config, environment};
+use raftpool_server::host::service;
+use raftpool_server::host::unix_user::NodeUser;
 use raftpool_server::invitation::{Invitation, Secret, hash_of};
-use raftpool_server::owner::NodeUser;
-use raftpool_server::service;
 use raftpool_server::system::now_ms;
 use raftpool_store::stored_identity;
 
@@ -69,7 +69,7 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
     let identity = identity.context("the data directory contains no ledger")?;
     let authority = existing.map_or_else(|| create_certificates(&config, identity), Ok)?;
     if let Some(text) = &new_text {
-        raftpool_server::files::write(&args.config, text.as_bytes())
+        raftpool_server::host::files::write(&args.config, text.as_bytes())
             .with_context(|| format!("cannot write {}", args.config.display()))?;
         eprintln!("created the cluster's CA, and added [cluster] to {}", args.config.display());
         miner_host::warn_if_unreachable(&config, args.miner_host.as_deref());

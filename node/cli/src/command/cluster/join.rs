@@ -15,9 +15,9 @@ use raftpool_raft::certificates::NodeKey;
 use raftpool_raft::{Enrollment, EnrollmentError, Inviter, send_greetings};
 use raftpool_server::config::{CERTIFICATES_DIRECTORY, Config, HostConfig, environment};
 use raftpool_server::finding::{Severity, format_findings};
+use raftpool_server::host::service;
+use raftpool_server::host::unix_user::{NodeUser, Place, ensure_owner};
 use raftpool_server::invitation::{Admission, Invitation, JoinError, JoinRequest, JoinResponse};
-use raftpool_server::owner::{NodeUser, Place, ensure_owner};
-use raftpool_server::service;
 use raftpool_store::stored_identity;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
@@ -195,7 +195,7 @@ async fn enroll(args: &JoinArgs, invitation: &Invitation) -> anyhow::Result<Conf
         } else {
             install(args, &host, &key, &admission).inspect(|it| warn_of_shared_daemons(args, it))?
         };
-        raftpool_server::files::write(
+        raftpool_server::host::files::write(
             &certificates.join(RECEIPT),
             receipt_for(invitation).as_bytes(),
         )?;

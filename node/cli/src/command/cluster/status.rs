@@ -10,9 +10,9 @@ use raftpool_api::dto::enums::{DrainPhase, Role};
 use raftpool_api::dto::panel::Severity;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
-use raftpool_server::disk::forecast_text;
-use raftpool_server::formatting;
+use raftpool_server::host::disk::forecast_text;
 use raftpool_server::node::rejoin_blocker;
+use raftpool_server::terminal::formatting;
 use serde::Serialize;
 
 use crate::arguments::{OutputFormat, QueryArgs};

@@ -7,8 +7,8 @@ use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::price::format_nano;
-use raftpool_server::formatting::{ago, pluralize, sanitize, table};
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::{ago, pluralize, sanitize, table};
 use serde_json::json;
 
 use crate::arguments::{ConfigArgs, OutputFormat, QueryArgs};

@@ -7,7 +7,7 @@ use anyhow::ensure;
 use raftpool_api::dto::import::{ImportWallet, OpeningBalances, PastRecipient};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::coins::Recipient;
-use raftpool_server::formatting::pluralize;
+use raftpool_server::terminal::formatting::pluralize;
 
 use super::AlreadyPaid;
 use super::rows::{Balance, format_list};

@@ -19,9 +19,9 @@ use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{account_by_name, account_name};
 use raftpool_server::config::{Config, environment};
-use raftpool_server::files::AtomicFile;
-use raftpool_server::formatting::sanitize;
-use raftpool_server::output::{Output, is_closed};
+use raftpool_server::host::files::AtomicFile;
+use raftpool_server::terminal::formatting::sanitize;
+use raftpool_server::terminal::output::{Output, is_closed};
 use time::format_description::well_known::{Iso8601, Rfc3339};
 use time::{Date, OffsetDateTime};
 

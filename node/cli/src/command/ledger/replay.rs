@@ -13,7 +13,7 @@ use raftpool_api::dto::export::{
     Amounts, EXPORT_FORMAT, EXPORT_FORMAT_WORK, ExportRow, miners_accounts,
 };
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::sanitize;
+use raftpool_server::terminal::formatting::sanitize;
 
 use incentives::IncentiveCheck;
 

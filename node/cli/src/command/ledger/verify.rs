@@ -11,9 +11,9 @@ use raftpool_api::{At, Verifier, paths};
 use raftpool_archive::ArchiveDirectory;
 use raftpool_client::admin_client::{AdminClient, is_not_running};
 use raftpool_server::config::{Config, environment};
-use raftpool_server::formatting::{sanitize, size, table};
-use raftpool_server::progress::Progress;
-use raftpool_server::verifier::NodeVerifier;
+use raftpool_server::ledger_verifier::NodeVerifier;
+use raftpool_server::terminal::formatting::{sanitize, size, table};
+use raftpool_server::terminal::progress::Progress;
 
 use super::read_stopped;
 use crate::arguments::OutputFormat;

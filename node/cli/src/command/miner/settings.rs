@@ -12,8 +12,8 @@ use raftpool_api::{At, paths};
 use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::{ago, date_time, sanitize, table};
 use raftpool_server::system::{now_ms, user_name};
+use raftpool_server::terminal::formatting::{ago, date_time, sanitize, table};
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};

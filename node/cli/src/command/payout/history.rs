@@ -7,8 +7,8 @@ use raftpool_api::dto::payout_rules::{History, HistoryEntry};
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::{ago, pluralize, sanitize};
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::{ago, pluralize, sanitize};
 
 use crate::arguments::{ConfigArgs, OutputFormat};
 

@@ -4,8 +4,8 @@ use clap::Args;
 use raftpool_api::dto::payout_rules::{Hold, HoldRequest};
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
-use raftpool_server::formatting::{ago, sanitize};
 use raftpool_server::system::{now_ms, user_name};
+use raftpool_server::terminal::formatting::{ago, sanitize};
 use serde_json::json;
 
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};

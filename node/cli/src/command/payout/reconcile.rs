@@ -8,8 +8,8 @@ use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation, Spend, Stat
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::sanitize;
 use raftpool_server::system::user_name;
+use raftpool_server::terminal::formatting::sanitize;
 
 use crate::amount::AmountInput;
 use crate::arguments::ConfigArgs;

@@ -9,8 +9,8 @@ use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation};
 use raftpool_api::paths;
 use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
 use raftpool_client::coin_option::{Access, CoinOption};
-use raftpool_server::formatting::{error_chain, sanitize};
 use raftpool_server::system::user_name;
+use raftpool_server::terminal::formatting::{error_chain, sanitize};
 
 use super::reconcile::print_findings;
 use crate::arguments::ChangeArgs;

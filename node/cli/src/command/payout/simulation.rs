@@ -8,7 +8,7 @@ use raftpool_api::dto::payout_rules::{LeftOut, Simulation};
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::{pluralize, sanitize};
+use raftpool_server::terminal::formatting::{pluralize, sanitize};
 
 use crate::arguments::QueryArgs;
 

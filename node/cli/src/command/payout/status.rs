@@ -9,8 +9,8 @@ use raftpool_api::dto::payout_rules::NonceStatus;
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::{ago, duration, pluralize, sanitize};
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 
 use crate::arguments::QueryArgs;
 use crate::wording::change_name;

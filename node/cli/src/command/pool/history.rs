@@ -9,8 +9,8 @@ use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::{ago, pluralize, sanitize};
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::{ago, pluralize, sanitize};
 use serde_json::json;
 
 use super::settings::{difference, listing};

@@ -7,7 +7,7 @@ use raftpool_api::dto::finance::ReviewRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::sanitize;
+use raftpool_server::terminal::formatting::sanitize;
 
 use super::history::all_changes;
 

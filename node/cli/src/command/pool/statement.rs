@@ -6,7 +6,7 @@ use raftpool_api::dto::Decimal;
 use raftpool_api::dto::cluster::ClusterStatus;
 use raftpool_api::dto::ledger_accounts::{AccountAmount, AccountsAndReserve};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::ago;
+use raftpool_server::terminal::formatting::ago;
 
 /// The heading of the accounts that funds come from, which the ledger keeps negative.
 const SOURCES: &str = "Sources of funds";

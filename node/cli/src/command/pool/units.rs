@@ -5,7 +5,7 @@ use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::archive::HISTORY_DAYS_DEFAULT;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::sales::fiat_decimals;
-use raftpool_server::formatting::pluralize;
+use raftpool_server::terminal::formatting::pluralize;
 use serde_json::Value;
 
 /// The suffixes of keys that have a unit.

@@ -8,7 +8,7 @@ use raftpool_api::dto::service::Service;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::error_chain;
+use raftpool_server::terminal::formatting::error_chain;
 use serde::Serialize;
 
 use super::problems::{Problem, problems};

@@ -3,7 +3,7 @@
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::panel::Severity;
 use raftpool_api::dto::pool::PayoutState;
-use raftpool_server::formatting::{ago, duration, pluralize, sanitize};
+use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 
 use super::problems::Problem;
 use super::report::{CoinReport, NodeReport, Report};

@@ -7,8 +7,8 @@ use raftpool_api::dto::token::{Token, TokenRule, Tokens};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::{AdminClient, encode_path_segment};
 use raftpool_client::coin_option::{Access, CoinOption};
-use raftpool_server::formatting::{ago, duration, pluralize, sanitize};
 use raftpool_server::system::now_ms;
+use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 use serde_json::json;
 
 use crate::arguments::{ConfigArgs, OutputFormat};

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 
 use super::pem::IssuedCertificate;
 use crate::config::CERTIFICATE_FILE;
-use crate::files::AtomicFile;
+use crate::host::files::AtomicFile;
 
 const ACCOUNT_FILE: &str = "api-account.json";
 
@@ -166,7 +166,7 @@ mod tests {
 
     use super::super::pem::tests::self_signed_pem;
     use super::*;
-    use crate::files::PRIVATE;
+    use crate::host::files::PRIVATE;
 
     fn account(name: &str) -> String {
         format!("{{\"thumbprint\":\"{name}\",\"credentials\":{{}}}}")

@@ -21,8 +21,8 @@ use tokio::sync::watch;
 
 use crate::backup::{NotPruned, Upload};
 use crate::config::Config;
-use crate::formatting::error_chain;
 use crate::system::now_ms;
+use crate::terminal::formatting::error_chain;
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 const COPY_TIMEOUT: Duration = Duration::from_secs(3_600);

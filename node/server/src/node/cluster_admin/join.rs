@@ -20,9 +20,9 @@ use raftpool_raft::{CertificateAuthority, ChangeError, MINING_ONLY_NAME, Member,
 
 use super::ClusterAdmin;
 use crate::config::SharedConfig;
-use crate::formatting::error_chain;
 use crate::invitation::{Admission, JoinError, JoinRequest, JoinResponse, hash_of};
 use crate::system::now_ms;
+use crate::terminal::formatting::error_chain;
 
 /// Interval at which the leader checks on joining nodes.
 const INTERVAL: Duration = Duration::from_millis(500);

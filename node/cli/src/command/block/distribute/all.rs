@@ -10,9 +10,9 @@ use raftpool_api::dto::stray::{DistributeRequest, StrayPlan};
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::formatting::{duration, pluralize};
-use raftpool_server::progress::Progress;
 use raftpool_server::system::user_name;
+use raftpool_server::terminal::formatting::{duration, pluralize};
+use raftpool_server::terminal::progress::Progress;
 
 use super::credits;
 use crate::confirmation::confirm;

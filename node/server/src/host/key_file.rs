@@ -7,7 +7,7 @@ use anyhow::Context;
 use raftpool_secrets::Keyring;
 
 use crate::config::Config;
-use crate::files::{self, AtomicFile, PRIVATE};
+use crate::host::files::{self, AtomicFile, PRIVATE};
 
 const HEADER: &str = "# Raftpool account keys. The first key encrypts; all keys decrypt.";
 

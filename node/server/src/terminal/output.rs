@@ -22,20 +22,20 @@ const SUGGESTED_MAX: usize = 100;
 /// Prints to standard output.
 #[macro_export]
 macro_rules! print {
-    ($($text:tt)*) => { $crate::output::print(format_args!($($text)*)) };
+    ($($text:tt)*) => { $crate::terminal::output::print(format_args!($($text)*)) };
 }
 
 /// Prints a line to standard output.
 #[macro_export]
 macro_rules! println {
-    () => { $crate::output::print(format_args!("\n")) };
-    ($($text:tt)*) => { $crate::output::print(format_args!("{}\n", format_args!($($text)*))) };
+    () => { $crate::terminal::output::print(format_args!("\n")) };
+    ($($text:tt)*) => { $crate::terminal::output::print(format_args!("{}\n", format_args!($($text)*))) };
 }
 
 /// Prints a line to standard error.
 #[macro_export]
 macro_rules! eprintln {
-    ($($text:tt)*) => { $crate::output::print_error(format_args!($($text)*)) };
+    ($($text:tt)*) => { $crate::terminal::output::print_error(format_args!($($text)*)) };
 }
 
 pub fn print(text: Arguments<'_>) {

@@ -10,8 +10,8 @@ use anyhow::Context;
 
 use super::{STATE_DIRECTORY, output_of};
 use crate::config::Config;
-use crate::formatting::error_chain;
-use crate::owner::{Place, ensure_unused};
+use crate::host::unix_user::{Place, ensure_unused};
+use crate::terminal::formatting::error_chain;
 
 /// A joining node receives its paths from another host, which must not gain a directory from which
 /// the system reads programs or settings.

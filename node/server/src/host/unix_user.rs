@@ -23,7 +23,7 @@ use rustix::process::geteuid;
 pub use self::place::Place;
 use self::place::Walk;
 pub(crate) use self::place::ensure_unused;
-use crate::files::{AtomicFile, PRIVATE};
+use crate::host::files::{AtomicFile, PRIVATE};
 
 /// Path to this binary that works even if another user cannot traverse its real path.
 const CURRENT_EXE: &str = "/proc/self/exe";

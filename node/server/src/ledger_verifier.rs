@@ -14,6 +14,9 @@ use raftpool_ledger::{Checkpoint, StateError};
 
 use crate::config::Config;
 
+/// Operators name this target in log filters, so it does not follow the module path.
+const LOG_TARGET: &str = "raftpool::verifier";
+
 /// File in the data directory. A missing, damaged or outdated checkpoint only costs a full pass.
 const CHECKPOINT_NAME: &str = "verify-checkpoint";
 
@@ -73,8 +76,8 @@ impl Verifier for NodeVerifier {
         let (verified, checkpoint) = self.inspect(view, is_full, &mut report)?;
         // Without a checkpoint, the next run finds a violation again even if it is in old entries.
         let bytes = checkpoint.map(|it| it.to_bytes()).unwrap_or_default();
-        if let Err(error) = crate::files::write(&self.checkpoint, &bytes) {
-            tracing::warn!(%error, "cannot save the verification checkpoint");
+        if let Err(error) = crate::host::files::write(&self.checkpoint, &bytes) {
+            tracing::warn!(target: LOG_TARGET, %error, "cannot save the verification checkpoint");
         }
         Ok(verified)
     }

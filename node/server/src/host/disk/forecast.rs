@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use raftpool_base::time::DAY_MS;
 use serde::{Deserialize, Serialize};
 
-use crate::formatting::pluralize;
+use crate::terminal::formatting::pluralize;
 
 const PERIOD_MS: u64 = 6 * 3_600_000;
 const PERIODS_MAX: u64 = 14 * 4;

@@ -11,7 +11,7 @@ use rustix::fs::{Mode, OFlags};
 use rustix::process::umask;
 use tempfile::NamedTempFile;
 
-use crate::owner::Place;
+use crate::host::unix_user::Place;
 
 /// Mode of a file that only its owner can access.
 pub const PRIVATE: u32 = 0o600;

@@ -61,7 +61,7 @@ impl Sandbox {
             return Ok(());
         }
         fs::create_dir_all(raftpool_base::durable::parent(file))
-            .and_then(|()| crate::files::write(file, text.as_bytes()))
+            .and_then(|()| crate::host::files::write(file, text.as_bytes()))
             .with_context(|| format!("cannot write {DROP_IN}"))?;
         let reloaded = output_of(Command::new("systemctl").arg("daemon-reload"));
         if reloaded.is_err() {

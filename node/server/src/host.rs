@@ -1,0 +1,8 @@
+//! The node's host: its files, disk space, limits, Unix user and systemd service.
+
+pub mod disk;
+pub mod files;
+pub mod key_file;
+pub mod open_files;
+pub mod service;
+pub mod unix_user;
