@@ -32,6 +32,7 @@ use raftpool_tests::{configuration, wait};
 use serde_json::{Value, json};
 
 use super::{COINS, STORAGE, export_name, pruned_coins, recording_path, tar};
+use crate::monero::servers::{STRATUM_SECTION, sections};
 
 /// 31 January 2026.
 const FIRST_DAY: u64 = 20_484;
@@ -139,9 +140,7 @@ impl Recorder {
     }
 
     fn configure(&self, directory: &Path, options: &PoolOptions) -> Result<()> {
-        let (daemon, wallet) = (self.daemon.login(), self.wallet.login());
-        std::fs::write(directory.join("monerod-password"), &daemon.password)?;
-        std::fs::write(directory.join("monero-password"), &wallet.password)?;
+        let servers = sections(directory, &self.daemon, &self.wallet, true)?;
         std::fs::write(directory.join("paypal-secret"), SECRET)?;
         let (addresses, password) = (&self.network.addresses, self.network.password_file());
         let settings = format!("[settings]\nhistory_days = {HISTORY_DAYS}\n{SETTINGS}");
@@ -155,20 +154,10 @@ check_interval_ms = 500
 client_id = "{CLIENT_ID}"
 secret_file = "paypal-secret"
 url = "{paypal_url}"
-[coins.monero]
-pool = {{ network = "regtest", address = "{address}" }}
-daemon = {{ urls = ["{daemon_url}"] }}
-wallet = {{ url = "{wallet_url}", username = "{wallet_user}", password_file = "monero-password" }}
-[coins.monero.options]
-randomx_mode = "light"
-daemon_username = "{daemon_user}"
-daemon_password_file = "monerod-password"
-[coins.monero.stratum]
-listen = ["127.0.0.1:0"]
+{servers}{STRATUM_SECTION}
 minimum_difficulty = 1
 starting_difficulty = 1
 maximum_difficulty = 1
-verifier_threads = 1
 [coins.monero.payout]
 step_interval_ms = 500
 resend_interval_ms = 1000
@@ -179,11 +168,6 @@ history_days = {HISTORY_DAYS}
 payout_interval_ms = 200
 "#,
             paypal_url = self.paypal.url(),
-            address = self.wallet.address(),
-            daemon_url = self.daemon.url(),
-            daemon_user = daemon.username,
-            wallet_url = self.wallet.url(),
-            wallet_user = wallet.username,
         );
         Ok(std::fs::write(self.node.config_file(), text)?)
     }

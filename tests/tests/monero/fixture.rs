@@ -12,6 +12,8 @@ use raftpool_tests::{tls, wait};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use super::servers::{STRATUM_SECTION, sections};
+
 pub const COIN: &str = "monero";
 pub const SHARE_DIFFICULTY: u64 = 4;
 
@@ -77,29 +79,16 @@ impl MoneroFixture {
 
     /// Appends the coin's sections to a node's configuration, and writes the passwords next to it.
     pub fn configure(&self, node: &NodeProcess, has_wallet: bool) -> Result<()> {
-        let (file, daemon, wallet) = (node.config_file(), self.daemon.login(), self.wallet.login());
-        std::fs::write(file.with_file_name("monerod-password"), &daemon.password)?;
-        std::fs::write(file.with_file_name("monero-password"), &wallet.password)?;
+        let file = node.config_file();
+        let directory = file.parent().context("no directory")?;
+        let servers = sections(directory, &self.daemon, &self.wallet, has_wallet)?;
         let [certificate, key] = tls::paths(self.pool.root());
-        let mut text = std::fs::read_to_string(&file)?;
-        text += &format!(
-            r#"
-[coins.monero.pool]
-network = "regtest"
-address = "{address}"
-[coins.monero.daemon]
-urls = ["{url}"]
-[coins.monero.options]
-randomx_mode = "light"
-fee_priority = "normal"
-daemon_username = "{username}"
-daemon_password_file = "monerod-password"
-[coins.monero.stratum]
-listen = ["127.0.0.1:0"]
+        node.append_to_config(&format!(
+            r#"{servers}fee_priority = "normal"
+{STRATUM_SECTION}
 minimum_difficulty = {SHARE_DIFFICULTY}
 starting_difficulty = {SHARE_DIFFICULTY}
 maximum_difficulty = {SHARE_DIFFICULTY}
-verifier_threads = 1
 [coins.monero.stratum.tls]
 certificate = {certificate:?}
 key = {key:?}
@@ -111,20 +100,8 @@ observation_interval_ms = 500
 [coins.monero.settings]
 payout_threshold_atomic = 1000000000000
 payout_interval_ms = 200
-"#,
-            address = self.wallet.address(),
-            url = self.daemon.url(),
-            username = daemon.username,
-        );
-        if has_wallet {
-            text += &format!(
-                "[coins.monero.wallet]\nurl = \"{}\"\nusername = \"{}\"\n\
-                 password_file = \"monero-password\"\n",
-                self.wallet.url(),
-                wallet.username
-            );
-        }
-        Ok(std::fs::write(file, text)?)
+"#
+        ))
     }
 
     /// Mines blocks to an unrelated address, and refreshes the pool's wallet.

@@ -12,6 +12,7 @@ use raftpool_tests::wait;
 use serde_json::Value;
 
 use super::fixture::COIN;
+use super::servers::{STRATUM_SECTION, sections};
 
 const TENTH_ATOMIC: u64 = 100_000_000_000;
 
@@ -34,7 +35,8 @@ async fn import_and_doctor_report_monero_wallet_limitations() -> Result<()> {
             Pool::start(PoolOptions::default()).await
         },
     )?;
-    let mut setup = Setup::new(pool, &daemon)?;
+    let configuration = std::fs::read_to_string(pool.config_file())?;
+    let mut setup = Setup { pool, configuration };
     let paid = regtest::address(1);
     send(&daemon, &wallet, &paid).await?;
 
@@ -42,11 +44,11 @@ async fn import_and_doctor_report_monero_wallet_limitations() -> Result<()> {
     let unpaid = regtest::address(2);
     let rows = format!("address,amount,paid\n{paid},0.1,0\n{unpaid},0.1,0\n");
     std::fs::write(&file, rows)?;
-    setup.run_with(&restored).await?;
+    setup.run_with(&daemon, &restored).await?;
     let preview = setup.preview_import(&file).await?;
     ensure_contains(&preview, "unavailable for 1 transaction")?;
 
-    setup.run_with(&wallet).await?;
+    setup.run_with(&daemon, &wallet).await?;
     let preview = setup.preview_import(&file).await?;
     ensure_contains(&preview, "Possibly already paid   0.100000000000 XMR")?;
     ensure_contains(&preview, &format!("{paid}: balance"))?;
@@ -56,8 +58,8 @@ async fn import_and_doctor_report_monero_wallet_limitations() -> Result<()> {
     setup.check_reconciliation(&daemon, &wallet).await?;
 
     wallet.restrict().await?;
-    setup.check_unusable_wallet(&wallet, "--restricted-rpc").await?;
-    setup.check_unusable_wallet(&view_only, "view-only").await
+    setup.check_unusable_wallet(&daemon, &wallet, "--restricted-rpc").await?;
+    setup.check_unusable_wallet(&daemon, &view_only, "view-only").await
 }
 
 /// Sends 0.1 XMR to the payee and 0.2 XMR to the wallet itself, bypassing the pool, and mines until
@@ -71,44 +73,20 @@ async fn send(daemon: &RegtestDaemon, wallet: &RegtestWallet, payee: &Address) -
     Ok(wallet.client().refresh().await?)
 }
 
-/// A single node, and its configuration without a Monero wallet.
+/// A single node, and its configuration without Monero.
 struct Setup {
     pool: Pool,
     configuration: String,
 }
 
 impl Setup {
-    fn new(pool: Pool, daemon: &RegtestDaemon) -> Result<Self> {
-        let (file, login) = (pool.node.config_file(), daemon.login());
-        std::fs::write(file.with_file_name("monerod-password"), &login.password)?;
-        let configuration = format!(
-            "{}\n[coins.monero.daemon]\nurls = [\"{}\"]\n\
-             [coins.monero.options]\nrandomx_mode = \"light\"\ndaemon_username = \"{}\"\n\
-             daemon_password_file = \"monerod-password\"\n\
-             [coins.monero.stratum]\nlisten = [\"127.0.0.1:0\"]\nverifier_threads = 1\n\
-             [coins.monero.payout]\nstep_interval_ms = 500\n",
-            std::fs::read_to_string(&file)?,
-            daemon.url(),
-            login.username,
-        );
-        Ok(Self { pool, configuration })
-    }
-
     /// Restarts the node with this wallet.
-    async fn run_with(&mut self, wallet: &RegtestWallet) -> Result<()> {
+    async fn run_with(&mut self, daemon: &RegtestDaemon, wallet: &RegtestWallet) -> Result<()> {
         ensure!(self.pool.stop_node().await, "the node did not stop cleanly");
-        let (file, login) = (self.pool.node.config_file(), wallet.login());
-        std::fs::write(file.with_file_name("monero-password"), &login.password)?;
-        let text = format!(
-            "{}[coins.monero.pool]\nnetwork = \"regtest\"\naddress = \"{}\"\n\
-             [coins.monero.wallet]\nurl = \"{}\"\nusername = \"{}\"\n\
-             password_file = \"monero-password\"\n",
-            self.configuration,
-            wallet.address(),
-            wallet.url(),
-            login.username,
-        );
-        std::fs::write(file, text)?;
+        let servers = sections(self.pool.directory(), daemon, wallet, true)?;
+        let payout = "[coins.monero.payout]\nstep_interval_ms = 500\n";
+        let text = format!("{}{servers}{STRATUM_SECTION}{payout}", self.configuration);
+        std::fs::write(self.pool.config_file(), text)?;
         self.pool.start_node(&[]).await
     }
 
@@ -175,8 +153,13 @@ impl Setup {
     }
 
     /// Checks that `doctor` and the node both report why the wallet cannot pay.
-    async fn check_unusable_wallet(&mut self, wallet: &RegtestWallet, cause: &str) -> Result<()> {
-        self.run_with(wallet).await?;
+    async fn check_unusable_wallet(
+        &mut self,
+        daemon: &RegtestDaemon,
+        wallet: &RegtestWallet,
+        cause: &str,
+    ) -> Result<()> {
+        self.run_with(daemon, wallet).await?;
         let finding = self.wallet_finding()?;
         ensure!(finding["severity"] == "problem", "{finding}");
         ensure_contains(&finding.to_string(), cause)?;
