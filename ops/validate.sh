@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Statically checks ops/ and docker/, offline and within seconds.
-# `make test-tools` installs the tools. A check that cannot run is listed at the end, and fails in
-# CI.
+# `make test-tools` installs the tools. A check that cannot run is listed at the end, and fails.
 #   RAFTPOOL=/path/to/raftpool ops/validate.sh [CHECK...]
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -199,4 +198,4 @@ workflows() {
 [ $# != 0 ] || set -- scripts units installation package balancers zones monitoring containers workflows
 for check in "$@"; do "$check"; done
 for what in "${skipped[@]}"; do printf 'validate: not checked, its tool is not here: %s\n' "$what"; done
-[ -z "${CI:-}" ] || [ ${#skipped[@]} = 0 ] || fail "CI must run every check"
+[ ${#skipped[@]} = 0 ] || fail "not every check could run"

@@ -133,20 +133,24 @@ fn detach(directory: &Path) {
 mod tests {
     use super::*;
 
-    #[test]
-    fn writes_fail_while_disk_is_full() -> Result<()> {
-        let directory = tempfile::tempdir()?;
-        let Some(disk) = LimitedDisk::mount(directory.path())? else {
-            return crate::environment::skip("this user may not mount a file system");
-        };
-        let file = directory.path().join("file");
-        disk.fill()?;
-        let result = std::fs::write(&file, [1; 10_000]).map_err(|error| error.kind());
-        assert_eq!(result, Err(ErrorKind::StorageFull));
-        disk.free_space()?;
-        std::fs::write(&file, [1; 10_000])?;
-        drop(disk);
-        assert!(!file.exists(), "still mounted");
-        Ok(())
+    mod external {
+        use super::*;
+
+        #[test]
+        fn writes_fail_while_disk_is_full() -> Result<()> {
+            let directory = tempfile::tempdir()?;
+            let Some(disk) = LimitedDisk::mount(directory.path())? else {
+                return crate::environment::cannot_run("this user may not mount a file system");
+            };
+            let file = directory.path().join("file");
+            disk.fill()?;
+            let result = std::fs::write(&file, [1; 10_000]).map_err(|error| error.kind());
+            assert_eq!(result, Err(ErrorKind::StorageFull));
+            disk.free_space()?;
+            std::fs::write(&file, [1; 10_000])?;
+            drop(disk);
+            assert!(!file.exists(), "still mounted");
+            Ok(())
+        }
     }
 }

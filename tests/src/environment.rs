@@ -1,6 +1,6 @@
 //! Environment variables that configure tests and benchmarks.
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 
@@ -12,13 +12,10 @@ pub fn number(variable: &str, default: u64) -> Result<u64> {
     }
 }
 
-/// Reports that a test cannot run on this machine; the caller then skips it. Returns an error in
-/// CI, where every test must run.
-pub fn skip(reason: &str) -> Result<()> {
-    let is_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
-    ensure!(!is_ci, "this test must run in CI, but {reason}");
-    println!("skipped: {reason}");
-    Ok(())
+/// Fails a test that cannot run on this machine. The runner has no other way to keep it from
+/// counting as passed.
+pub fn cannot_run<T>(reason: &str) -> Result<T> {
+    bail!("this test could not run: {reason}")
 }
 
 /// Returns a generator seeded from `RAFTPOOL_TEST_SEED` or a fixed seed.

@@ -44,7 +44,7 @@ pub struct Host {
 /// Creates `count` hosts, re-executes the test with the full name `test` inside the bridge's
 /// namespace, and runs `scenario` there.
 ///
-/// The test is [skipped](environment::skip) if this user is not permitted to create hosts.
+/// Fails if this user is not permitted to create hosts.
 pub fn in_namespace<F, Fut>(test: &str, count: u8, scenario: F) -> Result<()>
 where
     F: FnOnce(Hosts) -> Fut,
@@ -52,7 +52,7 @@ where
 {
     match enter(test, count)? {
         Entry::Passed => Ok(()),
-        Entry::NotAllowed => environment::skip("this user may not create network namespaces"),
+        Entry::NotAllowed => environment::cannot_run("this user may not create network namespaces"),
         Entry::Inside(hosts) => tokio::runtime::Builder::new_multi_thread()
             .enable_all()
             .build()?

@@ -25,26 +25,26 @@ pub struct S3Server {
 }
 
 impl S3Server {
-    /// Starts a server with an empty bucket. Returns `None` if rclone is missing and the test must
-    /// be skipped; in CI that is an error.
-    pub async fn start() -> Result<Option<Self>> {
+    /// Starts a server with an empty bucket. Fails if rclone is missing.
+    pub async fn start() -> Result<Self> {
         Self::start_at(free_address()).await
     }
 
     /// Like [`S3Server::start`], for [hosts](crate::hosts), which cannot reach the test's loopback.
-    pub async fn start_at(address: SocketAddr) -> Result<Option<Self>> {
+    pub async fn start_at(address: SocketAddr) -> Result<Self> {
         let help = Command::new("rclone").args(["serve", "s3", "--help"]).output();
         let help = help.await.map(|output| output.stdout).unwrap_or_default();
         if !String::from_utf8_lossy(&help).contains("--auth-key") {
-            environment::skip("it requires rclone 1.65 or newer; run `make test-tools`")?;
-            return Ok(None);
+            return environment::cannot_run(
+                "it requires rclone 1.65 or newer; run `make test-tools`",
+            );
         }
         let directory = tempfile::tempdir()?;
         std::fs::create_dir_all(directory.path().join("buckets").join(BUCKET))?;
         std::fs::write(directory.path().join("secret"), SECRET_KEY)?;
         let mut server = Self { child: None, directory, address };
         server.resume().await?;
-        Ok(Some(server))
+        Ok(server)
     }
 
     /// Kills the server, keeping its objects and its address.

@@ -9,7 +9,7 @@ use std::process::{Command, Output, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
@@ -75,23 +75,18 @@ impl Release {
         !matches!(self, Self::First | Self::Second | Self::Third | Self::Fourth)
     }
 
-    /// Returns the release's binary, or `None` if this clone lacks the commit to build it and the
-    /// test is [skipped](environment::skip).
-    ///
-    /// # Errors
-    ///
-    /// Fails if the commit is available but has not been built, or if the test must not be skipped.
-    pub fn program(self) -> Result<Option<PathBuf>> {
+    /// Returns the release's binary. Fails if it has not been built.
+    pub fn program(self) -> Result<PathBuf> {
         self.binary("raftpool")
     }
 
     /// Like [`Self::program`], but returns `raftpool-under-test`, whose clock a test can set. It is
     /// only built for the previous release.
-    pub fn program_under_test(self) -> Result<Option<PathBuf>> {
+    pub fn program_under_test(self) -> Result<PathBuf> {
         self.binary("raftpool-under-test")
     }
 
-    fn binary(self, name: &str) -> Result<Option<PathBuf>> {
+    fn binary(self, name: &str) -> Result<PathBuf> {
         let commit = self.commit()?;
         let cache = match std::env::var_os("RAFTPOOL_CACHE") {
             Some(cache) => PathBuf::from(cache),
@@ -101,15 +96,12 @@ impl Release {
         };
         let program = cache.join(format!("previous-{commit}/{name}"));
         if program.is_file() {
-            return Ok(Some(program));
+            return Ok(program);
         }
-        let known = Command::new("git")
-            .args(["-C", env!("CARGO_MANIFEST_DIR"), "cat-file", "-e", commit])
-            .output();
-        if known.is_ok_and(|output| output.status.success()) {
-            bail!("{} is not built; run ops/setup/previous-release.sh", program.display());
-        }
-        environment::skip(&format!("commit {commit} is not in this clone")).map(|()| None)
+        environment::cannot_run(&format!(
+            "it needs {}; run `make earlier-releases`",
+            program.display()
+        ))
     }
 
     /// Returns whether `UPDATE_EXPECT` is set and the fixture is missing. Existing fixtures are
@@ -123,7 +115,7 @@ impl Release {
         if !self.needs_recording(name) {
             return Ok(None);
         }
-        self.program()?.context("recording needs the binary").map(Some)
+        self.program().map(Some)
     }
 
     /// Reads a fixture, decompressing it if its name ends in `.gz`.

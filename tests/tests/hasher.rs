@@ -238,7 +238,7 @@ fn denying_write_execute(program: PathBuf) -> Command {
 #[tokio::test(flavor = "multi_thread")]
 async fn hardened_node_uses_jit_service_or_falls_back_to_interpreter() -> Result<()> {
     if !denying_write_execute("/bin/true".into()).status()?.success() {
-        return environment::skip("the kernel has no PR_SET_MDWE (Linux 6.3)");
+        return environment::cannot_run("the kernel has no PR_SET_MDWE (Linux 6.3)");
     }
     let directory = tempfile::tempdir()?;
     let socket = directory.path().join("hasher.sock");

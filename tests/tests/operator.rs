@@ -301,7 +301,7 @@ fn for_unprivileged_user(pool: &Pool, command: [&str; 2], options: &[&str]) -> R
 #[tokio::test(flavor = "multi_thread")]
 async fn root_writes_files_as_the_data_directory_owner() -> Result<()> {
     if !rustix::process::geteuid().is_root() {
-        return raftpool_tests::environment::skip("it requires root");
+        return raftpool_tests::environment::cannot_run("it requires root");
     }
     let (pool, data, backups) = stopped_pool().await?;
     fs::set_permissions(pool.directory(), fs::Permissions::from_mode(0o755))?;

@@ -30,20 +30,16 @@ const MAIN_PROCESS: &str = "systemctl show --value --property MainPID raftpool";
 fn manual_leads_from_installation_through_total_loss_to_the_next_payout() -> Result<()> {
     let runtime = tokio::runtime::Runtime::new()?;
     if let Some(reason) = runtime.block_on(missing_requirement()) {
-        return environment::skip(reason);
+        return environment::cannot_run(reason);
     }
-    let Some(previous) = Release::Previous.program()? else {
-        return Ok(());
-    };
+    let previous = Release::Previous.program()?;
     // The hosts' network has no route to a mirror.
     runtime.block_on(debian_root())?;
     let own = "packaged::manual_leads_from_installation_through_total_loss_to_the_next_payout";
     in_namespace(own, 3, |hosts| async {
         let directory = tempfile::tempdir()?;
         // The namespace has its own ports.
-        let Some(storage) = S3Server::start_at((hosts.own_ip(), 9_000).into()).await? else {
-            return Ok(());
-        };
+        let storage = S3Server::start_at((hosts.own_ip(), 9_000).into()).await?;
         let mut operator = Operator::start(hosts, directory.path(), &storage).await?;
         build_packages(directory.path(), &previous).await?;
         let result = live(&mut operator).await;

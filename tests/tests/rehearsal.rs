@@ -41,9 +41,7 @@ const SETTLEMENT_DEADLINE: Duration = Duration::from_secs(300);
 // The links between the nodes run in this process, so hashing a share must not hold them up.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn whole_pool_pays_everyone_once_and_alerts_only_with_cause() -> Result<()> {
-    let Some(previous_release) = Release::Previous.program()? else {
-        return Ok(());
-    };
+    let previous_release = Release::Previous.program()?;
     let plan = Plan::from_environment()?;
     let mut users = Users::start().await?;
     let stage = Stage::start(plan, &previous_release, &users).await?;

@@ -17,9 +17,7 @@ const PREFIX: &str = "pools/main";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> {
-    let Some(mut s3) = S3Server::start().await? else {
-        return Ok(());
-    };
+    let mut s3 = S3Server::start().await?;
     check_storage(&s3).await?;
     let storage = s3.storage(PREFIX)?;
     let mut pool = Pool::start(PoolOptions::default()).await?;
@@ -72,9 +70,7 @@ async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn doctor_reports_unusable_remote_storage() -> Result<()> {
-    let Some(s3) = S3Server::start().await? else {
-        return Ok(());
-    };
+    let s3 = S3Server::start().await?;
     let mut pool = Pool::start(PoolOptions::default()).await?;
     pool.stop_node().await;
     let (file, wrong_secret) = (pool.config_file(), pool.directory().join("wrong"));

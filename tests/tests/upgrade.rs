@@ -284,9 +284,7 @@ async fn an_upgrade_from_the_second_release_and_back_loses_no_share_and_no_job()
 }
 
 async fn upgrade_and_roll_back(release: Release) -> Result<()> {
-    let Some(old) = release.program()? else {
-        return Ok(());
-    };
+    let old = release.program()?;
     let files = UpgradeBinaries::launchers(&old)?;
     let fixture = UpgradeFixture::start(release, &files.old).await?;
     let builds = async || -> Result<Vec<Value>> {
@@ -305,9 +303,7 @@ async fn upgrade_and_roll_back(release: Release) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_from_the_first_release_is_lossless_and_finalizes() -> Result<()> {
-    let Some(old) = Release::First.program()? else {
-        return Ok(());
-    };
+    let old = Release::First.program()?;
     let files = UpgradeBinaries::stripped(&old)?;
     let fixture = UpgradeFixture::start(Release::First, &files.old).await?;
     let pool = fixture.pool.clone();
@@ -398,9 +394,7 @@ async fn transfer_between_the_fourth_release_and_this_one_takes_one_election() -
 /// The third node is stopped, so each target needs the vote of a leader of the other release whose
 /// lease is still valid.
 async fn transfer_in_both_directions(release: Release) -> Result<()> {
-    let Some(old) = release.program()? else {
-        return Ok(());
-    };
+    let old = release.program()?;
     let files = UpgradeBinaries::launchers(&old)?;
     let pool = ClusterPool::start(ClusterOptions {
         program: Some(files.old.clone()),
@@ -435,9 +429,7 @@ async fn snapshots_pass_between_the_fifth_release_and_this_one() -> Result<()> {
 }
 
 async fn snapshots_in_both_directions(release: Release) -> Result<()> {
-    let Some(old) = release.program()? else {
-        return Ok(());
-    };
+    let old = release.program()?;
     let files = UpgradeBinaries::launchers(&old)?;
     let pool = ClusterPool::start(ClusterOptions {
         program: Some(files.old.clone()),
@@ -482,9 +474,7 @@ async fn snapshots_in_both_directions(release: Release) -> Result<()> {
 /// Upgrades one node, moves leadership in both directions by transfer and by election, and rolls
 /// the node back.
 async fn mixed_cluster(release: Release) -> Result<()> {
-    let Some(old) = release.program()? else {
-        return Ok(());
-    };
+    let old = release.program()?;
     let files = UpgradeBinaries::launchers(&old)?;
     let fixture = UpgradeFixture::start(release, &files.old).await?;
     let pool = fixture.pool.clone();
@@ -539,9 +529,7 @@ async fn mixed_cluster(release: Release) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
-    let Some(old) = Release::First.program()? else {
-        return Ok(());
-    };
+    let old = Release::First.program()?;
     let pool = ClusterPool::start(ClusterOptions {
         program: Some(old),
         // The test chooses the leader, so a busy machine must not cause an election.
@@ -584,8 +572,6 @@ async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_in_which_the_second_release_paid_twice_is_repaired() -> Result<()> {
-    let Some(old) = Release::Second.program()? else {
-        return Ok(());
-    };
+    let old = Release::Second.program()?;
     PaidTwice::live(&old).await?.repair().await
 }

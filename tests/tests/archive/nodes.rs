@@ -23,9 +23,7 @@ const SECTIONS: &str = "[backup]\ndirectory = \"backups\"\n[archive]\ncheck_inte
 
 #[tokio::test(flavor = "multi_thread")]
 async fn pruned_history_survives_outages_and_leader_replacement() -> Result<()> {
-    let Some(mut s3) = S3Server::start().await? else {
-        return Ok(());
-    };
+    let mut s3 = S3Server::start().await?;
     let options = ClusterOptions {
         nodes: 1,
         // Prevents unplanned elections on a busy machine.

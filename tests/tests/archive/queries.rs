@@ -20,7 +20,7 @@ pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<
     for (query, count) in queries.into_iter().zip([3, 1]) {
         let lines = query.lines().filter(|line| !line.starts_with("SET VARIABLE"));
         let sql = format!("{variables}\n{}", Vec::from_iter(lines).join("\n"));
-        let Some(rows) = run(directory, &sql)? else { return Ok(()) };
+        let rows = run(directory, &sql)?;
         ensure!(rows.len() == count, "{rows:?}");
         for row in rows {
             let (computed, recorded) = (&row["computed_atomic"], &row["recorded_atomic"]);
@@ -30,10 +30,10 @@ pub fn recompute(directory: &Path, block: u64, miner: &str, day: u64) -> Result<
     Ok(())
 }
 
-/// Returns the rows of a query, or `None` if DuckDB is not installed.
-pub fn run(directory: &Path, sql: &str) -> Result<Option<Vec<Value>>> {
+/// Returns the rows of a query.
+pub fn run(directory: &Path, sql: &str) -> Result<Vec<Value>> {
     if Command::new("duckdb").arg("-version").output().is_err() {
-        return environment::skip("it requires duckdb; run `make test-tools`").map(|()| None);
+        return environment::cannot_run("it requires duckdb; run `make test-tools`");
     }
     let output = Command::new("duckdb")
         .args(["-init", "/dev/null", "-json", "-c", sql])

@@ -61,7 +61,7 @@ async fn documented_queries_and_views_read_both_layouts_together() -> Result<()>
     for (segment, is_paged) in segments.iter().zip([false, true]) {
         let file = root.path().join(&segment.file(Table::Weights).context("no weights")?.name);
         let sql = format!("SELECT encodings FROM parquet_metadata('{}')", file.display());
-        let Some(columns) = queries::run(root.path(), &sql)? else { return Ok(()) };
+        let columns = queries::run(root.path(), &sql)?;
         ensure!(columns[0].to_string().contains("DELTA") == is_paged, "{columns:?}");
         let (block, day) = (segment.range.first_block + 9, segment.range.end_day - 10);
         queries::recompute(&root.path().join("xelis"), block, &address(1), day)?;

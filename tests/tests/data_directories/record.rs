@@ -107,7 +107,6 @@ struct Recorder {
 impl Recorder {
     async fn start(directory: &Path) -> Result<Self> {
         let binary = Release::Previous.program_under_test()?;
-        let binary = binary.context("no previous release")?;
         let daemon = RegtestDaemon::start(&directory.join("monerod")).await?;
         let wallet = RegtestWallet::start(&directory.join("monero-wallet"), &daemon).await?;
         let others = regtest::address(0);

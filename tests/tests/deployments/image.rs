@@ -26,7 +26,7 @@ const DIFFICULTY: u64 = 1_000;
 fn the_image_pays_with_the_file_that_it_generates() -> Result<()> {
     let test_name = "deployments::image::the_image_pays_with_the_file_that_it_generates";
     if !rustix::process::geteuid().is_root() {
-        return raftpool_tests::environment::skip("only root can build the image");
+        return raftpool_tests::environment::cannot_run("only root can build the image");
     }
     // Outside the namespace, because the first run downloads Debian.
     let root =

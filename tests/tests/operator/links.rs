@@ -7,7 +7,7 @@ use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::{ensure_contains, run, run_cli};
-use raftpool_tests::environment::skip;
+use raftpool_tests::environment::cannot_run;
 use raftpool_tests::processes::Pool;
 use raftpool_tests::wait;
 use rustix::fs::{CWD, FileType, Mode, mknodat};
@@ -39,7 +39,7 @@ fn private_directory(pool: &Pool) -> Result<PathBuf> {
 #[tokio::test(flavor = "multi_thread")]
 async fn root_writes_nothing_through_the_links_of_the_nodes_user() -> Result<()> {
     if !rustix::process::geteuid().is_root() {
-        return skip("it requires root");
+        return cannot_run("it requires root");
     }
     let (pool, ..) = stopped_pool().await?;
     let created = pool.node.run_cli(&["backup", "create"], &[])?;
@@ -102,7 +102,7 @@ async fn root_writes_nothing_through_the_links_of_the_nodes_user() -> Result<()>
 #[tokio::test(flavor = "multi_thread")]
 async fn root_downloads_a_backup_as_the_nodes_user() -> Result<()> {
     if !rustix::process::geteuid().is_root() {
-        return skip("it requires root");
+        return cannot_run("it requires root");
     }
     let (mut pool, data, backups) = stopped_pool().await?;
     fs::set_permissions(pool.directory(), Permissions::from_mode(0o755))?;

@@ -136,7 +136,7 @@ async fn standalone_node_on_a_damaged_device_keeps_every_share() -> Result<()> {
     ensure!(node.stop().await);
     fs::rename(&data, &copy)?;
     let Some(disk) = LoopDisk::mount(&data)? else {
-        return environment::skip("it needs mkfs.ext4 and the right to mount a loop device");
+        return environment::cannot_run("it needs mkfs.ext4 and the right to mount a loop device");
     };
     copy_all(&copy, &data)?;
     node.append_to_config("\n[storage]\nsnapshot_entries = 20\nlog_entries_kept = 15\n")?;

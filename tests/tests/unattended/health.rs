@@ -71,7 +71,7 @@ async fn a_filling_disk_is_reported_and_its_node_drained_until_space_is_freed() 
     pool.network.control("auto_mine", mining).await?;
     let member = pool.member(3)?;
     let (node, Some(disk)) = (&member.process, &member.disk) else {
-        return raftpool_tests::environment::skip("this user cannot mount a small disk");
+        return raftpool_tests::environment::cannot_run("this user cannot mount a small disk");
     };
     disk.leave_free(100 << 20)?;
     ensure_contains(&alert(node, "DiskLow").await?, "MiB of disk space is free")?;

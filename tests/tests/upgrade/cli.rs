@@ -15,10 +15,9 @@ use crate::released::settings::{operate_current_node, operate_released_node};
 #[tokio::test(flavor = "multi_thread")]
 async fn released_clis_work_with_current_node_and_keep_newer_settings() -> Result<()> {
     for release in Release::ALL {
-        if let Some(cli) = release.program()? {
-            let result = operate_current_node(release, &cli).await;
-            result.context(release.version())?;
-        }
+        let cli = release.program()?;
+        let result = operate_current_node(release, &cli).await;
+        result.context(release.version())?;
     }
     Ok(())
 }
@@ -26,19 +25,16 @@ async fn released_clis_work_with_current_node_and_keep_newer_settings() -> Resul
 #[tokio::test(flavor = "multi_thread")]
 async fn released_nodes_receive_only_settings_that_they_support() -> Result<()> {
     for release in Release::ALL {
-        if let Some(program) = release.program()? {
-            let result = operate_released_node(release, &program).await;
-            result.context(release.version())?;
-        }
+        let program = release.program()?;
+        let result = operate_released_node(release, &program).await;
+        result.context(release.version())?;
     }
     Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn old_and_new_cli_exports_are_compatible_without_incentives() -> Result<()> {
-    let Some(old) = Release::First.program()? else {
-        return Ok(());
-    };
+    let old = Release::First.program()?;
     let pool = Pool::start(hashing_options()).await?;
     fill_ledger((&pool).into()).await?;
     let released = |args: &[&str]| {

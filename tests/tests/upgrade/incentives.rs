@@ -24,9 +24,7 @@ const FUND_BONUS_POOL: [&str; 5] =
 
 #[tokio::test(flavor = "multi_thread")]
 async fn incentives_start_after_finalization_and_count_older_work() -> Result<()> {
-    let Some(old) = Release::First.program()? else {
-        return Ok(());
-    };
+    let old = Release::First.program()?;
     let pool = ClusterPool::start(ClusterOptions {
         pool: PoolOptions { payout_threshold_atomic: 1_000_000_000, ..PoolOptions::default() },
         program: Some(old),

@@ -13,9 +13,7 @@ use crate::unattended::damage::{ledger_tables, mine_until_purged, mine_up_to};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_node_asks_for_an_upgraded_peer_and_takes_its_state() -> Result<()> {
-    let Some(old) = Release::Fifth.program()? else {
-        return Ok(());
-    };
+    let old = Release::Fifth.program()?;
     let files = UpgradeBinaries::launchers(&old)?;
     let pool = ClusterPool::start(ClusterOptions {
         program: Some(files.old.clone()),

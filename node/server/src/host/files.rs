@@ -185,29 +185,31 @@ mod tests {
         assert_eq!(names(directory.path()), ["a", "b"]);
     }
 
-    #[test]
-    fn root_keeps_writing_to_a_directory_that_its_user_swaps_for_a_link() {
-        if !rustix::process::geteuid().is_root() {
-            return;
-        }
-        let root = tempfile::tempdir().unwrap();
-        let at = |name: &str| root.path().join(name);
-        let give = |name| lchown(at(name), Some(54_321), Some(54_321)).unwrap();
-        for name in ["user", "user/out", "private"] {
-            fs::create_dir(at(name)).unwrap();
-        }
-        give("user");
-        let directory = Place::directory(&at("user/out")).unwrap();
-        let pending = AtomicFile::replacing(&at("user/out/a")).unwrap();
-        fs::rename(at("user/out"), at("user/moved")).unwrap();
-        symlink(at("private"), at("user/out")).unwrap();
-        give("user/out");
+    mod external {
+        use super::*;
 
-        pending.finish().unwrap();
-        write(&directory.join("b"), b"").unwrap();
-        assert!(write(&at("user/out/c"), b"").is_err());
-        assert_eq!(names(&at("user/moved")), ["a", "b"]);
-        assert_eq!(names(&at("private")), [""; 0]);
+        #[test]
+        fn root_keeps_writing_to_a_directory_that_its_user_swaps_for_a_link() {
+            assert!(rustix::process::geteuid().is_root(), "this test could not run: it needs root");
+            let root = tempfile::tempdir().unwrap();
+            let at = |name: &str| root.path().join(name);
+            let give = |name| lchown(at(name), Some(54_321), Some(54_321)).unwrap();
+            for name in ["user", "user/out", "private"] {
+                fs::create_dir(at(name)).unwrap();
+            }
+            give("user");
+            let directory = Place::directory(&at("user/out")).unwrap();
+            let pending = AtomicFile::replacing(&at("user/out/a")).unwrap();
+            fs::rename(at("user/out"), at("user/moved")).unwrap();
+            symlink(at("private"), at("user/out")).unwrap();
+            give("user/out");
+
+            pending.finish().unwrap();
+            write(&directory.join("b"), b"").unwrap();
+            assert!(write(&at("user/out/c"), b"").is_err());
+            assert_eq!(names(&at("user/moved")), ["a", "b"]);
+            assert_eq!(names(&at("private")), [""; 0]);
+        }
     }
 
     #[test]

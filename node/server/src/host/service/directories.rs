@@ -117,29 +117,35 @@ mod tests {
 
     const USER: u32 = 54_321;
 
-    #[test]
-    fn path_that_was_swapped_after_the_check_is_not_given_to_the_node() {
-        if !rustix::process::geteuid().is_root() {
-            return;
-        }
-        let root = tempfile::tempdir().unwrap();
-        let at = |name: &str| root.path().join(name);
-        for name in ["node", "private", "node/full", "node/full/content"] {
-            fs::create_dir(at(name)).unwrap();
-        }
-        symlink(at("private"), at("node/link")).unwrap();
-        for name in ["node", "node/link"] {
-            lchown(at(name), Some(USER), Some(USER)).unwrap();
-        }
-        for name in ["node/link", "node/link/backups", "node/full"] {
-            assert!(hand_over(&at(name), USER, USER).is_err(), "{name}");
-        }
-        let access = |name| fs::metadata(at(name)).map(|it| (it.uid(), it.mode() & 0o777)).unwrap();
-        assert_eq!((access("private").0, access("node/full").0), (0, 0));
-        assert_eq!(fs::read_dir(at("private")).unwrap().count(), 0);
+    mod external {
+        use super::*;
 
-        hand_over(&at("node/new/backups"), USER, USER).unwrap();
-        assert_eq!((access("node/new"), access("node/new/backups")), ((0, 0o755), (USER, 0o700)));
+        #[test]
+        fn path_that_was_swapped_after_the_check_is_not_given_to_the_node() {
+            assert!(rustix::process::geteuid().is_root(), "this test could not run: it needs root");
+            let root = tempfile::tempdir().unwrap();
+            let at = |name: &str| root.path().join(name);
+            for name in ["node", "private", "node/full", "node/full/content"] {
+                fs::create_dir(at(name)).unwrap();
+            }
+            symlink(at("private"), at("node/link")).unwrap();
+            for name in ["node", "node/link"] {
+                lchown(at(name), Some(USER), Some(USER)).unwrap();
+            }
+            for name in ["node/link", "node/link/backups", "node/full"] {
+                assert!(hand_over(&at(name), USER, USER).is_err(), "{name}");
+            }
+            let access =
+                |name| fs::metadata(at(name)).map(|it| (it.uid(), it.mode() & 0o777)).unwrap();
+            assert_eq!((access("private").0, access("node/full").0), (0, 0));
+            assert_eq!(fs::read_dir(at("private")).unwrap().count(), 0);
+
+            hand_over(&at("node/new/backups"), USER, USER).unwrap();
+            assert_eq!(
+                (access("node/new"), access("node/new/backups")),
+                ((0, 0o755), (USER, 0o700))
+            );
+        }
     }
 
     #[test]
