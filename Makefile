@@ -142,7 +142,7 @@ bench-parts: release ## run the component benchmarks (optimised build)
 soak: test-tools earlier-releases $(if $(BINARY),,release) ## rehearse a whole pool with operations and faults: make soak SEED=1 MINUTES=60
 	RAFTPOOL_BENCH_BINARY=$(abspath $(or $(BINARY),$(CARGO_TARGET_DIR)/release/raftpool)) \
 	RAFTPOOL_TEST_SEED=$(or $(SEED),1) RAFTPOOL_SOAK_MINUTES=$(or $(MINUTES),60) \
-	$(cargo) test --locked --workspace --test system -- rehearsal:: --nocapture
+	$(cargo) test --locked --workspace --test system -- full::soak:: --nocapture
 
 raft_assertions := $(foreach crate,openraft validit,--config profile.release.package.$(crate).debug-assertions=true)
 

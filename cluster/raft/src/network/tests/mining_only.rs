@@ -1,4 +1,4 @@
-//! What other nodes accept and believe from a mining-only node (P16). `tests/tests/join/mining_only.rs`
+//! What other nodes accept and believe from a mining-only node (P16). `tests/tests/quick/smoke/mining_only.rs`
 //! sends every call and command.
 
 use std::sync::Arc;

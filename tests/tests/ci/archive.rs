@@ -1,0 +1,6 @@
+//! Archiving and pruning, with in-process archivers.
+
+mod archivers;
+mod backups;
+mod coins;
+mod fixture;

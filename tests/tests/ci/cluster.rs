@@ -1,0 +1,7 @@
+//! Failover, drains and the pool's name.
+
+mod availability;
+mod dns;
+pub(crate) mod drain;
+mod failover;
+mod links;

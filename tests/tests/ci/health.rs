@@ -1,0 +1,7 @@
+//! What a pool reports about itself.
+
+mod doctor;
+mod metrics;
+pub(crate) mod monitoring;
+pub(crate) mod status;
+mod stripe;

@@ -1,0 +1,6 @@
+//! Miners, their protocols and the hasher.
+
+pub(crate) mod emulators;
+mod getwork;
+pub(crate) mod hasher;
+mod loadgen;

@@ -1,0 +1,7 @@
+//! Earnings and their payment.
+
+mod coins;
+mod credits;
+mod faults;
+mod ledger;
+mod rules;

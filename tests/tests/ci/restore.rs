@@ -1,0 +1,5 @@
+//! Backups and restores.
+
+mod disaster;
+mod runbook;
+mod theft;

@@ -1,0 +1,16 @@
+//! The tests that only `make test-full` runs, because they are slow or need further programs.
+
+mod acme;
+mod api_contract;
+mod archive;
+mod browser;
+mod cluster;
+mod deployments;
+mod health;
+mod mining;
+mod monero;
+mod notifications;
+mod payouts;
+mod soak;
+mod storage;
+mod upgrade;

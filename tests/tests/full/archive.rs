@@ -1,0 +1,5 @@
+//! The archive with real nodes, a bucket and DuckDB.
+
+mod nodes;
+mod queries;
+mod sizes;

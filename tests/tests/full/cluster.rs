@@ -1,0 +1,6 @@
+//! Clusters with separate hosts, wrong clocks and unusable certificates.
+
+mod certificates;
+mod clocks;
+mod damaged_ca;
+mod failover_by_dns;

@@ -1,0 +1,7 @@
+//! Real failures, and the alerts that they raise.
+
+mod alerts;
+mod consistency;
+mod induced;
+mod price;
+mod rules;

@@ -1,0 +1,4 @@
+//! Older miners and a hung hasher.
+
+mod emulators;
+mod hasher;

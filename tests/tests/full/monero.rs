@@ -1,0 +1,4 @@
+//! Pools whose only coin is Monero.
+
+mod only;
+mod restore;

@@ -1,0 +1,7 @@
+//! Credits, imports, sales and payouts under faults.
+
+mod credits;
+mod migration;
+mod sales;
+mod stalls;
+mod wallet_limit;

@@ -1,0 +1,61 @@
+//! A CLI and a node from different releases, and the compatibility of their exports.
+
+use std::fs;
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_tests::command::{ensure_contains, run_cli};
+use raftpool_tests::processes::Pool;
+use raftpool_tests::scenario::hashing_options;
+use raftpool_tests::upgrade::Release;
+
+use crate::quick::released::export::fill_ledger;
+use crate::quick::released::settings::{operate_current_node, operate_released_node};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn released_clis_work_with_current_node_and_keep_newer_settings() -> Result<()> {
+    for release in Release::ALL {
+        let cli = release.program()?;
+        let result = operate_current_node(release, &cli).await;
+        result.context(release.version())?;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn released_nodes_receive_only_settings_that_they_support() -> Result<()> {
+    for release in Release::ALL {
+        let program = release.program()?;
+        let result = operate_released_node(release, &program).await;
+        result.context(release.version())?;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn old_and_new_cli_exports_are_compatible_without_incentives() -> Result<()> {
+    let old = Release::First.program()?;
+    let pool = Pool::start(hashing_options()).await?;
+    fill_ledger((&pool).into()).await?;
+    let released = |args: &[&str]| {
+        let output = Command::new(&old).arg("ledger").args(args).output()?;
+        anyhow::Ok(String::from_utf8([output.stdout, output.stderr].concat())?)
+    };
+    let export = |format| pool.node.run_cli(&["ledger", "export"], &[format]);
+    let config = pool.config_file().display().to_string();
+    let file = pool.directory().join("ledger.jsonl").display().to_string();
+
+    let table = export("--format=csv")?;
+    ensure_contains(&table, "payout_confirmed")?;
+    ensure!(table == released(&["export", &config, "--format=csv"])?);
+    for text in [export("--format=json")?, released(&["export", &config])?] {
+        fs::write(&file, text)?;
+        ensure_contains(&run_cli(&["ledger", "replay", &file])?, "every balance is")?;
+        ensure_contains(&released(&["replay", &file])?, "every balance is")?;
+    }
+
+    pool.node.apply_settings("incentives.referral_bps = 1000")?;
+    fs::write(&file, export("--format=json")?)?;
+    ensure_contains(&run_cli(&["ledger", "replay", &file])?, "every balance is")?;
+    ensure_contains(&released(&["replay", &file])?, "has format 3")
+}

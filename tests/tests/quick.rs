@@ -1,0 +1,9 @@
+//! The tests of `make test`, which need neither root nor another program.
+
+#[cfg(target_env = "gnu")]
+mod allocator;
+mod architecture;
+mod documents;
+mod proxy;
+pub(crate) mod released;
+mod smoke;
