@@ -8,7 +8,7 @@ export PATH := $(RAFTPOOL_CACHE)/monero-current/launchers:$(PATH):$(RAFTPOOL_CAC
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs test-tools earlier-releases check test test-full test-crate test-dashboard test-rust test-rust-full test-oldest-monero browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs monero test-tools earlier-releases check test test-full test-crate test-dashboard test-rust test-rust-full test-oldest-monero browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -39,8 +39,7 @@ deb: release ## build a Debian package with the binary, service and documentatio
 docs: ## build the manual and the runbooks as a site with search
 	@ops/bin/docs-site.sh
 
-screenshots: build ## regenerate the manual's screenshots from the demo
-	@ops/setup/dashboard.sh --browser
+screenshots: packages-browser build ## regenerate the manual's screenshots from the demo
 	RAFTPOOL_PROGRAM=$(CARGO_TARGET_DIR)/debug/raftpool node dashboard/e2e/pictures.mjs
 
 demo: build ## run a simulated XELIS network, three nodes and three miners in one terminal; COINS=xelis,monero adds Monero
@@ -57,9 +56,15 @@ check-tools: setup
 test-programs: setup dashboard
 	$(cargo) build --locked --workspace --bin raftpool --tests
 
-test-tools: check-tools ## install the test dependencies
+# Comes first among a target's prerequisites, so that one question covers all of its system packages.
+packages-%:
+	@ops/setup/system-packages.sh $*
+
+monero:
+	@ops/setup/monero.sh
+
+test-tools: packages-full check-tools monero ## install the dependencies of every test
 	@ops/setup/test-tools.sh
-	@ops/setup/dashboard.sh --browser
 
 earlier-releases: setup ## build the binaries of earlier releases, for the upgrade tests
 	@ops/setup/previous-release.sh
@@ -67,7 +72,7 @@ earlier-releases: setup ## build the binaries of earlier releases, for the upgra
 check: lint ## run the lints and the fast tests
 	$(cargo) nextest run --locked --workspace --profile check --lib --test it --test gateway --test notify --test schema --test secrets
 
-stages := setup dashboard test-tools lint test-programs test-dashboard
+stages := test-tools setup dashboard lint test-programs test-dashboard
 
 test: ## run the lints and the main test suite
 	@+ops/bin/run-stages.sh $(stages) test-rust
@@ -94,8 +99,7 @@ test-oldest-monero: test-programs ## test the clients and payouts with the oldes
 	@ops/setup/monero.sh oldest
 	RAFTPOOL_MONERO=oldest $(cargo) nextest run --locked --workspace --profile oldest-monero
 
-browser: build ## test the dashboard in Chromium against three nodes; saves screenshots in dashboard/e2e/shots
-	@ops/setup/dashboard.sh --browser
+browser: packages-browser build ## test the dashboard in Chromium against three nodes; saves screenshots in dashboard/e2e/shots
 	$(cargo) build --locked --workspace --bin raftpool-under-test
 	cd dashboard && npm run --silent browser
 

@@ -1,11 +1,15 @@
 // Launches Chromium, and opens pages that record their errors.
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
 import { DEADLINE_MS } from "./pool.mjs";
 
 // The headless shell needs much less processor time than the complete browser.
-const executablePath = process.env.RAFTPOOL_CHROMIUM ?? "/usr/bin/chromium-headless-shell";
+const PROGRAMS = ["chromium-headless-shell", "chromium"];
+const directories = [...(process.env.PATH ?? "").split(":"), "/snap/bin"];
+const candidates = PROGRAMS.flatMap((name) => directories.map((it) => join(it, name)));
+const executablePath = process.env.RAFTPOOL_CHROMIUM ?? candidates.find(existsSync);
 export const shots = join(dirname(fileURLToPath(import.meta.url)), "shots");
 
 /** Saves a picture for people to review. No test reads it, so the Rust tests turn this off. */

@@ -1,9 +1,21 @@
 #!/usr/bin/env bash
-# Installs the test runner and the linters, if they are missing.
+# Installs the test runner and the linters into the cache, if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
 
+# The system's package needs only libraries that the compiler has installed, and unpacking it needs no root.
+unpack_shellcheck() {
+  command -v apt-get >/dev/null || return 1
+  say "unpacking shellcheck into $tools"
+  rm -rf "$tools/shellcheck"
+  mkdir -p "$tools/shellcheck"
+  (cd "$tools/shellcheck" && apt-get -qq -o "APT::Sandbox::User=$(id -un)" download shellcheck &&
+    dpkg-deb --extract shellcheck_*.deb .) &&
+    ln -sf "$tools/shellcheck/usr/bin/shellcheck" "$tools/bin/shellcheck"
+}
+
 install_tool cargo-nextest 0.9.132
 install_tool cargo-deny 0.19.0
-command -v shellcheck >/dev/null || install_packages shellcheck
+install_tool shellcheck 0.10.0 || unpack_shellcheck ||
+  fail "cannot download shellcheck: run \`sudo apt-get update\`, or install shellcheck or micromamba"

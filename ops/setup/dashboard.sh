@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the dashboard's build tools (and Chromium with --browser) and its locked packages,
-# generates the API types and builds the site. Does nothing if nothing has changed.
+# Installs the dashboard's locked packages, generates the API types and builds the site. Does nothing
+# if nothing has changed.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
@@ -15,21 +15,8 @@ is_node_new_enough() {
 }
 
 check_node() {
-  local missing=()
-  command -v node >/dev/null || missing+=(nodejs)
-  command -v npm >/dev/null || missing+=(npm)
-  [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
   is_node_new_enough ||
     fail "unsupported Node.js version $(version_of_node): expected $node_wanted or newer; Debian 13 includes it, for older systems see https://nodejs.org/en/download"
-}
-
-# Screenshots need at least one font.
-check_browser() {
-  local missing=()
-  [ -n "${RAFTPOOL_CHROMIUM:-}" ] || command -v chromium-headless-shell >/dev/null ||
-    missing+=(chromium-headless-shell)
-  compgen -G '/usr/share/fonts/*/*' >/dev/null || missing+=(fonts-inter)
-  [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
 }
 
 digest_of() { find "$@" -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum | cut -d' ' -f1; }
@@ -57,7 +44,6 @@ build_pages() {
 }
 
 check_node
-[ "${1:-}" != --browser ] || check_browser
 install_locked
 node dashboard/scripts/types.mjs
 build_pages

@@ -14,21 +14,6 @@ check_rust() {
     fail "unsupported rustc version $have: expected $want or newer; run: rustup update stable"
 }
 
-check_native_tools() {
-  local missing=()
-  command -v c++ >/dev/null || missing+=(g++)
-  # RandomX is built with CMake.
-  command -v cmake >/dev/null || missing+=(cmake)
-  # RocksDB's bindings are generated with libclang; it also needs clang's own headers.
-  if [ -z "${LIBCLANG_PATH:-}" ] && ! compgen -G '/usr/lib/llvm-*/lib/libclang*.so*' >/dev/null &&
-    ! ldconfig -p 2>/dev/null | grep -q 'libclang[-.0-9]*\.so'; then
-    missing+=(libclang-dev)
-  elif ! compgen -G '/usr/lib/llvm-*/lib/clang/*/include/stddef.h' >/dev/null && command -v apt-get >/dev/null; then
-    missing+=(libclang-dev)
-  fi
-  [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
-}
-
 # Copies librocksdb-sys to $1 and combines its sources into a few files (a unity build, which
 # RocksDB itself tests). Nearly all build time otherwise goes into parsing the headers for each of
 # 340 files.
@@ -92,6 +77,6 @@ provide_rocksdb() {
 }
 
 check_rust
-check_native_tools
+ops/setup/system-packages.sh build
 . ops/setup/env.sh
 provide_rocksdb

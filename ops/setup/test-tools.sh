@@ -1,50 +1,8 @@
 #!/usr/bin/env bash
-# Installs the test dependencies, if they are missing.
+# Installs the programs that only `make test-full` needs into the cache, if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
-
-missing=()
-# Tests the alert rules.
-command -v promtool >/dev/null || missing+=(prometheus)
-# Runs the load balancer configuration in ops/.
-[ -x /usr/sbin/haproxy ] || command -v haproxy >/dev/null || missing+=(haproxy)
-# Used by the upgrade script.
-command -v jq >/dev/null || missing+=(jq)
-# Queries the name servers.
-command -v dig >/dev/null || missing+=(bind9-dnsutils)
-# Used by the commands in the introductory documentation.
-command -v openssl >/dev/null || missing+=(openssl)
-command -v curl >/dev/null || missing+=(curl)
-# An ACME server for certificate tests.
-command -v pebble >/dev/null || missing+=(pebble)
-# An SMTP server that accepts, rejects and drops the pool's email.
-/usr/bin/python3 -c 'import aiosmtpd' 2>/dev/null || missing+=(python3-aiosmtpd)
-# Creates network namespaces that act as the drill's hosts.
-[ -x /usr/sbin/ip ] || missing+=(iproute2)
-# Run the Compose file and the Kubernetes manifest as processes.
-command -v bwrap >/dev/null || missing+=(bubblewrap)
-[ -x /usr/sbin/dnsmasq ] || missing+=(dnsmasq-base)
-/usr/bin/python3 -c 'import yaml' 2>/dev/null || missing+=(python3-yaml)
-# Builds and runs the image's final stage.
-command -v buildah >/dev/null || missing+=(buildah)
-# Runs the documented export of Miningcore's balances.
-command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || missing+=(postgresql)
-# Install and boot the hosts that run the Debian package.
-[ -x /usr/sbin/debootstrap ] || missing+=(debootstrap)
-command -v systemd-nspawn >/dev/null || missing+=(systemd-container)
-command -v pgrep >/dev/null || missing+=(procps)
-# Emulates an old CPU.
-command -v qemu-x86_64 >/dev/null || missing+=(qemu-user)
-# Validate the service, the Debian package and the recipes.
-command -v systemd-analyze >/dev/null || missing+=(systemd)
-command -v dpkg-shlibdeps >/dev/null || missing+=(dpkg-dev)
-[ -x /usr/sbin/keepalived ] || missing+=(keepalived)
-PATH=$PATH:/usr/sbin command -v named-checkzone >/dev/null || missing+=(bind9-utils)
-[ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
-
-# The real Monero daemon and wallet, on a private chain.
-ops/setup/monero.sh
 
 install_tool actionlint 1.7.12 || skip "the workflows: install actionlint, or micromamba"
 # An S3-compatible server; the rclone of Debian 12 is too old to be one.
@@ -72,7 +30,6 @@ install_python_tool() {
   local name=$1 pins=tests/$1-requirements.txt environment
   environment=${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}/$name-$(sha256sum "$pins" | cut -c1-16)
   if [ ! -e "$environment/is-complete" ]; then
-    python >/dev/null || install_packages python3 python3-venv
     python >/dev/null || fail "cannot find Python 3.10 or newer with venv and ensurepip"
     say "installing $name into $environment"
     rm -rf "$environment"
