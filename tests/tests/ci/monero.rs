@@ -8,6 +8,7 @@ mod address;
 pub(crate) mod fixture;
 mod mining;
 mod operations;
+mod released;
 mod wallets;
 
 use anyhow::{Context, Result, ensure};

@@ -15,6 +15,6 @@ mod commands;
 mod data_directories;
 pub(crate) mod export;
 mod list;
-mod node;
+pub(crate) mod node;
 mod peers;
 pub(crate) mod settings;

@@ -2,6 +2,7 @@
 //! about ten.
 
 mod crash;
+mod failover;
 mod join;
 mod mining_only;
 mod payout;

@@ -11,7 +11,6 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use super::list::{Surface, compare, released};
-use crate::fixtures::monero::MoneroServers;
 
 /// Metric name prefixes. Only the remainder of a name appears in the source.
 const METRIC_PREFIXES: [&str; 4] =
@@ -34,10 +33,10 @@ fn sources() -> Result<String> {
 
 /// Returns the metrics that a node exports, plus those named in the source that appear only after
 /// their first event.
-async fn metrics(pool: &Pool) -> Result<Surface> {
-    let exported = wait::until("Monero's metrics are registered", DEADLINE, || async {
+async fn metrics(pool: &Pool, last_metric: &str) -> Result<Surface> {
+    let exported = wait::until("the coin's metrics are registered", DEADLINE, || async {
         let text = pool.node.metrics().await?;
-        Ok(text.contains("raftpool_hasher_up").then_some(text))
+        Ok(text.contains(last_metric).then_some(text))
     })
     .await?;
     let declared =
@@ -67,11 +66,11 @@ async fn metrics(pool: &Pool) -> Result<Surface> {
 
 /// Requests each released admin path with its method, and returns those that are served. A body
 /// without an author has no effect.
-async fn admin_paths(pool: &Pool) -> Result<Surface> {
+async fn admin_paths(pool: &Pool, coin: &str) -> Result<Surface> {
     let socket = pool.config_file().with_file_name("data").join("admin.sock");
     let http = reqwest::Client::builder().unix_socket(socket).build()?;
     let is_served = async |method: &str, path: &str| {
-        let path = path.replace("{address}", MINERS[0]).replace("{coin}", "monero");
+        let path = path.replace("{address}", MINERS[0]).replace("{coin}", coin);
         let url = format!("http://localhost{}", path.replace("{name}", "nobody"));
         let request = http.request(method.parse()?, url).json(&json!({}));
         let response = request.send().await?;
@@ -94,8 +93,12 @@ async fn admin_paths(pool: &Pool) -> Result<Surface> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn released_metrics_and_admin_paths_are_preserved() -> Result<()> {
-    let monero = MoneroServers::start().await?;
-    let sections = format!("[backup]\ndirectory = \"backups\"\n{}", monero.section()?);
+    check_node("xelis", "", "raftpool_payout_").await
+}
+
+/// Checks a node with further `sections`, once the start of `coin` has registered `last_metric`.
+pub(crate) async fn check_node(coin: &str, sections: &str, last_metric: &str) -> Result<()> {
+    let sections = format!("[backup]\ndirectory = \"backups\"\n{sections}");
     let pool = Pool::start(PoolOptions {
         has_accounts: true,
         has_tls: true,
@@ -103,6 +106,6 @@ async fn released_metrics_and_admin_paths_are_preserved() -> Result<()> {
         ..PoolOptions::default()
     })
     .await?;
-    compare("metric", metrics(&pool).await?)?;
-    compare("admin", admin_paths(&pool).await?)
+    compare("metric", metrics(&pool, last_metric).await?)?;
+    compare("admin", admin_paths(&pool, coin).await?)
 }
