@@ -188,10 +188,10 @@ fn random_scenarios_cover_every_outcome() {
     }
 }
 
-fn config() -> ProptestConfig {
+fn config(cases: u64) -> ProptestConfig {
     let regressions = FileFailurePersistence::Direct("tests/properties/regressions.txt");
     ProptestConfig {
-        cases: 3_600,
+        cases: raftpool_testkit::cases(cases) as u32,
         // `PROPTEST_RNG_SEED` overrides this.
         rng_seed: RngSeed::Fixed(7),
         failure_persistence: Some(Box::new(regressions)),
@@ -200,7 +200,7 @@ fn config() -> ProptestConfig {
 }
 
 proptest! {
-    #![proptest_config(config())]
+    #![proptest_config(config(3_600))]
 
     #[test]
     fn ledger_equals_the_naive_model_after_each_command(steps in steps(60)) {

@@ -12,6 +12,7 @@
 //! | A cluster that pauses, fails or is deposed | [`ClusterHooks`] |
 //! | A port that is known in advance | [`free_address`] |
 //! | Reproducible randomness | [`seed`], [`Random`], [`fuzz()`] |
+//! | A slow property that is smaller in `make test` | [`cases`], [`is_full_size`] |
 //! | A generated file that is committed | [`assert_up_to_date`] |
 //!
 //! `raftpool-xelis-testkit` has a mining server with scripted miners, and `raftpool-tests` runs
@@ -33,5 +34,5 @@ pub use cluster::ClusterHooks;
 pub use files::{assert_contains, assert_up_to_date, copy_all, is_updating, repository_file};
 pub use fuzz::fuzz;
 pub use port::free_address;
-pub use random::{Random, seed, setting};
+pub use random::{Random, cases, is_full_size, seed, setting};
 pub use wait::{DEADLINE, eventually, eventually_async, eventually_within, with_timeout};

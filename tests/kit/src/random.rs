@@ -16,6 +16,17 @@ pub fn seed(default: u64) -> u64 {
     setting("RAFTPOOL_TEST_SEED", default)
 }
 
+/// Returns how many of a slow property's `full` cases to run: `RAFTPOOL_TEST_PERCENT` of them, which
+/// is 100 unless the quick suite lowers it.
+pub fn cases(full: u64) -> u64 {
+    (full * setting("RAFTPOOL_TEST_PERCENT", 100)).div_ceil(100).max(1)
+}
+
+/// Returns whether every case runs, so that a property can demand its coverage.
+pub fn is_full_size() -> bool {
+    cases(100) >= 100
+}
+
 /// A SplitMix64 generator. Unlike those of `rand`, its output cannot change with an upgrade, so a
 /// seed keeps covering the same cases.
 pub struct Random(u64);

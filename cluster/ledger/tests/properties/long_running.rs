@@ -72,7 +72,7 @@ fn incentives_equal_the_naive_model_over_100_000_commands() {
     let seed = raftpool_testkit::seed(7);
     let mut seen = BTreeMap::<String, u64>::new();
     let mut commands = 0;
-    for seed in seed..seed + SCENARIOS {
+    for seed in seed..seed + raftpool_testkit::cases(SCENARIOS) {
         print!("seed {seed}, ");
         let mut scenario = Scenario::new(seed);
         while scenario.commands < COMMANDS {
@@ -86,9 +86,11 @@ fn incentives_equal_the_naive_model_over_100_000_commands() {
         }
     }
     println!("\n{commands} commands: {seen:#?}");
-    assert!(commands >= 100_000);
-    for (case, min_count) in REQUIRED_CASES {
-        assert!(seen.get(case) >= Some(&min_count), "{case} is too rare");
+    if raftpool_testkit::is_full_size() {
+        assert!(commands >= 100_000);
+        for (case, min_count) in REQUIRED_CASES {
+            assert!(seen.get(case) >= Some(&min_count), "{case} is too rare");
+        }
     }
 }
 

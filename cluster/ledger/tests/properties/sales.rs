@@ -358,7 +358,7 @@ fn run(has_12_decimals: bool, is_yen: bool, steps: &[Step]) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, ..super::config() })]
+    #![proptest_config(super::config(300))]
 
     #[test]
     fn sales_equal_the_naive_model_after_each_command(

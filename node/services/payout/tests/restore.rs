@@ -99,14 +99,14 @@ pub(super) async fn check<N: Network>(also_expected: &[&str]) {
         "a lost sale",
         "an incomplete wallet",
     ];
-    check_seeds(&[&expected, also_expected].concat(), Pool::<N>::run).await;
+    check_seeds(&[&expected, also_expected].concat(), SEEDS, Pool::<N>::run).await;
 }
 
-async fn check_seeds<N: Network>(expected: &[&str], run: impl AsyncFn(&mut Pool<N>)) {
+async fn check_seeds<N: Network>(expected: &[&str], seeds: u64, run: impl AsyncFn(&mut Pool<N>)) {
     let chosen = std::env::var("RAFTPOOL_TEST_SEED").ok();
     let chosen = chosen.map(|seed| seed.parse::<u64>().unwrap());
     let mut coverage = Coverage::new();
-    for seed in chosen.map_or(0..=SEEDS - 1, |seed| seed..=seed) {
+    for seed in chosen.map_or(0..=seeds - 1, |seed| seed..=seed) {
         println!("seed {seed}");
         let mut pool = Pool::<N>::new(seed);
         run(&mut pool).await;
@@ -116,7 +116,7 @@ async fn check_seeds<N: Network>(expected: &[&str], run: impl AsyncFn(&mut Pool<
     }
     println!("{coverage:#?}");
     for situation in expected {
-        let is_covered = chosen.is_some() || coverage.contains_key(situation);
+        let is_covered = chosen.is_some() || seeds < SEEDS || coverage.contains_key(situation);
         assert!(is_covered, "no history has {situation}");
     }
 }

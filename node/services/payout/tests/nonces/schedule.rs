@@ -376,7 +376,7 @@ async fn run(seed: u64, coverage: &mut Coverage) {
 #[tokio::test]
 async fn random_schedules_pay_everything_once() {
     let mut coverage = Coverage::default();
-    for seed in 0..SEEDS {
+    for seed in 0..raftpool_testkit::cases(SEEDS) {
         let outcome = AssertUnwindSafe(run(seed, &mut coverage)).catch_unwind().await;
         if let Err(panic) = outcome {
             eprintln!("failed with seed {seed}");
@@ -385,7 +385,9 @@ async fn random_schedules_pay_everything_once() {
     }
     println!("{coverage:?}");
     // Guard against schedules that exercise too little.
-    assert!(coverage.confirmed > 500 && coverage.extra_variants > 50, "{coverage:?}");
-    assert!(coverage.released > 20 && coverage.orphaned > 100, "{coverage:?}");
-    assert!(coverage.operator_actions > 1_000 && coverage.confirmed_late > 50, "{coverage:?}");
+    if raftpool_testkit::is_full_size() {
+        assert!(coverage.confirmed > 500 && coverage.extra_variants > 50, "{coverage:?}");
+        assert!(coverage.released > 20 && coverage.orphaned > 100, "{coverage:?}");
+        assert!(coverage.operator_actions > 1_000 && coverage.confirmed_late > 50, "{coverage:?}");
+    }
 }

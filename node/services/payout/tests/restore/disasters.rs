@@ -22,7 +22,8 @@ pub(crate) async fn check<N: Network>(also_expected: &[&str]) {
         "a lost move",
         LOST_REBROADCAST,
     ];
-    check_seeds(&[&expected, also_expected].concat(), Pool::<N>::run_disasters).await;
+    let seeds = raftpool_testkit::cases(super::SEEDS);
+    check_seeds(&[&expected, also_expected].concat(), seeds, Pool::<N>::run_disasters).await;
 }
 
 #[derive(Debug, Clone, Copy)]
