@@ -8,7 +8,7 @@ export PATH := $(RAFTPOOL_CACHE)/monero-current/launchers:$(PATH):$(RAFTPOOL_CAC
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs monero test-tools earlier-releases check test test-full test-crate test-dashboard test-rust test-rust-full test-oldest-monero browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs monero test-tools earlier-releases check test test-ci test-full test-crate test-dashboard test-examples test-oldest-monero browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -69,16 +69,19 @@ test-tools: packages-full check-tools monero ## install the dependencies of ever
 earlier-releases: setup ## build the binaries of earlier releases, for the upgrade tests
 	@ops/setup/previous-release.sh
 
-check: lint ## run the lints and the fast tests
-	$(cargo) nextest run --locked --workspace --profile check --lib --test it --test gateway --test notify --test schema --test secrets
+stages := setup dashboard check-tools lint test-programs test-dashboard
 
-stages := test-tools setup dashboard lint test-programs test-dashboard
+test: ## run the lints and the quick suite, which needs no root, service or browser
+	@+ops/bin/run-stages.sh $(stages) test-rust-quick
 
-test: ## run the lints and the main test suite
-	@+ops/bin/run-stages.sh $(stages) test-rust
+check: test
+
+# The properties run once, at full size.
+test-ci: packages-ci ## run `make test`, then the tests with Monero, Chromium and other programs
+	@+RAFTPOOL_TEST_PERCENT=100 ops/bin/run-stages.sh test test-examples monero test-rust-ci
 
 test-full: ## run the lints and every test, including live upgrades and deployments
-	@+ops/bin/run-stages.sh $(stages) rustdoc earlier-releases test-rust-full test-oldest-monero
+	@+ops/bin/run-stages.sh test-tools $(stages) test-examples rustdoc earlier-releases test-rust-full test-oldest-monero
 
 test-crate: check-tools ## test one crate: make test-crate CRATE=cluster/ledger ARGS=scripts::
 	@ops/bin/test-crate.sh "$(CRATE)" $(ARGS)
@@ -86,18 +89,15 @@ test-crate: check-tools ## test one crate: make test-crate CRATE=cluster/ledger 
 test-dashboard: dashboard
 	cd dashboard && npm run --silent test
 
-# .config/nextest.toml lists the tests that the main suite omits.
-test-rust: test-programs
-	$(cargo) nextest run --locked --workspace --profile main
+test-examples: setup dashboard
 	$(cargo) test --locked --workspace --doc
 
-test-rust-full: test-programs
-	$(cargo) nextest run --locked --workspace
-	$(cargo) test --locked --workspace --doc
+test-rust-%: test-programs
+	ops/bin/test-suite.sh $*
 
 test-oldest-monero: test-programs ## test the clients and payouts with the oldest supported Monero release
 	@ops/setup/monero.sh oldest
-	RAFTPOOL_MONERO=oldest $(cargo) nextest run --locked --workspace --profile oldest-monero
+	RAFTPOOL_MONERO=oldest ops/bin/test-suite.sh oldest-monero
 
 browser: packages-browser build ## test the dashboard in Chromium against three nodes; saves screenshots in dashboard/e2e/shots
 	$(cargo) build --locked --workspace --bin raftpool-under-test

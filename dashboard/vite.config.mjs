@@ -69,7 +69,7 @@ export default defineConfig({
     // Isolating every file takes longer than all the tests; files clean up after themselves.
     isolate: false,
     pool: "threads",
-    maxWorkers: 2,
+    maxWorkers: "100%",
     // Keeps the file order the same everywhere; cached durations would reorder it per machine.
     cache: false,
     // Only component tests need a DOM, which takes seconds to create.

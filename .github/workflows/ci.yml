@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       full:
-        description: Run every test instead of the main suite
+        description: Run every test instead of those of `make test-ci`
         type: boolean
         default: false
   # Runs every test, and finds new advisories.
@@ -28,7 +28,7 @@ jobs:
       options: --privileged --init --volume /tmp
     env:
       RAFTPOOL_CACHE: /cache/raftpool
-      SUITE: ${{ (inputs.full || github.event_name == 'schedule') && 'test-full' || 'test' }}
+      SUITE: ${{ (inputs.full || github.event_name == 'schedule') && 'test-full' || 'test-ci' }}
     steps:
       - uses: actions/checkout@v5
         with:

@@ -55,7 +55,7 @@ const PARTS = {
   // Last, because it replaces the pool with one that has a payment provider.
   gateways: gatewayTests,
 };
-/** `make test` runs these, and `make test-full` adds every other part. */
+/** `make test-ci` runs these, and `make test-full` adds every other part. */
 const MAIN = ["pages", "public", "login", "failover"];
 const SUITES = new Map([
   ["main", MAIN],

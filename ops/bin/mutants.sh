@@ -20,7 +20,7 @@ done >target/mutants-list.json
 slow=(
   properties:: statistics:: random_schedules_ after_disasters_ for_every_crash_and_fault
   archive:: incentives::simulated:: distance:: polling_status_ throughput::
-  tests::real:: tests::audit:: restore_finds_lost_payout_
+  tests::real:: tests::audit:: restore_finds_lost_payout_ real_wallet_ external::
 )
 cargo build --quiet --locked --workspace --bin raftpool-mutants
 exec "$CARGO_TARGET_DIR/debug/raftpool-mutants" \

@@ -7,6 +7,8 @@
 export RAFTPOOL_CACHE="${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}"
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$RAFTPOOL_CACHE/target}"
 export PATH="$RAFTPOOL_CACHE/monero-${RAFTPOOL_MONERO:-current}/launchers:$PATH:$RAFTPOOL_CACHE/tools/bin"
+# Many tests wait for timers and other processes, so it takes two to keep a core busy.
+export NEXTEST_TEST_THREADS="${NEXTEST_TEST_THREADS:-$((2 * $(nproc)))}"
 
 # Such as 0.19.0+11.8.1: the version of the crate, then that of RocksDB.
 rocksdb_version=$(awk '/^name = "librocksdb-sys"$/ { getline; gsub(/version = |"/, ""); print; exit }' Cargo.lock)

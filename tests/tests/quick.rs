@@ -3,7 +3,7 @@
 #[cfg(target_env = "gnu")]
 mod allocator;
 mod architecture;
-mod documents;
+pub(crate) mod documents;
 mod proxy;
 pub(crate) mod released;
 mod smoke;

@@ -35,14 +35,23 @@ macro_rules! passes {
     )*};
 }
 
+mod quick {
+    use super::run;
+
+    passes! {
+        guarantees_hold_for_a_process_fault: "--seed=0",
+        guarantees_hold_for_a_network_fault: "--seed=7",
+        guarantees_hold_for_one_node: "--nodes=1 --seeds=4 --jobs=1",
+    }
+}
+
 passes! {
-    // Together, these seeds have every kind of fault as their lasting one.
-    guarantees_hold_for_process_faults: "--seed=0 --seeds=7 --jobs=1",
-    guarantees_hold_for_network_faults: "--seed=7 --seeds=6 --jobs=1",
+    // Together with the quick ones, these seeds have every kind of fault as their lasting one.
+    guarantees_hold_for_process_faults: "--seed=1 --seeds=6 --jobs=1",
+    guarantees_hold_for_network_faults: "--seed=8 --seeds=5 --jobs=1",
     guarantees_hold_for_disk_and_clock_faults: "--seed=13 --seeds=4 --jobs=1",
     guarantees_hold_for_chain_faults: "--seed=17 --seeds=8 --jobs=1",
     guarantees_hold_for_operator_actions: "--seed=25 --seeds=6 --jobs=1",
-    guarantees_hold_for_one_node: "--nodes=1 --seeds=4 --jobs=1",
     miners_earn_what_the_model_says: "--scenario=earnings --seeds=3 --jobs=1",
     ledger_equals_the_wallet_after_disasters: "--scenario=disasters --seeds=6 --jobs=1",
     side_blocks_raise_no_alarm_and_start_no_rescan: "--scenario=side-blocks",

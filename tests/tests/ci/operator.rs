@@ -1,5 +1,6 @@
 //! Operator CLI commands against running and stopped nodes.
 
+mod help;
 mod links;
 pub(crate) mod migration;
 mod settings;

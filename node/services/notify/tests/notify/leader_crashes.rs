@@ -15,7 +15,6 @@ use tokio::sync::Notify;
 
 use crate::internet::{config, contact};
 use crate::pool::{DAY_MINUTES, Pool, send};
-use crate::relay::Relay;
 
 /// Number of crashes per transport.
 const KILLS: usize = 150;
@@ -127,19 +126,6 @@ async fn kill_leaders(
 }
 
 #[tokio::test]
-async fn no_email_is_lost_when_leaders_crash() {
-    let mut relay = Relay::start("starttls").await;
-    let pool = Pool::new(relay.config()).await;
-    let arrived = async || {
-        let mails = relay.take().await.into_iter();
-        mails
-            .map(|mail| [&mail["headers"]["message-id"], &mail["text"]].map(ToString::to_string))
-            .collect()
-    };
-    kill_leaders(&pool, Transport::Mail, arrived).await;
-}
-
-#[tokio::test]
 async fn no_webhook_is_lost_when_leaders_crash() {
     let pool = Pool::new(config()).await;
     let arrived = async || {
@@ -196,5 +182,25 @@ async fn lost_claim_response_sends_one_sms() {
         pool.cluster.fail_next(1, fault);
         pool.send().await;
         assert_eq!(pool.delivery_outcome(1), (1, NotificationState::Sent));
+    }
+}
+
+mod external {
+    use super::*;
+    use crate::relay::Relay;
+
+    #[tokio::test]
+    async fn no_email_is_lost_when_leaders_crash() {
+        let mut relay = Relay::start("starttls").await;
+        let pool = Pool::new(relay.config()).await;
+        let arrived = async || {
+            let mails = relay.take().await.into_iter();
+            mails
+                .map(|mail| {
+                    [&mail["headers"]["message-id"], &mail["text"]].map(ToString::to_string)
+                })
+                .collect()
+        };
+        kill_leaders(&pool, Transport::Mail, arrived).await;
     }
 }

@@ -16,7 +16,6 @@ use tokio_util::sync::CancellationToken;
 
 use crate::internet::{Reply, START_MS, config, contact, contact_at};
 use crate::pool::{DAY_MINUTES, Pool, keys, send, share};
-use crate::relay::Relay;
 
 async fn with_notification(transport: Transport) -> Pool {
     let pool = Pool::with_account(transport).await;
@@ -26,24 +25,6 @@ async fn with_notification(transport: Transport) -> Pool {
 
 fn contact_state(pool: &Pool) -> ContactState {
     pool.read(|view| view.notification_settings(1)).contacts[0].state()
-}
-
-#[tokio::test]
-async fn unacknowledged_email_is_resent_with_same_id() {
-    let mut relay = Relay::start("starttls").await;
-    let pool = Pool::new(relay.config()).await;
-    pool.account(1, &contact_at(Transport::Mail, "dropped@example.org"));
-    pool.raise(1, "rig");
-    pool.send().await;
-    let first = relay.one().await;
-    assert_eq!(first["headers"]["list-unsubscribe"], "<https://pool.test/off/1/1>");
-    assert_eq!(first["headers"]["list-unsubscribe-post"], "List-Unsubscribe=One-Click");
-    pool.advance_minutes(1);
-    pool.send().await;
-    assert_eq!(relay.one().await["headers"]["message-id"], first["headers"]["message-id"]);
-    assert_eq!(pool.newest(1).state(), NotificationState::Sent);
-    pool.assert_metric(r#"total{result="retry",way="mail"} 1"#);
-    pool.assert_metric(r#"total{result="sent",way="mail"} 1"#);
 }
 
 #[tokio::test]
@@ -57,21 +38,6 @@ async fn branding_name_overrides_configured_name() {
     pool.send().await;
     let sent = pool.internet.take().remove(0).fields();
     assert_eq!(sent["data"]["pool"], "Acme Hash");
-}
-
-#[tokio::test]
-async fn three_rejections_disable_mailbox_without_logging_address() {
-    let relay = Relay::start("starttls").await;
-    let pool = Pool::new(relay.config()).await;
-    pool.account(1, &contact_at(Transport::Mail, "nobody@example.org"));
-    for state in [ContactState::On, ContactState::On, ContactState::Bounced] {
-        pool.advance_minutes(60);
-        pool.raise(1, "rig");
-        pool.send().await;
-        assert_eq!(contact_state(&pool), state);
-    }
-    let log = format!("{:?}", pool.cluster.proposals()).to_lowercase();
-    assert!(log.contains("recipient address rejected") && !log.contains("nobody"));
 }
 
 #[tokio::test]
@@ -240,4 +206,42 @@ async fn new_leader_replies_to_chat_and_reports_block() {
         "Worker rig (...miner1) found a block at height 9 on 30 Mar 12:00 UTC."
     );
     assert_eq!(data["facts"][0]["time_ms"], START_MS);
+}
+
+mod external {
+    use super::*;
+    use crate::relay::Relay;
+
+    #[tokio::test]
+    async fn unacknowledged_email_is_resent_with_same_id() {
+        let mut relay = Relay::start("starttls").await;
+        let pool = Pool::new(relay.config()).await;
+        pool.account(1, &contact_at(Transport::Mail, "dropped@example.org"));
+        pool.raise(1, "rig");
+        pool.send().await;
+        let first = relay.one().await;
+        assert_eq!(first["headers"]["list-unsubscribe"], "<https://pool.test/off/1/1>");
+        assert_eq!(first["headers"]["list-unsubscribe-post"], "List-Unsubscribe=One-Click");
+        pool.advance_minutes(1);
+        pool.send().await;
+        assert_eq!(relay.one().await["headers"]["message-id"], first["headers"]["message-id"]);
+        assert_eq!(pool.newest(1).state(), NotificationState::Sent);
+        pool.assert_metric(r#"total{result="retry",way="mail"} 1"#);
+        pool.assert_metric(r#"total{result="sent",way="mail"} 1"#);
+    }
+
+    #[tokio::test]
+    async fn three_rejections_disable_mailbox_without_logging_address() {
+        let relay = Relay::start("starttls").await;
+        let pool = Pool::new(relay.config()).await;
+        pool.account(1, &contact_at(Transport::Mail, "nobody@example.org"));
+        for state in [ContactState::On, ContactState::On, ContactState::Bounced] {
+            pool.advance_minutes(60);
+            pool.raise(1, "rig");
+            pool.send().await;
+            assert_eq!(contact_state(&pool), state);
+        }
+        let log = format!("{:?}", pool.cluster.proposals()).to_lowercase();
+        assert!(log.contains("recipient address rejected") && !log.contains("nobody"));
+    }
 }

@@ -10,68 +10,11 @@ use raftpool_notify::{Message, Transport};
 
 use crate::internet::contact;
 use crate::pool::{Pool, address, share};
-use crate::relay::Relay;
 use crate::services::text;
 
 const HOSTILE: &str = "=1+1\r\nBcc: x\r\n.\r\n\0\u{1b}\u{202e}<b>*ä*[a](evil.example)@everyone\"&to=1 =?utf-8?q?=0A?=";
 const SANITIZED: &str =
     "=1+1  Bcc: x  .    <b>*ä*[a](evil[.]example)@everyone\"&to=1 =?utf-8?q?=0A?=";
-
-#[tokio::test]
-async fn hostile_worker_name_is_escaped_on_every_transport() {
-    let mut relay = Relay::start("starttls").await;
-    let pool = Pool::new(relay.config()).await;
-    for (user, transport) in (1..).zip(Transport::ALL) {
-        pool.account(user, &contact(transport));
-        pool.raise(user, HOSTILE);
-        pool.send().await;
-        let got = match transport {
-            Transport::Mail => relay.one().await,
-            _ => pool.internet.one().fields(),
-        };
-        let title = format!("Pool: Offline: {SANITIZED}");
-        let line = format!(
-            "Worker {SANITIZED} (...miner{user}) has not submitted a share since 30 Mar 12:00 UTC."
-        );
-        let linked = format!("{line}\n\nhttps://pool.test/miner/xel:miner{user}");
-        match transport {
-            Transport::Mail => {
-                assert_eq!(got["headers"]["subject"], title.replace("=?", "= ?"));
-                let text = format!(
-                    "{linked}\n\nYou received this email because of your account's notification \
-                     settings.\nUnsubscribe: https://pool.test/off/1/1"
-                );
-                assert_eq!([&got["to"], &got["text"]], ["miner@example.org", &text]);
-                assert!(got["headers"]["bcc"].is_null() && got["is_ascii"] == true);
-            }
-            Transport::Sms => {
-                let narrow = title.replace('[', "(").replace(']', ")").replace('ä', "?");
-                assert!(text(&got["text"]).starts_with(&narrow), "{got}");
-                assert_eq!(got["to"], "447700900123");
-            }
-            Transport::Webhook => {
-                assert_eq!(got["data"]["text"], line);
-                assert_eq!(got["data"]["facts"][0]["worker"], SANITIZED.replace("[.]", "."));
-            }
-            Transport::Telegram => assert_eq!(got["text"], format!("{title}\n{linked}")),
-            Transport::Discord => {
-                let content = text(&got["content"]);
-                assert!(content.contains(r"\<b\>\*ä\*\[a\](evil\[.\]example)\@everyone"));
-                assert_eq!(content.replace('\\', ""), format!("{title}\n{linked}"));
-                assert_eq!(got["allowed_mentions"].to_string(), r#"{"parse":[]}"#);
-            }
-            Transport::Ntfy => {
-                assert_eq!([text(&got["title"]), text(&got["message"])], [&title, &line])
-            }
-        }
-    }
-    // Messages sent directly do not pass through the ledger.
-    let message = Message::new([0; 16], "test", HOSTILE, HOSTILE, None);
-    pool.service().transports.send(&contact(Transport::Mail), &message).await.unwrap();
-    let mail = relay.one().await;
-    assert!(is_plain(text(&mail["headers"]["subject"])));
-    assert_eq!(text(&mail["text"]).split('\n').filter(|line| is_plain(line)).count(), 4);
-}
 
 /// Pays 2,000 atomic units.
 pub async fn pay(pool: &Pool, coin: CoinId, miner: &str, number: u8) {
@@ -132,4 +75,65 @@ async fn payouts_are_batched_hourly_and_hold_is_reported() {
          balance is kept.",
     ];
     assert_eq!(received, expected);
+}
+
+mod external {
+    use super::*;
+    use crate::relay::Relay;
+
+    #[tokio::test]
+    async fn hostile_worker_name_is_escaped_on_every_transport() {
+        let mut relay = Relay::start("starttls").await;
+        let pool = Pool::new(relay.config()).await;
+        for (user, transport) in (1..).zip(Transport::ALL) {
+            pool.account(user, &contact(transport));
+            pool.raise(user, HOSTILE);
+            pool.send().await;
+            let got = match transport {
+                Transport::Mail => relay.one().await,
+                _ => pool.internet.one().fields(),
+            };
+            let title = format!("Pool: Offline: {SANITIZED}");
+            let line = format!(
+                "Worker {SANITIZED} (...miner{user}) has not submitted a share since 30 Mar 12:00 UTC."
+            );
+            let linked = format!("{line}\n\nhttps://pool.test/miner/xel:miner{user}");
+            match transport {
+                Transport::Mail => {
+                    assert_eq!(got["headers"]["subject"], title.replace("=?", "= ?"));
+                    let text = format!(
+                        "{linked}\n\nYou received this email because of your account's notification \
+                     settings.\nUnsubscribe: https://pool.test/off/1/1"
+                    );
+                    assert_eq!([&got["to"], &got["text"]], ["miner@example.org", &text]);
+                    assert!(got["headers"]["bcc"].is_null() && got["is_ascii"] == true);
+                }
+                Transport::Sms => {
+                    let narrow = title.replace('[', "(").replace(']', ")").replace('ä', "?");
+                    assert!(text(&got["text"]).starts_with(&narrow), "{got}");
+                    assert_eq!(got["to"], "447700900123");
+                }
+                Transport::Webhook => {
+                    assert_eq!(got["data"]["text"], line);
+                    assert_eq!(got["data"]["facts"][0]["worker"], SANITIZED.replace("[.]", "."));
+                }
+                Transport::Telegram => assert_eq!(got["text"], format!("{title}\n{linked}")),
+                Transport::Discord => {
+                    let content = text(&got["content"]);
+                    assert!(content.contains(r"\<b\>\*ä\*\[a\](evil\[.\]example)\@everyone"));
+                    assert_eq!(content.replace('\\', ""), format!("{title}\n{linked}"));
+                    assert_eq!(got["allowed_mentions"].to_string(), r#"{"parse":[]}"#);
+                }
+                Transport::Ntfy => {
+                    assert_eq!([text(&got["title"]), text(&got["message"])], [&title, &line])
+                }
+            }
+        }
+        // Messages sent directly do not pass through the ledger.
+        let message = Message::new([0; 16], "test", HOSTILE, HOSTILE, None);
+        pool.service().transports.send(&contact(Transport::Mail), &message).await.unwrap();
+        let mail = relay.one().await;
+        assert!(is_plain(text(&mail["headers"]["subject"])));
+        assert_eq!(text(&mail["text"]).split('\n').filter(|line| is_plain(line)).count(), 4);
+    }
 }
