@@ -107,8 +107,11 @@ fn recent_pages_skip_archive_and_errors_name_missing_file() {
         assert_eq!(view.credits("a", None, 50).unwrap().len(), 50);
         assert_eq!(view.miner_payouts("a", None, 1).unwrap().len(), 1);
         assert_eq!(view.stored_payouts(None, ALL).unwrap().len(), 4);
+        assert_eq!(view.stored_payout(1).unwrap().unwrap().payees, []);
     });
     assert_eq!(pool.archive.take_rows_read(), 0);
+    let payouts = pool.read(|view| view.miner_payouts("a", None, 3).unwrap());
+    assert_eq!(Vec::from_iter(payouts.iter().map(|it| it.id)), [4, 3, 2]);
     let file = pool.segments()[0].file(Table::Statements).unwrap().clone();
     let without = LedgerView::new(&pool.ledger.state).statement("idle", None, 9);
     pool.archive.remove(&file);

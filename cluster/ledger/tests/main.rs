@@ -15,6 +15,7 @@ mod incentives;
 mod integrity;
 mod memory_cluster;
 mod payout_queue;
+mod payouts;
 mod properties;
 mod repairs;
 mod repayment;

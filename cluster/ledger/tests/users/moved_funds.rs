@@ -408,3 +408,69 @@ fn earnings_need_no_approval_while_moved_funds_exceed_a_lowered_limit() {
     assert!(is_paid(&mut pool, "b", COIN));
     assert!(!is_paid(&mut pool, "own", COIN));
 }
+
+#[test]
+fn confirmed_payout_leaves_no_mark_on_its_unused_fee_or_on_later_payouts() {
+    let mut pool = with_operators(Rule::MovedFunds.version(), two_approvals());
+    by_owner(&mut pool, move_miner_funds(Deposits, Mature, "b", LIMIT));
+    pool.advance(DAY_MS);
+    pool.apply_ok(reserve_payout(1, vec![sample_payee("b", LIMIT, LIMIT - 5 * FEE)]));
+    send(&mut pool, 1);
+    let (payout_id, _) = reserve(&mut pool, "b", COIN);
+    cancel(&mut pool, payout_id);
+    assert!(is_paid(&mut pool, "b", COIN));
+}
+
+#[test]
+fn moved_funds_count_for_as_long_as_their_payment_is_open() {
+    let mut pool = with_operators(Rule::MovedFunds.version(), two_approvals());
+    for miner in ["a", "own"] {
+        by_owner(&mut pool, move_miner_funds(Deposits, Mature, miner, LIMIT));
+    }
+    sell_through_paypal(&mut pool);
+    let mut selling = pool.clone();
+    selling.apply_ok(reserve_sale(1, "a"));
+    reserve(&mut pool, "own", LIMIT);
+    for (mut pool, miner) in [(selling, "own"), (pool, "a")] {
+        pool.advance(3 * DAY_MS);
+        let payees = [sample_payee(miner, LIMIT, LIMIT)];
+        assert!(pool.view().payout_needs_approval(&two_approvals(), &payees, pool.now_ms).unwrap());
+    }
+}
+
+#[test]
+fn smallest_mark_on_the_fees_passes_to_a_recipient() {
+    let fee_recipients_bps = [("first".into(), 5_000), ("second".into(), 5_000)].into();
+    let settings = Settings { fee_recipients_bps, ..two_approvals() };
+    let mut pool = with_operators(Rule::MovedFunds.version(), settings);
+    pool.apply_ok(move_miner_funds(Mature, FeesPplns, "b", 2 * COIN));
+    by_owner(&mut pool, move_miner_funds(Mature, FeesPplns, "b", 1));
+    pool.advance(DAY_MS);
+    pool.apply_ok(Body::PayFeeRecipients(PayFeeRecipients {}));
+    reserve(&mut pool, "first", COIN);
+    let moves = pool.view().moves_in([("first", COIN)]).unwrap();
+    assert_eq!(Vec::from_iter(moves.iter().map(|it| it.amount_atomic)), [1]);
+}
+
+#[test]
+fn at_most_1024_payments_of_moved_funds_a_day_need_no_approval() {
+    let mut pool = with_operators(Rule::MovedFunds.version(), two_approvals());
+    by_owner(&mut pool, move_miner_funds(Deposits, Mature, "own", LIMIT));
+    let reservation = |payout_id| reserve_payout(payout_id, vec![sample_payee("own", 1, 1)]);
+    for payout_id in 1..=1_024 {
+        pool.apply_ok(reservation(payout_id));
+        let tx_hash = hash(&payout_id.to_string());
+        pool.apply_ok(Body::SignPayout(SignPayout {
+            payout_id,
+            tx_hash: tx_hash.clone(),
+            tx: vec![1],
+            term: 1,
+            ..SignPayout::default()
+        }));
+        let confirmed =
+            ConfirmPayout { payout_id, tx_hash, block_hash: vec![9; 32], topoheight: 9 };
+        pool.apply_ok(Body::ConfirmPayout(confirmed));
+    }
+    pool.apply_ok(reservation(1_025));
+    pool.assert_rejected(sign_payout(1_025), Rejection::NotApproved(1_025));
+}
