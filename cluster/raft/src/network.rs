@@ -33,7 +33,7 @@ mod pipeline;
 mod transport;
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 pub use channels::PeerRpcError;
 pub(crate) use channels::{Channels, Method, Purpose};

@@ -317,10 +317,11 @@ impl RaftNode {
 
 #[cfg(test)]
 mod tests {
-    use raftpool_testkit::assert_contains;
+    use raftpool_testkit::{assert_contains, eventually};
 
     use super::*;
     use crate::network::peer::Member;
+    use crate::testing::config;
 
     #[test]
     fn log_is_discarded_only_by_a_member_whose_peers_follow_one_leader() {
@@ -341,5 +342,32 @@ mod tests {
         }
         let floor = floor_of(4, &[1, 2, 3].map(|node_id| status(node_id, 7, 1)));
         assert_contains(floor.unwrap_err(), "not a member");
+        let damaged = StatusResponse { is_damaged: true, ..status(2, 7, 1) };
+        assert_contains(floor_of(3, &[status(1, 7, 1), damaged]).unwrap_err(), "damaged too");
+    }
+
+    #[tokio::test]
+    async fn node_keeps_running_with_a_damaged_log_that_no_peer_can_replace() {
+        let root = tempfile::tempdir().unwrap();
+        let node = RaftNode::start(config(root.path(), 1)).await.unwrap();
+        node.fail_stop.report_log_damage("a bad sector");
+        let has_decided = || node.repairs.blocker.lock().is_some() || node.stop_reason().is_some();
+        eventually("it has considered a repair", has_decided).await;
+        assert_eq!(node.stop_reason(), None);
+        assert_contains(node.damage_report().unwrap(), "this node is standalone");
+        node.shutdown().await;
+    }
+
+    #[tokio::test]
+    async fn node_that_lost_its_vote_votes_for_the_leader_of_its_floor() {
+        let root = tempfile::tempdir().unwrap();
+        let startup = Startup::prepare(config(root.path(), 3)).await.unwrap();
+        let (startup, store) = open_store(startup).await.unwrap();
+        store.close().await.unwrap();
+        let vote = Vote::new(7, 1);
+        startup.vote_floor.raise(LogId::new(vote.leader_id, 41), None).unwrap();
+        let (_, store) = open_store(startup).await.unwrap();
+        assert_eq!(store.log().read_vote().await.unwrap(), Some(vote));
+        store.close().await.unwrap();
     }
 }

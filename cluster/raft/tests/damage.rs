@@ -365,6 +365,49 @@ async fn node_without_space_says_so_and_sets_nothing_aside() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn node_that_was_repaired_too_often_keeps_running_with_its_damage() {
+    let (mut nodes, _) = form(&[1], purging).await;
+    credit_up_to(&nodes.get(1), 45).await;
+    wait_purged(&nodes.get(1), 5).await;
+    nodes.stop(1).await;
+    let directory = nodes.directory(1);
+    for number in 1..=3 {
+        fs::create_dir(directory.join(format!("damaged-{number}"))).unwrap();
+    }
+    files_in(&directory.join("snapshots"), ".sst").iter().try_for_each(fs::remove_file).unwrap();
+    fs::write(directory.join("verify-at-start"), []).unwrap();
+    let node = nodes.start(1).await;
+    sleep(LONG).await;
+    assert_contains(node.status().damage.unwrap(), "repaired too often");
+    assert_eq!(node.status().stopped, None);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn node_that_cannot_replace_its_state_keeps_voting_while_it_follows_a_leader() {
+    let (mut nodes, _) = form(&[1, 2, 3], |config| {
+        purging(config);
+        config.free_bytes = |directory| directory.join("full").exists().then_some(1 << 20);
+    })
+    .await;
+    let leader = nodes.get(1);
+    credit_up_to(&leader, 40).await;
+    nodes.assert_converged().await;
+    lose_state(&mut nodes, 2).await;
+    nodes.stop(3).await;
+    fs::remove_file(nodes.directory(2).join("state/CURRENT")).unwrap();
+    let full = nodes.directory(2).join("full");
+    fs::write(&full, []).unwrap();
+    tokio::join!(nodes.start(2), async {
+        sleep(5 * LONG).await;
+        propose_with_retry(&leader, &batch(41)).await;
+        fs::remove_file(&full).unwrap();
+    });
+    wait_credited(&nodes.get(2), 41).await;
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn leader_that_cannot_read_its_snapshot_hands_over() {
     let (mut nodes, _) = form(&[1, 2, 3], purging).await;
     nodes.stop(3).await;

@@ -1,5 +1,5 @@
 mod durability;
-mod fixture;
+pub(crate) mod fixture;
 mod mining_only;
 mod revocation;
 mod rotation;

@@ -204,3 +204,6 @@ impl RaftNode {
         log.contains(position).await.unwrap_or(false)
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,7 +1,6 @@
 //! Tests that a response which the leader counts as a replica is sent only once the data is on disk
 //! (P1).
 
-use std::io;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,27 +9,11 @@ use openraft::raft::AppendEntriesRequest;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 use raftpool_ledger::testing::{change_settings, sample_settings};
 use raftpool_ledger::{Cluster, compose};
-use raftpool_store::Fault;
 use raftpool_testkit::eventually_async;
-use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-use super::fixture::{DEADLINE, TestCluster};
+use super::fixture::{DEADLINE, NO_RESPONSE_WAIT, SlowDisk, TestCluster};
 use crate::network::snapshot;
-
-/// Much longer than an unblocked response takes.
-const NO_RESPONSE_WAIT: Duration = Duration::from_secs(1);
-
-/// A disk whose `fsync` blocks while the lock is held.
-#[derive(Default)]
-struct SlowDisk(Mutex<()>);
-
-impl Fault for SlowDisk {
-    fn before_log_sync(&self) -> io::Result<()> {
-        drop(self.0.blocking_lock());
-        Ok(())
-    }
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn skipped_snapshot_is_acknowledged_only_after_the_log_is_durable() {

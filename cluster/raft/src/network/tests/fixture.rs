@@ -1,6 +1,7 @@
 //! A test cluster on loopback, and clients that call its nodes.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,6 +12,7 @@ use raftpool_ledger::{Cluster, compose};
 use raftpool_store::Fault;
 use raftpool_testkit::eventually_async;
 use tempfile::TempDir;
+use tokio::sync::Mutex;
 
 use crate::certificates::CertificateStore;
 use crate::network::{Channels, Dialer, Method, PeerClient, PeerRpcError, Purpose, peer};
@@ -18,6 +20,8 @@ use crate::testing::{CLUSTER, config, identity};
 use crate::{CertificateAuthority, PeerSettings, RaftNode};
 
 pub const DEADLINE: Duration = Duration::from_secs(10);
+/// Much longer than an unblocked response takes.
+pub const NO_RESPONSE_WAIT: Duration = Duration::from_secs(1);
 /// A call's target node ID and address.
 pub type Peer = (u64, String);
 
@@ -36,6 +40,17 @@ struct WallClock;
 impl raftpool_ledger::Clock for WallClock {
     fn now_ms(&self) -> u64 {
         now_ms()
+    }
+}
+
+/// A disk whose `fsync` blocks while the lock is held.
+#[derive(Default)]
+pub struct SlowDisk(pub Mutex<()>);
+
+impl Fault for SlowDisk {
+    fn before_log_sync(&self) -> io::Result<()> {
+        drop(self.0.blocking_lock());
+        Ok(())
     }
 }
 
