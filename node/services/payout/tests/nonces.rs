@@ -8,6 +8,7 @@ mod audit;
 mod backup;
 mod crash_matrix;
 mod decision_table;
+mod driver;
 mod isolation;
 mod kills;
 mod payees;

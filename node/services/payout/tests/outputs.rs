@@ -4,6 +4,7 @@ use raftpool_payout_testkit::outputs::{chain, faults, fixture};
 
 mod anchors;
 mod concurrent;
+mod driver;
 mod gateways;
 mod isolation;
 mod recovery;

@@ -73,6 +73,10 @@ pub struct FakeChainState {
     pub polled: BTreeSet<[u8; 32]>,
     /// The wallet reports a fee that exceeds its estimate by this amount.
     pub surcharge: u64,
+    /// The wallet's estimate exceeds the fee that it pays by this amount.
+    pub overestimate: u64,
+    /// An executed transaction that only the wallet has seen.
+    pub unknown_to_daemon: Option<[u8; 32]>,
     /// The most that the wallet builds in total, counting each anchor once.
     pub limit_atomic: Option<u64>,
     /// The number of the pool's current wallet, and of the wallet that owns each output.
@@ -192,7 +196,9 @@ impl FakeChainState {
     }
 
     fn is_spent(&self, input: &Input) -> bool {
-        self.executed.iter().any(|(tx, _)| tx.inputs.contains(input))
+        self.executed
+            .iter()
+            .any(|(tx, _)| tx.inputs.contains(input) && self.unknown_to_daemon != Some(tx.hash))
     }
 
     /// Builds a transaction by hand.
@@ -322,7 +328,7 @@ impl Daemon for FakeChain {
     fn execution(&self, hash: [u8; 32]) -> BoxFuture<'_, Result<Option<Execution>, DaemonError>> {
         self.with(|state| {
             state.polled.insert(hash);
-            let at = state.height_of(&hash)?;
+            let at = state.height_of(&hash).filter(|_| state.unknown_to_daemon != Some(hash))?;
             Some(Execution { block_hash: state.block_hash(at), topoheight: at })
         })
     }
@@ -490,7 +496,8 @@ impl Wallet for FakeChain {
         inputs: &'a [Input],
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
         let payees = transfers.iter().map(|it| it.0.clone()).collect();
-        let fee_atomic = self.rules.fee_atomic(inputs.len(), transfers.len());
+        let fee_atomic =
+            self.rules.fee_atomic(inputs.len(), transfers.len()) + self.state.lock().overestimate;
         Box::pin(async move { inject_fault(self, true, payees).await.map(|()| fee_atomic) })
     }
 
