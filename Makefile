@@ -156,8 +156,8 @@ sim: $(if $(RELEASE),release,test-programs) ## simulate clusters under random fa
 	$(if $(RELEASE),$(cargo) build --locked --release --workspace --bin raftpool-sim $(raft_assertions))
 	@$(CARGO_TARGET_DIR)/$(if $(RELEASE),release,debug)/raftpool-sim $(if $(SEEDS),--seeds=$(SEEDS),$(if $(ARGS),,--seeds=100)) $(ARGS)
 
-mutants: setup ## check that the tests notice random changes to critical code: make mutants MUTANTS=100 SEED=1 FROM=safeguards
-	ops/bin/mutants.sh "$(if $(FROM),$(FROM),accounting,safeguards)" --count=$(or $(MUTANTS),100) --seed=$(or $(SEED),1) $(ARGS)
+mutants: setup ## check that the tests notice random changes to critical code: make mutants MUTANTS=100 SEED=1 FROM=safeguards SINCE=commit
+	ops/bin/mutants.sh "$(FROM)" "$(SINCE)" --count=$(or $(MUTANTS),100) --seed=$(or $(SEED),1) $(ARGS)
 
 fuzz: setup ## fuzz miner input for the given time per target: make fuzz SECONDS=3600
 	RAFTPOOL_FUZZ_SECONDS=$(or $(SECONDS),3600) $(cargo) test --locked --workspace --test it -- --nocapture fuzz::$(TARGET)

@@ -1,20 +1,37 @@
 #!/usr/bin/env bash
 # Tests a random sample of mutants, and fails if one survives (docs/internals/testing.md).
-# usage: ops/bin/mutants.sh GROUPS [OPTION OF raftpool-mutants]...
-# GROUPS names files in .cargo/mutants, separated by commas.
+# usage: ops/bin/mutants.sh GROUPS COMMIT [OPTION OF raftpool-mutants]...
+# GROUPS names files in .cargo/mutants, separated by commas. COMMIT selects the lines changed since then.
+# Either may be empty.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/env.sh
 . ops/setup/packages.sh
 
-IFS=, read -ra groups <<<"$1"
-shift
+stop() { printf 'mutants: %s\n' "$*" >&2; exit 1; }
+
+from=$1 since=$2
+shift 2
+mkdir -p target
+listing=(--workspace --list --json --no-shuffle)
+if [ -n "$since" ]; then
+  commit=$(git rev-parse --quiet --verify --end-of-options "$since^{commit}") ||
+    stop "invalid SINCE: expected a commit of this clone, but got $since"
+  # Unlike `git diff`, this ignores the user's settings for the format.
+  git diff-index --patch --find-renames "$commit" -- '*.rs' >target/mutants.diff
+  [ -s target/mutants.diff ] || stop "no Rust line has changed since $since"
+  listing+=(--in-diff target/mutants.diff)
+  # New code is often in files that no other group names yet.
+  from=${from:-libraries}
+fi
+IFS=, read -ra groups <<<"${from:-accounting,mining,safeguards}"
 command -v cargo-mutants >/dev/null || build_tool cargo-mutants 27.1.0
 
-mkdir -p target
 for group in "${groups[@]}"; do
-  cargo mutants --workspace --list --json --no-shuffle --config ".cargo/mutants/$group.toml"
+  cargo mutants "${listing[@]}" --config ".cargo/mutants/$group.toml"
 done >target/mutants-list.json
+# cargo-mutants prints nothing if a diff selects no mutant.
+[ -s target/mutants-list.json ] || stop "the lines changed since $since have no mutant in $from"
 
 # These tests are slow, or need Monero's programs.
 slow=(
