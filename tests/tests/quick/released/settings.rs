@@ -62,12 +62,14 @@ pub(crate) async fn operate_current_node(release: Release, cli: &Path) -> Result
         Release::First | Release::Second => ("are in force since", "payees at a time"),
         _ => ("applied the settings", "payees per payout"),
     };
+    // Since 0.6.0, empty accounts are not listed.
+    let account = if release.command_version() < 14 { "bonus" } else { "available fees" };
     for (command, expected) in [
         ("pool show", shown),
         ("pool apply --yes", applied),
         ("pool apply --yes", "nothing to change"),
         ("pool history", "+ settings.solo_fee_bps = 77"),
-        ("pool accounts", "bonus"),
+        ("pool accounts", account),
         ("cluster status", env!("CARGO_PKG_VERSION")),
         ("payout status", payees),
         ("ledger verify", "every invariant holds"),

@@ -144,7 +144,9 @@ impl Recorder {
         let (addresses, password) = (&self.network.addresses, self.network.password_file());
         let settings = format!("[settings]\nhistory_days = {HISTORY_DAYS}\n{SETTINGS}");
         let xelis = configuration::standalone(options, addresses, password);
-        let xelis = xelis.replace("[settings]", &settings);
+        // A new worker would otherwise start at a difficulty that the test cannot reach.
+        let stratum = format!("[stratum]\nmaximum_difficulty = {}", options.share_difficulty);
+        let xelis = xelis.replace("[settings]", &settings).replace("[stratum]", &stratum);
         let text = format!(
             r#"{xelis}{STORAGE}interval_ms = 31536000000
 [archive]
