@@ -156,6 +156,9 @@ rules! {
         MiningOnlyNodes "Nodes can be admitted for mining only, or restricted to it";
         TrustAudit "The audit log records CA rotations, revocations and restrictions of nodes";
     }
+    15 in "0.7.0" {
+        CashOnly "The pool does not spend [what miners owe it](payouts.md#missing-funds)";
+    }
 }
 
 impl Rule {
