@@ -77,8 +77,8 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
     let held_atomic = held.map_or(0, |held| held.unsigned_abs());
     let reserve_state = load(state, &key::reserve())?.unwrap_or_default();
     let incomes = load(state, &key::reserve_incomes())?.unwrap_or_default();
-    let spendable =
-        above_floor_atomic(settings, LedgerView::new(state).spendable_atomic(Account::Reserve)?);
+    let funds = LedgerView::new(state).own_funds()?;
+    let spendable = above_floor_atomic(settings, funds.spendable_atomic(Account::Reserve));
     let swing = weighted_income(&incomes.amounts_atomic, reserve_state.expected_income_atomic);
     let margin = margin_per_million(&incomes, lowest_fee_bps(settings));
     let required = required_atomic(swing, margin, settings.reserve_ruin_per_million);

@@ -9,6 +9,7 @@ mod model;
 mod owners;
 mod rules;
 mod sales;
+mod solvency;
 mod steps;
 mod users;
 

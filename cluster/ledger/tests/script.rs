@@ -25,7 +25,7 @@ use raftpool_ledger::command::{
 use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::testing::{ban_worker, sample_settings, set_paused};
-use raftpool_ledger::view::account_name;
+use raftpool_ledger::view::{LedgerView, account_name};
 use raftpool_ledger::{EntryContext, Outcome, apply, compose, verify};
 
 type Result<T> = std::result::Result<T, String>;
@@ -37,6 +37,8 @@ pub struct Interpreter {
     now_ms: u64,
     sequence: u64,
     output: String,
+    /// Whether the entire state is verified after each command.
+    is_verifying: bool,
 }
 
 impl Default for Interpreter {
@@ -47,6 +49,7 @@ impl Default for Interpreter {
             now_ms: 1_000_000,
             sequence: 0,
             output: String::new(),
+            is_verifying: true,
         }
     }
 }
@@ -118,6 +121,10 @@ fn hash(name: &str) -> Vec<u8> {
 }
 
 impl Interpreter {
+    pub fn without_verification() -> Self {
+        Self { is_verifying: false, ..Self::default() }
+    }
+
     /// Runs one script line.
     pub fn run(&mut self, line: &str) -> Result<()> {
         let mut args = line.split_whitespace();
@@ -134,6 +141,10 @@ impl Interpreter {
             }
         }
         Ok(())
+    }
+
+    pub fn view(&self) -> LedgerView<'_> {
+        LedgerView::new(&self.state)
     }
 
     /// Returns the output since the last call.
@@ -164,8 +175,9 @@ impl Interpreter {
             }
             Err(error) => self.print(format!("stopped: {error}")),
         }
-        let violations = verify(&self.state).unwrap();
-        assert!(violations.is_empty(), "{violations:?}");
+        if self.is_verifying {
+            assert_eq!(verify(&self.state).unwrap(), []);
+        }
     }
 
     fn command(&mut self, verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {

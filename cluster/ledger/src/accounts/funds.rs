@@ -40,9 +40,9 @@ pub(crate) fn move_funds(
     }
     if to != Account::Reconciled && spends_bought(draft, from)? {
         check_reconciled(draft)?;
-        check_spendable(draft, from, command.amount_atomic)?;
-    } else if to == Account::Mature && is_own(from) && draft.has_rule(Rule::MissingFunds)? {
-        check_spendable(draft, from, command.amount_atomic)?;
+        check_spendable(draft, command)?;
+    } else if spends_own_funds(command) && draft.has_rule(Rule::MissingFunds)? {
+        check_spendable(draft, command)?;
     }
     if command.amount_atomic == 0 {
         return Err(invalid("amount_atomic", "must be above 0").into());
@@ -74,17 +74,26 @@ fn check_reconciled(ledger: &Draft<'_>) -> Result<(), CommandError> {
     Ok(())
 }
 
+pub(super) fn spends_own_funds(command: &MoveFunds) -> bool {
+    command.to() == Account::Mature && is_own(command.from())
+}
+
 /// Rejects an amount that the account holds, but that may have left the wallet (guarantee P4).
-fn check_spendable(
+pub(super) fn check_spendable(
     ledger: &mut Draft<'_>,
-    from: Account,
-    amount_atomic: u64,
+    command: &MoveFunds,
 ) -> Result<(), CommandError> {
-    let spendable_atomic = ledger.spendable_atomic(from)?;
-    if spendable_atomic < amount_atomic.min(ledger.account(from)?) {
+    let mut spendable_atomic = ledger.spendable_atomic(command.from())?;
+    if command.to() == Account::Mature && ledger.has_rule(Rule::CashOnly)? {
+        // The part that repays the miner's debt needs no coins, so a debt can be written off.
+        check_address(ledger, "miner", &command.miner)?;
+        let debt_atomic = ledger.get_or_default(&key::miner(&command.miner))?.debt_atomic;
+        spendable_atomic = spendable_atomic.saturating_add(debt_atomic);
+    }
+    if spendable_atomic < command.amount_atomic.min(ledger.account(command.from())?) {
         let problem = format!(
             "must be at most {}: the rest is retained until `reconciled` is covered and missing \
-             funds are recorded",
+             funds are recorded, and for miners' debts",
             ledger.coin.currency.amount(spendable_atomic)
         );
         return Err(invalid("amount_atomic", problem).into());

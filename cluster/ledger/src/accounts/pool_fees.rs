@@ -6,6 +6,7 @@
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
+use super::spendable::OwnFunds;
 use crate::arithmetic::{WHOLE_BPS, basis_points, subtract};
 use crate::audits::audit;
 use crate::check::{check_address, check_reason, check_short_address, invalid};
@@ -71,7 +72,7 @@ pub(crate) fn pay_recipients(
     if !ledger.view().are_fee_recipients_due(ledger.time_ms)? {
         return Ok(Outcome::Done);
     }
-    let available_atomic = ledger.view().pool_fees()?.available_atomic;
+    let available_atomic = ledger.view().finalized_pool_fees()?.available_atomic;
     ledger.begin_entry(EntryKind::FeesPaid, Subject::Pool, "");
     let mut remaining_atomic = available_atomic;
     for (address, share_bps) in &settings.fee_recipients_bps {
@@ -101,7 +102,7 @@ pub(crate) fn withdraw(
         let problem = "cannot be withdrawn until the restored ledger is reconciled";
         return Err(invalid("amount_atomic", problem).into());
     }
-    let fees = ledger.view().pool_fees()?;
+    let fees = ledger.view().finalized_pool_fees()?;
     if command.number != fees.next_withdrawal {
         let problem = "another withdrawal was made in the meantime: check the audit log";
         return Err(invalid("number", problem).into());
@@ -163,9 +164,17 @@ fn credit(
 
 impl LedgerView<'_> {
     pub fn pool_fees(&self) -> ViewResult<PoolFees> {
+        self.pool_fees_of(&self.own_funds()?)
+    }
+
+    fn finalized_pool_fees(&self) -> ViewResult<PoolFees> {
+        self.pool_fees_of(&self.finalized_own_funds()?)
+    }
+
+    fn pool_fees_of(&self, funds: &OwnFunds) -> ViewResult<PoolFees> {
         let accounts = self.accounts()?;
         let held_atomic = u64::try_from(accounts.pool_fees_atomic()).unwrap_or(u64::MAX);
-        let spendable_atomic = self.spendable_atomic(Account::FeesPplns)?;
+        let spendable_atomic = funds.spendable_atomic(Account::FeesPplns);
         let available_atomic = spendable_atomic.saturating_sub(self.network_fee_float_atomic()?);
         let payments = self.load(key::fee_payments())?.unwrap_or_default();
         Ok(PoolFees {

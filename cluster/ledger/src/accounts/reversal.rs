@@ -5,7 +5,7 @@ use raftpool_proto::ledger as row;
 use row::EntryKind;
 use row::audit::Change;
 
-use crate::accounts::funds::transfer;
+use crate::accounts::funds::{check_spendable, spends_own_funds, transfer};
 use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::{Account, MoveFunds, ReverseMove};
@@ -14,7 +14,7 @@ use crate::error::CommandError;
 use crate::incentives::reclaim::reclaim;
 use crate::journal::Subject;
 use crate::reader::{LedgerView, Result as ViewResult};
-use crate::{Outcome, key};
+use crate::{Outcome, Rule, key};
 
 /// Transfers the same amount back. If a miner has already been paid that amount, it becomes debt.
 pub(crate) fn reverse(
@@ -54,6 +54,9 @@ fn move_back(
 ) -> Result<(), CommandError> {
     let opposite =
         MoveFunds { from: original.to, to: original.from, allows_debt: true, ..original.clone() };
+    if spends_own_funds(&opposite) && draft.has_rule(Rule::CashOnly)? {
+        check_spendable(draft, &opposite)?;
+    }
     transfer(draft, &opposite)?;
     let reversed = row::MoveReversed { index: command.index, original: Some(original) };
     audit(draft, &command.reason, Change::MoveReversed(reversed))?;

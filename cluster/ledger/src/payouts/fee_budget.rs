@@ -15,7 +15,7 @@ use crate::error::CommandError;
 pub(crate) const SOURCES: [Account; 4] =
     [Account::FeesPplns, Account::FeesSolo, Account::FeesPps, Account::FeesFpps];
 
-/// Returns the pool fees of all schemes.
+/// Returns the pool fees of all schemes, including withheld ones, for a fee that was already signed.
 pub(super) fn available_atomic(draft: &mut Draft<'_>) -> Result<u64, CommandError> {
     let mut sum = 0_u64;
     for source in SOURCES {

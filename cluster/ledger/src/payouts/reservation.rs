@@ -141,7 +141,7 @@ fn check_payees(settings: &Settings, payees: &[Payee]) -> Result<u64, Rejection>
 ///
 /// Rejects a pool budget if the payees pay the fee, and a payee contribution if the pool pays it.
 fn check_fee_budget(
-    draft: &mut Draft<'_>,
+    draft: &Draft<'_>,
     settings: &Settings,
     command: &ReservePayout,
 ) -> Result<(), CommandError> {
@@ -161,7 +161,7 @@ fn check_fee_budget(
             format!("must equal the debit for {}: the pool pays the network fee", payee.address);
         return Err(invalid("transfer_atomic", problem).into());
     }
-    let pool_fees_atomic = fee_budget::available_atomic(draft)?;
+    let pool_fees_atomic = draft.view().fee_budget_max_atomic()?;
     if requested_atomic > pool_fees_atomic {
         return Err(Rejection::PoolFeesTooLow {
             requested_atomic,

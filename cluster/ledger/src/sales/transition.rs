@@ -143,6 +143,8 @@ fn move_coins(
         ledger.transfer(Account::Exchanged, Account::Bought, amount_atomic)?;
     }
     if from == Account::Sold {
+        // The part that repays the miner's debt needs no coins.
+        check_spendable(ledger, amount_atomic.saturating_sub(open.miner.debt_atomic))?;
         undo_purchase(ledger, amount_atomic)?;
     }
     // The lost period may have included the same return, followed by a payout of these coins.
@@ -164,6 +166,22 @@ fn check_supply_limit(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), 
     Ok(require(fits, "amount_atomic", "exceeds the maximum supply")?)
 }
 
+/// Rejects the return of sold coins that the wallet needs for others (guarantee P4).
+fn check_spendable(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), CommandError> {
+    let missing_atomic = amount_atomic
+        .saturating_sub(ledger.spendable_atomic(Account::Bought)?)
+        .saturating_sub(ledger.spendable_atomic(Account::FeesPplns)?);
+    if missing_atomic > 0 && ledger.has_rule(Rule::CashOnly)? {
+        return Err(short_of_sale(ledger, missing_atomic));
+    }
+    Ok(())
+}
+
+fn short_of_sale(ledger: &Draft<'_>, missing_atomic: u64) -> CommandError {
+    let missing = ledger.coin.currency.amount(missing_atomic);
+    invalid("to", format!("the bought coins and the fees are {missing} short of the sale")).into()
+}
+
 /// Reverses the pool's purchase, drawing on its fees if the bought coins were already withdrawn.
 /// Before version 12, any shortfall becomes an uncovered loss, which stops all payouts.
 fn undo_purchase(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), CommandError> {
@@ -174,9 +192,7 @@ fn undo_purchase(ledger: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Comma
         left_atomic -= part_atomic;
     }
     if left_atomic > 0 && ledger.has_rule(Rule::Refunds)? {
-        let missing = ledger.coin.currency.amount(left_atomic);
-        let problem = format!("the bought coins and the fees are {missing} short of the sale");
-        return Err(invalid("to", problem).into());
+        return Err(short_of_sale(ledger, left_atomic));
     }
     let fits = left_atomic <= remaining_supply_atomic(ledger)?;
     require(fits, "amount_atomic", "exceeds the maximum supply")?;

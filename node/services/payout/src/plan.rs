@@ -60,7 +60,7 @@ impl PlanLimits {
             daily_limit_atomic: limit,
             unsigned_atomic: snapshot.unsigned_atomic(),
             is_fee_borne_by_pool: pool_pays_network_fee(settings),
-            pool_fees_atomic: snapshot.accounts.pool_fees_atomic(),
+            pool_fees_atomic: snapshot.fee_budget_max_atomic.into(),
             currency: params.currency,
         }
     }

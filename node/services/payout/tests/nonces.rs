@@ -7,6 +7,7 @@ mod node_cluster;
 mod audit;
 mod backup;
 mod crash_matrix;
+mod debts;
 mod decision_table;
 mod driver;
 mod isolation;

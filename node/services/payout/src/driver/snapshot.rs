@@ -12,6 +12,8 @@ pub(crate) struct LedgerSnapshot {
     pub(crate) settings: Option<Settings>,
     pub(crate) paused: Option<String>,
     pub(crate) accounts: Accounts,
+    /// The most that the pool may set aside for a network fee.
+    pub(crate) fee_budget_max_atomic: u64,
     /// In the order of their nonces, or else oldest first.
     pub(crate) open: Vec<Payout>,
     pub(crate) open_max: usize,
@@ -75,6 +77,7 @@ impl LedgerSnapshot {
             settings: view.settings()?,
             paused: view.payouts_paused()?,
             accounts: view.accounts()?,
+            fee_budget_max_atomic: view.fee_budget_max_atomic()?,
             open,
             open_max: view.open_payouts_max()?,
             executable_abandoned,
