@@ -1,5 +1,8 @@
 //! Payout queries.
 
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
 use raftpool_proto::ledger::{self as row, Approval};
 use row::payout::End;
 
@@ -8,8 +11,19 @@ use super::daily_limit::{day_of, used_on};
 use super::open::open_ids;
 use crate::command::Payee;
 use crate::key;
+use crate::miners::load_intact;
 use crate::reader::{LedgerView, Result};
-use crate::record::{damaged, hash};
+use crate::record::{damaged, each, hash};
+use crate::state::Direction;
+
+/// An address in recent payouts.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct RecentPayee {
+    /// What those payouts took from its balance.
+    pub debits_atomic: u64,
+    /// Its current balance, or 0 if its record is corrupt.
+    pub balance_atomic: u64,
+}
 
 /// A signed transaction for a payout. All variants of a payout have the same nonce.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -117,6 +131,32 @@ impl Payout {
 
 /// Payout queries.
 impl LedgerView<'_> {
+    /// Returns the payees of the open and confirmed payouts that follow the newest one that was
+    /// confirmed by `time_ms`.
+    pub fn recent_payees(&self, time_ms: u64) -> Result<BTreeMap<String, RecentPayee>> {
+        let mut recent = BTreeMap::<String, RecentPayee>::new();
+        each(self.state, key::payouts_below(None), Direction::Descending, |_, payout| {
+            match payout.end {
+                Some(End::Confirmed(end)) if end.confirmed_at_ms <= time_ms => {
+                    return Ok(ControlFlow::Break(()));
+                }
+                None | Some(End::Confirmed(_)) => {
+                    for payee in payout.payees {
+                        let sum = &mut recent.entry(payee.address).or_default().debits_atomic;
+                        *sum = sum.saturating_add(payee.debit_atomic);
+                    }
+                }
+                Some(_) => {}
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        for (address, payee) in &mut recent {
+            payee.balance_atomic =
+                load_intact(self.state, address)?.map_or(0, |it| it.balance_atomic);
+        }
+        Ok(recent)
+    }
+
     /// Returns the reserved and signed payouts, oldest first.
     pub fn open_payouts(&self) -> Result<Vec<Payout>> {
         self.payouts_by_id(open_ids(&self.payout_head()?))

@@ -12,6 +12,7 @@ mod batch;
 mod choice;
 pub(crate) mod claims;
 pub(crate) mod fees;
+mod large;
 pub(crate) mod quarantine;
 pub(crate) mod search;
 pub(crate) mod simulation;
@@ -29,6 +30,7 @@ use crate::driver::snapshot::LedgerSnapshot;
 use crate::plan::choice::{Constraints, Shortage};
 use crate::plan::claims::Claims;
 use crate::plan::fees::{FeeLimits, FeeSplit, fee_budget_atomic, split_fee};
+use crate::plan::large::LargeBalances;
 use crate::plan::quarantine::PayeeIsolation;
 use crate::plan::search::{Probe, Search};
 use crate::wait_reason::WaitReason;
@@ -146,6 +148,13 @@ impl Planner<'_> {
             left_atomic: it.left_atomic.saturating_sub(limits.unsigned_atomic),
             ..it
         });
+        if let Some(allowance) = constraints.allowance {
+            // No part is smaller than the threshold.
+            let half_atomic = (allowance.limit_atomic / 2).max(limits.threshold_atomic);
+            let now_ms = self.ctx.now_ms();
+            constraints.large =
+                Some(self.ctx.read(|view| LargeBalances::read(view, half_atomic, now_ms))?);
+        }
         let planned = self.converge(&mut constraints, wallet).await;
         let planned = planned.map(|it| PayoutPlan { reduced_by: constraints.reduced_by(), ..it });
         if self.isolation.suspects().is_empty()

@@ -34,7 +34,7 @@ pub(crate) enum WaitReason {
     DailyLimit { left_atomic: u64, limit_atomic: u64, currency: Currency },
     #[error(
         "only {} of the wallet's daily limit of {} remains, which is too little for the payout: each \
-         transaction counts for 24 hours",
+         transaction counts for 24 hours, and large balances share half of the limit",
         .currency.amount(.allowance.left_atomic), .currency.amount(.allowance.limit_atomic)
     )]
     WalletLimit { allowance: Allowance, currency: Currency },

@@ -71,7 +71,8 @@ async fn leader_without_a_wallet_takes_no_more_of_the_reserve_than_the_wallet_li
     ensure_contains(&printed, "theft")?;
     ensure_contains(&printed, "of the wallet's daily limit of 0.2 XEL remains")?;
     let taken = u128::from(RESERVE) - wallet_atomic(view).await?;
-    ensure!((LIMIT * 99 / 100..=LIMIT).contains(&taken), "{taken}");
+    // One address receives half of the limit.
+    ensure!((LIMIT * 49 / 100..=LIMIT / 2).contains(&taken), "{taken}");
 
     reconfigure(&pool, &key, "").await?;
     pool.retry_command(&["transfer"], &["1"]).await?;

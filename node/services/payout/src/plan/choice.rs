@@ -5,7 +5,8 @@
 //!
 //! A balance that exceeds a remaining daily limit or the spendable funds is paid in part if that
 //! part reaches both the pool's and the miner's threshold. A miner's threshold that no payout could
-//! ever reach is lowered, so that the balance is paid in instalments.
+//! ever reach is lowered, so that the balance is paid in instalments. A payout has a part of at
+//! most one [large balance](super::large), which gets what the others leave.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -15,6 +16,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 
 use super::claims::Claims;
+use super::large::LargeBalances;
 use super::{Candidates, PlanLimits, Planner, batch};
 use crate::context::Context;
 use crate::wait_reason::WaitReason;
@@ -41,6 +43,12 @@ pub(super) struct Constraints<'a> {
     pub(super) allowance_budget_atomic: u64,
     /// Whether the latest choice left out or reduced a balance because of its amount.
     is_reduced: bool,
+    /// `None` if the wallet has no daily limit.
+    pub(super) large: Option<LargeBalances>,
+    /// Whether the latest choice left out or reduced a large balance.
+    has_large: bool,
+    /// The address of the large balance that it pays in part.
+    large_payee: Option<String>,
     /// The addresses that were passed over because of the fee.
     pub(super) unaffordable: BTreeSet<String>,
     /// The latest estimate that a candidate could not afford.
@@ -95,6 +103,7 @@ impl Planner<'_> {
             || constraints.shortage.is_some();
         let total_atomic = candidates.iter().map(|(_, it)| *it).fold(0, u64::saturating_add);
         constraints.is_reduced |= total_atomic > constraints.left_atomic();
+        candidates.sort_by_key(|(address, _)| constraints.large_payee.as_ref() == Some(address));
         let candidates = fit_within_limit(candidates, constraints.left_atomic(), |address| {
             constraints.part_minimum_atomic(self.ctx, address)
         })?;
@@ -111,6 +120,8 @@ impl Planner<'_> {
     ) -> Result<Candidates, WaitReason> {
         let mut found = Vec::new();
         let mut over_limit = 0;
+        constraints.has_large = false;
+        constraints.large_payee = None;
         // Only an operator's request can be below the threshold, which is too rare to search for.
         let is_exhausted = constraints.left_atomic() < constraints.limits.threshold_atomic;
         for balance in balances {
@@ -121,8 +132,20 @@ impl Planner<'_> {
             {
                 continue;
             }
-            match constraints.blocker(self.ctx, &address, balance_atomic)? {
-                None => found.push((address, balance_atomic)),
+            let part =
+                constraints.large.as_ref().and_then(|it| it.part_atomic(&address, balance_atomic));
+            constraints.has_large |= part.is_some();
+            let blocker = match part {
+                Some(part_atomic) => constraints.part_blocker(self.ctx, &address, part_atomic)?,
+                None => constraints.blocker(self.ctx, &address, balance_atomic)?,
+            };
+            match blocker {
+                None => {
+                    if part.is_some() {
+                        constraints.large_payee = Some(address.clone());
+                    }
+                    found.push((address, part.unwrap_or(balance_atomic)));
+                }
                 Some(Blocker::Fee) => {
                     constraints.unaffordable.insert(address);
                 }
@@ -178,6 +201,9 @@ impl<'a> Constraints<'a> {
             allowance: None,
             allowance_budget_atomic: 0,
             is_reduced: false,
+            large: None,
+            has_large: false,
+            large_payee: None,
             unaffordable: BTreeSet::new(),
             fee_atomic: 0,
             shared_minimum_atomic: 0,
@@ -205,7 +231,8 @@ impl<'a> Constraints<'a> {
 
     /// Returns the wallet's allowance if that is what reduced the latest choice.
     pub(super) fn reduced_by(&self) -> Option<Allowance> {
-        self.allowance.filter(|_| self.is_reduced && self.allowed_atomic() == self.left_atomic())
+        let is_tightest = self.allowed_atomic() == self.left_atomic();
+        self.allowance.filter(|_| self.has_large || (self.is_reduced && is_tightest))
     }
 
     fn payees_max(&self) -> usize {
@@ -259,6 +286,19 @@ impl<'a> Constraints<'a> {
         } else {
             Some(Blocker::Funds)
         })
+    }
+
+    /// Like [`Self::blocker`], for the part of a large balance.
+    fn part_blocker(
+        &self,
+        ctx: &Context,
+        address: &str,
+        part_atomic: u64,
+    ) -> Result<Option<Blocker>, WaitReason> {
+        if self.large_payee.is_some() || part_atomic < self.part_minimum_atomic(ctx, address)? {
+            return Ok(Some(Blocker::DailyLimit));
+        }
+        self.blocker(ctx, address, part_atomic)
     }
 
     fn fee_minimum_atomic(&self, ctx: &Context, address: &str) -> u128 {

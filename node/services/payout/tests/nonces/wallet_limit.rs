@@ -114,18 +114,17 @@ async fn wallet_limit_delays_payouts_with_its_own_alarm_until_all_are_paid() {
     for payer in [NetworkFeePayer::Miners, NetworkFeePayer::Pool] {
         let network_fee_payer = payer.into();
         let fixture = limited(Settings { network_fee_payer, solo_fee_bps: 100, ..settings() });
-        // A balance above the whole limit is first in the queue.
-        fixture.credit(&miner(1), LIMIT * 5 / 2);
-        fixture.credit(&miner(2), LIMIT / 5);
+        for number in 1..=6 {
+            fixture.credit(&miner(number), LIMIT * 2 / 5);
+        }
         let mut driver = fixture.driver();
-        for day in 1..=2 {
+        for _ in 0..2 {
             let before = sent(&fixture);
             run_until_idle(&fixture, &mut driver).await;
             let today = sent(&fixture) - before;
             assert!((LIMIT * 99 / 100..=LIMIT).contains(&today), "{payer:?}: {today}");
             assert_waiting(&driver.step().await, "of the wallet's daily limit of 0.01 XEL remains");
             assert_eq!(driver.alarms(), [AlarmKind::WalletLimit]);
-            assert_eq!(fixture.executed_to(&miner(2)) > 0, day == 2);
             fixture.chain.lock().time_ms += DAY_MS;
         }
         fixture.finish(&mut driver).await;
@@ -136,10 +135,55 @@ async fn wallet_limit_delays_payouts_with_its_own_alarm_until_all_are_paid() {
 }
 
 #[tokio::test]
-async fn own_threshold_above_the_wallet_limit_is_paid_in_parts_of_at_least_half() {
+async fn small_balances_are_paid_on_time_while_large_ones_take_days() {
+    for large in [&[LIMIT * 249 / 100][..], &[LIMIT * 99 / 100], &[LIMIT * 6 / 5, LIMIT * 6 / 5]] {
+        let fixture = limited(settings());
+        let mut driver = fixture.driver();
+        for (number, amount) in (1..).zip(large) {
+            fixture.credit(&miner(number), *amount);
+        }
+        run_until_idle(&fixture, &mut driver).await;
+        assert_eq!(driver.alarms(), [AlarmKind::WalletLimit]);
+        for number in 10..28 {
+            pass_time(&fixture, 8 * HOUR_MS);
+            fixture.credit(&miner(number), THRESHOLD);
+            for _ in 0..3 {
+                driver.run_steps(4).await;
+                fixture.mine_to_stability();
+            }
+            assert!(fixture.executed_to(&miner(number)) > 0, "{number} waits for {large:?}");
+        }
+        assert!(fixture.is_all_paid(), "{large:?}");
+        assert_eq!(driver.alarms(), []);
+        fixture.check_ledger();
+    }
+}
+
+#[tokio::test]
+async fn large_balance_gets_what_later_ordinary_ones_leave_of_the_wallet_limit() {
+    let fixture = limited(settings());
+    for (number, amount) in (1..).zip([2 * LIMIT, LIMIT * 2 / 5, LIMIT * 2 / 5]) {
+        fixture.credit(&miner(number), amount);
+    }
+    run_until_idle(&fixture, &mut fixture.driver()).await;
+    let percent = [1, 2, 3].map(|number| fixture.executed_to(&miner(number)).div_ceil(LIMIT / 100));
+    assert_eq!(percent, [20, 40, 40]);
+}
+
+#[tokio::test]
+async fn pool_threshold_above_half_of_the_wallet_limit_is_still_paid() {
+    let fixture = limited(Settings { payout_threshold_atomic: LIMIT * 3 / 4, ..settings() });
+    fixture.credit(&miner(1), 2 * LIMIT);
+    run_until_idle(&fixture, &mut fixture.driver()).await;
+    assert_eq!(sent(&fixture).div_ceil(LIMIT / 100), 75);
+}
+
+#[tokio::test]
+async fn own_threshold_above_the_wallet_limit_is_paid_in_parts_of_half() {
     let fixture = limited(settings());
     let mut driver = fixture.driver();
-    fixture.credit(&miner(2), LIMIT * 3 / 5);
+    fixture.credit(&miner(2), LIMIT * 3 / 10);
+    fixture.credit(&miner(4), LIMIT * 3 / 10);
     run_until_idle(&fixture, &mut driver).await;
     fixture.credit(&miner(1), 5 * LIMIT);
     set_threshold(&fixture, 1, 2 * LIMIT);
@@ -150,7 +194,7 @@ async fn own_threshold_above_the_wallet_limit_is_paid_in_parts_of_at_least_half(
     assert_eq!(driver.alarms(), [AlarmKind::WalletLimit]);
     pass_time(&fixture, DAY_MS - HOUR_MS);
     run_until_idle(&fixture, &mut driver).await;
-    assert!((LIMIT * 3 / 4..LIMIT * 4 / 5).contains(&fixture.executed_to(&miner(1))));
+    assert!((LIMIT * 49 / 100..LIMIT / 2).contains(&fixture.executed_to(&miner(1))));
     fixture.check_ledger();
 }
 
@@ -196,10 +240,10 @@ async fn payout_beyond_a_lowered_wallet_limit_is_replanned_unless_it_is_signed()
             assert!(matches!(driver.step().await, PayoutStep::Released { .. }));
             run_until_idle(&fixture, &mut driver).await;
             assert!(matches!(fixture.payouts()[0].status, PayoutStatus::Confirmed { .. }));
-            assert!((LIMIT * 99 / 100..=LIMIT).contains(&sent(&fixture)));
+            assert!((LIMIT * 49 / 100..=LIMIT / 2).contains(&sent(&fixture)));
         }
         assert_eq!(driver.alarms(), [AlarmKind::WalletLimit]);
-        fixture.wallet.lock().daily_limit_atomic = Some(3 * LIMIT);
+        fixture.wallet.lock().daily_limit_atomic = Some(5 * LIMIT);
         fixture.finish(&mut fixture.driver()).await;
     }
 }

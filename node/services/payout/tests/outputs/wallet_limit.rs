@@ -40,6 +40,6 @@ async fn payout_that_the_wallet_limit_rejects_is_no_build_failure() {
     assert!(matches!(leader.step().await, PayoutStep::Released { .. }));
     assert_eq!(leader.alarms(), [AlarmKind::WalletLimit]);
     fixture.run(&mut leader, 30).await;
-    assert!((REWARD * 9 / 10..=REWARD).contains(&sent(&fixture)), "{}", sent(&fixture));
+    assert!((REWARD * 4 / 10..=REWARD / 2).contains(&sent(&fixture)), "{}", sent(&fixture));
     assert_eq!(leader.alarms(), [AlarmKind::WalletLimit]);
 }
