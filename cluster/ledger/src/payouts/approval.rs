@@ -64,16 +64,22 @@ pub(crate) fn decide(
 }
 
 impl LedgerView<'_> {
-    /// Returns whether the next payout would need approval with these payees.
+    /// Returns whether the next payout would need approval with these payees. Their whole balances
+    /// count, so that a limit does not split one into parts that need none.
     pub fn payout_needs_approval(
         &self,
         settings: &Settings,
         payees: &[Payee],
         now_ms: u64,
     ) -> ViewResult<bool> {
-        let debits = payees.iter().map(|payee| payee.debit_atomic);
-        let debits = debits.fold(0, u64::saturating_add);
-        self.needs_approval(settings, debits, self.moved_part_of_payees(payees)?, now_ms)
+        let counts_balances = self.has_rule(Rule::WholeBalanceApproval)?;
+        let mut total_atomic = 0_u64;
+        for payee in payees {
+            let miner = if counts_balances { self.load(key::miner(&payee.address))? } else { None };
+            let amount_atomic = miner.map_or(payee.debit_atomic, |miner| miner.balance_atomic);
+            total_atomic = total_atomic.saturating_add(amount_atomic);
+        }
+        self.needs_approval(settings, total_atomic, self.moved_part_of_payees(payees)?, now_ms)
     }
 
     fn needs_approval(

@@ -51,7 +51,9 @@ pub(crate) fn reserve_payout(
         sale_id: 0,
         moved_atomic: draft.view().moved_part_of_payees(&command.payees)?,
     };
-    let needs_approval = approval::decide(draft, settings, debits, payment)?;
+    let needs_approval =
+        draft.view().payout_needs_approval(settings, &command.payees, draft.time_ms)?
+            || approval::decide(draft, settings, debits, payment)?;
     draft.begin_entry(EntryKind::PayoutReserved, Subject::Payout(id), "");
     for payee in &command.payees {
         move_to_in_flight(draft, payee)?;

@@ -158,6 +158,7 @@ rules! {
     }
     15 in "0.7.0" {
         CashOnly "The pool does not spend [what miners owe it](payouts.md#missing-funds)";
+        WholeBalanceApproval "A partly paid balance counts in full towards the approval limit";
     }
 }
 

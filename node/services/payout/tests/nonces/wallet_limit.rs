@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_base::time::{DAY_MS, HOUR_MS};
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::{NetworkFeePayer, Settings};
+use raftpool_ledger::testing::finalize_at;
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_payout::{AlarmKind, PayoutStep};
 use raftpool_xelis_chain::{ChainError, Transfer, Wallet};
@@ -168,6 +170,27 @@ async fn large_balance_gets_what_later_ordinary_ones_leave_of_the_wallet_limit()
     run_until_idle(&fixture, &mut fixture.driver()).await;
     let percent = [1, 2, 3].map(|number| fixture.executed_to(&miner(number)).div_ceil(LIMIT / 100));
     assert_eq!(percent, [20, 40, 40]);
+}
+
+#[tokio::test]
+async fn part_of_a_balance_above_the_approval_limit_needs_approval() {
+    let version = Rule::WholeBalanceApproval.version();
+    for (version, balance, needs_approval) in [
+        (version, 2 * LIMIT + 1, true),
+        (version, 2 * LIMIT, false),
+        (version - 1, 3 * LIMIT, false),
+    ] {
+        let settings = Settings { payout_approval_above_atomic: Some(2 * LIMIT), ..settings() };
+        let fixture = PayoutFixture::not_finalized(settings);
+        fixture.apply(finalize_at(version, 1));
+        fixture.wallet.lock().daily_limit_atomic = Some(LIMIT);
+        fixture.credit(&miner(1), balance);
+        let mut driver = fixture.driver();
+        assert_eq!(driver.queries().simulate().await.unwrap().needs_approval, needs_approval);
+        run_until_idle(&fixture, &mut driver).await;
+        assert_eq!(driver.alarms().contains(&AlarmKind::ApprovalWanted), needs_approval);
+        assert_eq!(sent(&fixture) == 0, needs_approval);
+    }
 }
 
 #[tokio::test]
