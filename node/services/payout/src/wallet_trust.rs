@@ -6,14 +6,15 @@
 //!
 //! On an account-based chain, the balance comes from the daemon and needs no history. However, the
 //! wallet refreshes it only when a new block affects the account, so a reorganization leaves it
-//! stale. In that case a rescan is requested.
+//! stale. In that case a rescan is requested. A daily limit does need the history, so the wallet's
+//! host also requests one if that has a gap.
 
 use std::collections::HashMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_coin_traits::payout::{
-    ChainBlock, EntryKind, HistoryEntry, NonceSource, Slots, Wallet, WalletError,
+    ChainBlock, EntryKind, HistoryEntry, NonceSource, Slots, Wallet, WalletError, WalletErrorKind,
 };
 use raftpool_ledger::view::{Block, BlockStatus, LedgerView, PayoutStatus};
 use raftpool_ledger::{Rule, StateError};
@@ -24,7 +25,7 @@ use crate::wait_reason::WaitReason;
 
 /// Number of payouts or blocks searched at each end of the ledger.
 const SEARCH_DEPTH: usize = 16;
-/// Delay before another rescan of a wallet whose nonce is still wrong.
+/// Delay before another rescan of a wallet whose nonce or history is still wrong.
 const RESCAN_RETRY: Duration = Duration::from_secs(300);
 
 /// Observation intervals for which a block must stay lost before it causes a rescan. An ordinary
@@ -58,6 +59,12 @@ enum StaleSignal {
     LostBlock { hash: [u8; 32], is_orphaned: bool },
     /// The wallet's next nonce, which differs from the chain's.
     Nonce(u64),
+}
+
+/// A gap in a wallet's history, as its host last saw it.
+pub(crate) struct HistoryGap {
+    after_topoheight: u64,
+    rescanned_at: Option<Instant>,
 }
 
 /// Checks a wallet that is already known to be the pool's and in sync with the chain.
@@ -211,10 +218,7 @@ async fn check_balance(
     let rescans = &ctx.chain.rescans;
     if rescans.is_due(&name, &signals, ctx.config.observation_gap) {
         let stable_topoheight = ctx.chain.trusted_tip().await?.stable_topoheight;
-        let scanned = query_wallet(ctx, "topoheight", wallet.topoheight()).await?;
-        query_wallet(ctx, "rescan", wallet.rescan(stable_topoheight.min(scanned))).await?;
-        tracing::warn!(wallet = name, "wallet may be stale; rescanning it");
-        rescans.record(name, signals);
+        rescan(ctx, wallet, stable_topoheight, signals).await?;
         return Err(WaitReason::WalletRescanning);
     }
     // A rescan starts shortly after the wallet responds. From then on the wallet lags until it has
@@ -228,6 +232,56 @@ async fn check_balance(
              its balance is wrong: check that its daemon is on the same chain, and restart it"
         )))
     })
+}
+
+/// Rescans this node's wallet if its daily limit finds the same gap twice in a row. A wallet can
+/// report a nonce shortly before it lists the transaction.
+///
+/// # Errors
+///
+/// Fails while there is a gap, with [`WaitReason::WalletHistory`] if a rescan has not closed it.
+pub(crate) async fn close_gap(
+    ctx: &Context,
+    wallet: &dyn Wallet,
+    last: &mut Option<HistoryGap>,
+) -> Result<(), WaitReason> {
+    if ctx.chain.has_outputs() {
+        return Ok(());
+    }
+    let Err(error) = wallet.allowance(None).await else {
+        *last = None;
+        return Ok(());
+    };
+    let WalletErrorKind::HistoryGap(after_topoheight) = error.kind else {
+        return Err(WaitReason::wallet("daily limit")(error));
+    };
+    let Some(gap) = last.as_mut().filter(|gap| gap.after_topoheight == after_topoheight) else {
+        *last = Some(HistoryGap { after_topoheight, rescanned_at: None });
+        return Err(WaitReason::wallet("daily limit")(error));
+    };
+    if gap.rescanned_at.is_some_and(|at| at.elapsed() < RESCAN_RETRY) {
+        return Err(WaitReason::WalletHistory(format!(
+            "{error}, even after a rescan: run it with `--history-scan-mode all` and an unpruned \
+             daemon"
+        )));
+    }
+    rescan(ctx, wallet, after_topoheight, lost_blocks(ctx).await?).await?;
+    gap.rescanned_at = Some(Instant::now());
+    Err(WaitReason::WalletRescanning)
+}
+
+/// Requests a rescan, which reloads the balance and so handles `signals`.
+async fn rescan(
+    ctx: &Context,
+    wallet: &dyn Wallet,
+    from_topoheight: u64,
+    signals: Vec<StaleSignal>,
+) -> Result<(), WaitReason> {
+    let scanned = query_wallet(ctx, "topoheight", wallet.topoheight()).await?;
+    query_wallet(ctx, "rescan", wallet.rescan(from_topoheight.min(scanned))).await?;
+    tracing::warn!(wallet = wallet.name(), from_topoheight, "wallet may be stale; rescanning it");
+    ctx.chain.rescans.record(wallet.name(), signals);
+    Ok(())
 }
 
 /// Prepares an operator's request that needs the exact balance. Any lost block then causes a rescan,

@@ -256,6 +256,8 @@ pub struct WalletState {
     pub rescans: u32,
     /// The history lacks transactions below this topoheight.
     pub history_from: u64,
+    /// It also lacks those at these topoheights, until a rescan from an earlier one.
+    pub missed: Vec<u64>,
     /// Number of builds since the cache was cleared. Must never exceed one.
     pub cached: u32,
     /// Corrupts each built transaction.
@@ -346,8 +348,9 @@ impl Wallet for FakeWallet {
         })
     }
 
-    fn rescan(&self, _: u64) -> BoxFuture<'_, Result<(), ChainError>> {
-        self.call("rescan", |state, _| {
+    fn rescan(&self, from: u64) -> BoxFuture<'_, Result<(), ChainError>> {
+        self.call("rescan", move |state, _| {
+            state.missed.retain(|topoheight| *topoheight <= from);
             state.rescans += 1;
             state.stale = state.stale.filter(|_| state.stays_stale);
         })
@@ -375,7 +378,9 @@ impl Wallet for FakeWallet {
                 };
                 block.executed.iter().rev().map(spend)
             });
-            let known = executed.filter(|spend| spend.topoheight >= state.history_from);
+            let known = executed.filter(|spend| {
+                spend.topoheight >= state.history_from && !state.missed.contains(&spend.topoheight)
+            });
             known.filter(|spend| spend.nonce >= from_nonce).collect()
         })
     }

@@ -139,6 +139,8 @@ enum Kind {
     ShortOfFunds,
     /// Unknown up to release 0.5.0.
     DailyLimit(Allowance),
+    /// Never reported by Monero's wallet, and unknown to earlier releases.
+    HistoryGap(u64),
     Unreachable,
     Denied(u16),
     Other,

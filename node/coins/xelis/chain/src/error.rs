@@ -125,7 +125,12 @@ pub enum ChainError {
     DailyLimit { endpoint: String, allowance: Allowance },
     /// The wallet has a daily limit, and its history does not tell how much of it is used.
     #[error("cannot apply the daily limit of {endpoint}: {problem}")]
-    UnknownHistory { endpoint: String, problem: String },
+    UnknownHistory {
+        endpoint: String,
+        problem: String,
+        /// If the history has a gap, a topoheight before it.
+        rescan_from: Option<u64>,
+    },
 }
 
 impl ChainError {

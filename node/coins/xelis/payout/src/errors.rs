@@ -30,6 +30,9 @@ pub(crate) fn wallet_error(error: ChainError) -> WalletError {
         ChainError::DailyLimit { allowance, .. } => {
             WalletErrorKind::DailyLimit(convert_allowance(allowance))
         }
+        ChainError::UnknownHistory { rescan_from: Some(from), .. } => {
+            WalletErrorKind::HistoryGap(from)
+        }
         ChainError::TimedOut { .. } | ChainError::ConnectionLost { .. } => WalletErrorKind::TooSlow,
         ChainError::Unreachable { .. }
         | ChainError::UnknownHistory { .. }

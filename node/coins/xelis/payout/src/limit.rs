@@ -32,34 +32,41 @@ impl LimitedWallet {
     }
 
     async fn allowance_at(&self, nonce: u64) -> Result<Allowance, ChainError> {
-        let unknown = |problem| ChainError::UnknownHistory { endpoint: self.name(), problem };
-        let recent = self.recent_spends(nonce).await.map_err(unknown)?;
+        let recent = self.recent_spends(nonce).await?;
         let allowance = self.limit.after(recent.iter().map(WalletSpend::total_atomic));
         Ok(Allowance { limit_atomic: allowance.limit_atomic, left_atomic: allowance.left_atomic })
     }
 
     /// Returns the transactions that count against the limit. Fails unless they lead up to `next`
     /// without a gap.
-    async fn recent_spends(&self, next: u64) -> Result<Vec<WalletSpend>, String> {
+    async fn recent_spends(&self, next: u64) -> Result<Vec<WalletSpend>, ChainError> {
+        let unknown = |problem, rescan_from| ChainError::UnknownHistory {
+            endpoint: self.name(),
+            problem,
+            rescan_from,
+        };
         let start_ms = self.limit.window_start_ms();
         let is_recent = |spend: &WalletSpend| spend.timestamp_ms.is_none_or(|it| it > start_ms);
         let mut depth = FIRST_DEPTH;
         loop {
             let from = next.saturating_sub(depth);
-            let mut spends = self.wallet.spends(from).await.map_err(|it| it.with_causes())?;
+            let mut spends =
+                self.wallet.spends(from).await.map_err(|it| unknown(it.with_causes(), None))?;
             let nonces = BTreeSet::from_iter(spends.iter().map(|spend| spend.nonce));
             if nonces.last().is_some_and(|last| *last >= next) {
-                return Err(format!("nonce {next} is already used"));
+                return Err(unknown(format!("nonce {next} is already used"), None));
             }
             let newest_old = spends.iter().filter(|it| !is_recent(it)).map(|it| it.nonce).max();
             let mut needed = newest_old.unwrap_or(0).max(from)..next;
             if let Some(missing) = needed.rfind(|nonce| !nonces.contains(nonce)) {
-                return Err(format!(
-                    "its history lacks the transaction with nonce {missing}: wait until it has \
-                     synced, or rescan it with `--history-scan-mode all` and an unpruned daemon"
-                ));
-            }
-            if from == 0 || newest_old >= Some(from) {
+                let before =
+                    spends.iter().filter(|it| it.nonce < missing).map(|it| it.topoheight).max();
+                if before.is_some() || from == 0 {
+                    let problem = format!("its history lacks the transaction with nonce {missing}");
+                    // The missing transaction may be in the same block as the one before it.
+                    return Err(unknown(problem, Some(before.unwrap_or(0).saturating_sub(1))));
+                }
+            } else if from == 0 || newest_old >= Some(from) {
                 spends.retain(is_recent);
                 return Ok(spends);
             }

@@ -158,7 +158,7 @@ impl PoolWallet {
         }
         self.demote();
         match error.kind {
-            WalletErrorKind::Unreachable => {
+            WalletErrorKind::Unreachable | WalletErrorKind::HistoryGap(_) => {
                 BuildError::Unreachable(WaitReason::wallet("build")(error))
             }
             _ => BuildError::Failed(error),

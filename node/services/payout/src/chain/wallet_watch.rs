@@ -78,11 +78,13 @@ async fn run(ctx: Arc<Context>, alarms: Arc<Alarms>, mut stopped: watch::Receive
 
 async fn comparison_loop(ctx: &Context, wallet: &Arc<dyn Wallet>, alarms: Arc<Alarms>) {
     let candidate = PoolWallet::new(ctx.chain.clone(), wallet.clone());
+    let mut gap = None;
     loop {
         let compared = async {
             let tip = ctx.chain.trusted_tip().await?;
             candidate.check_ready(Some(tip.topoheight)).await?;
-            wallet_trust::check(ctx, &**wallet).await
+            wallet_trust::check(ctx, &**wallet).await?;
+            wallet_trust::close_gap(ctx, &**wallet, &mut gap).await
         };
         match compared.await {
             Ok(()) => alarms.clear(AlarmKind::WalletUnusable),

@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_base::time::{DAY_MS, HOUR_MS};
-use raftpool_ledger::Rule;
+use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::{NetworkFeePayer, Settings};
 use raftpool_ledger::testing::finalize_at;
 use raftpool_ledger::view::PayoutStatus;
-use raftpool_payout::{AlarmKind, PayoutStep};
+use raftpool_ledger::{Cluster, Rule};
+use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService, PayoutStep};
 use raftpool_xelis_chain::{ChainError, Transfer, Wallet};
+use tokio::time::sleep;
 
 use super::chain::Tx;
 use super::endpoints::{CallOutcome, WalletState};
@@ -109,6 +111,62 @@ async fn wallet_signs_nothing_while_its_history_of_the_day_has_a_gap() {
     fixture.wallet.lock().history_from = 0;
     let allowance = wallet.allowance().await.unwrap().unwrap();
     assert_eq!(allowance.left_atomic, LIMIT - (sent(&fixture) - (LIMIT + 1)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn gap_in_the_history_is_closed_by_a_rescan_from_the_spend_before_it() {
+    // The longer gap exceeds the first reading of the history.
+    for (length, is_leader) in [(1, true), (40, false)] {
+        let fixture = limited(settings());
+        for _ in 0..2 {
+            fixture.chain.lock().send("yesterday", 99);
+        }
+        let irrelevant = fixture.chain.lock().top() - 1;
+        fixture.wallet.lock().missed.push(irrelevant);
+        pass_time(&fixture, DAY_MS);
+        for _ in 0..length {
+            fixture.chain.lock().send("today", 99);
+            let topoheight = fixture.chain.lock().top();
+            fixture.wallet.lock().missed.push(topoheight);
+        }
+        fixture.mine_to_stability();
+        let leader_id = Some(if is_leader { 1 } else { 2 });
+        fixture.ledger.set_leadership(Leadership { leader_id, ..fixture.ledger.leadership() });
+        let wallet = fixture.coin().wallet.unwrap();
+        assert!(sign(&*wallet, 2 + length, 2).await.is_err());
+
+        let deps = fixture.deps(fixture.ledger.clone(), None);
+        let service = PayoutService::start(PayoutConfig::default(), deps).unwrap();
+        sleep(Duration::from_secs(10)).await;
+        assert_eq!(fixture.wallet.lock().rescans, 0, "the wallet may still be syncing");
+        sleep(Duration::from_secs(400)).await;
+        assert!(sign(&*wallet, 2 + length, 2).await.is_ok());
+        assert_eq!(fixture.wallet.lock().rescans, 1);
+        assert_eq!(fixture.wallet.lock().missed, [irrelevant]);
+        service.shutdown().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn gap_that_survives_a_rescan_raises_an_alarm_until_payouts_continue() {
+    let fixture = limited(settings());
+    fixture.credit(&miner(1), THRESHOLD);
+    fixture.finish(&mut fixture.driver()).await;
+    fixture.wallet.lock().history_from = u64::MAX;
+    fixture.credit(&miner(2), THRESHOLD);
+    pass_time(&fixture, HOUR_MS);
+    let deps = fixture.deps(fixture.ledger.clone(), None);
+    let service = PayoutService::start(PayoutConfig::default(), deps).unwrap();
+    let is_alarmed =
+        || service.status().alarms.iter().any(|it| it.kind == AlarmKind::WalletUnusable);
+    sleep(Duration::from_secs(400)).await;
+    assert!(is_alarmed());
+    assert_eq!((fixture.wallet.lock().rescans, fixture.payouts().len()), (2, 1));
+    fixture.wallet.lock().history_from = 0;
+    sleep(Duration::from_secs(60)).await;
+    assert!(!is_alarmed());
+    assert_eq!(fixture.chain.lock().mempool.len(), 1);
+    service.shutdown().await;
 }
 
 #[tokio::test]

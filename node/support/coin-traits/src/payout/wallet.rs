@@ -154,6 +154,8 @@ pub enum WalletErrorKind {
     ShortOfFunds,
     /// The transaction exceeds what the daily limit of the wallet's host leaves.
     DailyLimit(Allowance),
+    /// That limit needs a transaction that the history lacks, and that followed this topoheight.
+    HistoryGap(u64),
     Unreachable,
     /// The wallet rejected this node's credentials with the given HTTP status.
     Denied(u16),

@@ -93,8 +93,11 @@ mod tests {
         let sent = Allowance { limit_atomic: 9, left_atomic: 4 };
         let limited = relay(ChainError::DailyLimit { endpoint: "wallet".into(), allowance: sent });
         assert!(matches!(limited, ChainError::DailyLimit { allowance, .. } if allowance == sent));
-        let unknown =
-            relay(ChainError::UnknownHistory { endpoint: "wallet".into(), problem: "gap".into() });
+        let unknown = relay(ChainError::UnknownHistory {
+            endpoint: "wallet".into(),
+            problem: "gap".into(),
+            rescan_from: Some(0),
+        });
         assert!(matches!(unknown, ChainError::Unreachable { .. }));
     }
 }
