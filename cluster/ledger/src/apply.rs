@@ -164,13 +164,26 @@ impl LedgerView<'_> {
         command: &Command,
         read: impl FnOnce(&LedgerView<'_>) -> ViewResult<T>,
     ) -> ViewResult<Result<T, Rejection>> {
-        let entry = EntryContext { index: self.index()?.saturating_add(1), term: 0 };
+        self.preview_all(std::slice::from_ref(command), read)
+    }
+
+    /// Like [`Self::preview`], for consecutive commands. Returns the first rejection.
+    pub(crate) fn preview_all<T>(
+        &self,
+        commands: &[Command],
+        read: impl FnOnce(&LedgerView<'_>) -> ViewResult<T>,
+    ) -> ViewResult<Result<T, Rejection>> {
+        let mut entry = EntryContext { index: self.index()?, term: 0 };
         let mut state = Overlay::new(self.state);
-        match apply(&mut state, entry, command) {
-            Ok(Outcome::Rejected(rejection)) => Ok(Err(rejection)),
-            Ok(_) => read(&LedgerView::new(&state)).map(Ok),
-            Err(ApplyError::State(error)) => Err(error),
-            Err(error) => Err(StateError::Read(error.into())),
+        for command in commands {
+            entry.index = entry.index.saturating_add(1);
+            match apply(&mut state, entry, command) {
+                Ok(Outcome::Rejected(rejection)) => return Ok(Err(rejection)),
+                Ok(_) => {}
+                Err(ApplyError::State(error)) => return Err(error),
+                Err(error) => return Err(StateError::Read(error.into())),
+            }
         }
+        read(&LedgerView::new(&state)).map(Ok)
     }
 }

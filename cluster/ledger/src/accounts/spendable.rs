@@ -6,7 +6,7 @@
 
 use raftpool_proto::ledger as row;
 
-use crate::command::{Account, DifferenceKind};
+use crate::command::{Account, Command, DifferenceKind};
 use crate::differences::missing_atomic;
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -104,6 +104,18 @@ impl LedgerView<'_> {
     pub fn would_spend_debt(&self, account: Account) -> ViewResult<bool> {
         Ok(self.finalized_own_funds()?.spendable_atomic(account)
             > self.own_funds()?.spendable_atomic(account))
+    }
+
+    /// Returns what `commands` would take from each of the pool's own accounts, and leave uncovered
+    /// in `reconciled`, in atomic units. Returns nothing if one of them would be rejected.
+    pub fn preview_charges(&self, commands: &[Command]) -> ViewResult<Vec<(Account, u128)>> {
+        let before = self.accounts()?;
+        let after = self.preview_all(commands, |view| view.accounts())?.unwrap_or(before);
+        Ok(std::iter::zip(before.by_account(), after.by_account())
+            .filter(|((_, before), (_, after))| after < before)
+            .map(|((account, before), (_, after))| (account, before.abs_diff(after)))
+            .filter(|(account, _)| is_own(*account) || *account == Account::Reconciled)
+            .collect())
     }
 
     /// Returns the funds as a node shows and offers them, which is without debts at any version.

@@ -209,7 +209,7 @@ async fn move_wallet(args: &MoveWalletArgs, option: &CoinOption) -> anyhow::Resu
     println!("no node mines it now: update each node's configuration, and restart one at a time");
     println!(
         "if payouts are paused, run {} and {}",
-        coin.command("payout reconcile --apply"),
+        coin.command("payout reconcile --apply --reason TEXT"),
         coin.command("payout resume")
     );
     println!("then create a backup with `raftpool backup create`");

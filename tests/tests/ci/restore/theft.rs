@@ -52,6 +52,7 @@ async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
     pool.retry_command(&["transfer"], &["1"]).await?;
     steal(old, chain_file).await?;
     follow_runbook(old, RUNBOOK, SECURE, &[]).await?;
+    check_transfer_is_not_recorded_as_a_payout(old).await?;
     // This block pays the old wallet, and is still maturing at the move.
     find_block(old).await?;
     let created = node.run_cli(&["backup", "create"], &[])?;
@@ -111,6 +112,15 @@ async fn steal(old: PoolView<'_>, chain_file: &Path) -> Result<()> {
         summary["payouts"]["paused_reason"].as_str().map(drop)
     })
     .await
+}
+
+/// To the pool, the theft looks like the operator's transfer to the new wallet.
+async fn check_transfer_is_not_recorded_as_a_payout(old: PoolView<'_>) -> Result<()> {
+    let preview = run_all(old, ["raftpool payout reconcile"].into_iter(), &[]).await?;
+    ensure_contains(&preview, "recording this charges the pool")?;
+    ensure_contains(&preview, "pool move-wallet")?;
+    let rejected = old.node.cli_error(&["payout", "reconcile"], &["--apply", "--reason=test"])?;
+    ensure_contains(&rejected, "nothing was changed, because most of the funds")
 }
 
 /// A simulated network has one wallet, so the new wallet runs on a copy of the chain.

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use anyhow::bail;
+use anyhow::{bail, ensure};
 use clap::Args;
 use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation, Spend, StatedTransfer};
 use raftpool_api::paths;
@@ -87,6 +87,12 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
         );
         return Ok(ExitCode::from(EXIT_BLOCKED));
     }
+    let stated = Vec::from_iter(args.write_off.iter().chain(paid.iter().map(|it| &it.tx_hash)));
+    if let Some(advice) = move_advice(&findings, &stated, coin) {
+        ensure!(!args.apply, "{advice}");
+        println!("{advice}");
+        return Ok(ExitCode::SUCCESS);
+    }
     if !args.apply {
         if findings.spends.iter().any(|it| it.unexplained_atomic.is_some()) {
             println!("these transactions cannot be recorded until their unknown payees are stated");
@@ -123,6 +129,30 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
         coin.command("payout resume")
     );
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns what to do instead if most of the wallet's funds went to no known miner, in transactions
+/// that the operator has not `stated`. That is a move or a theft, and must not become a payout. Only
+/// a restored ledger is expected to lack its payees.
+fn move_advice(findings: &Reconciliation, stated: &[&String], coin: &PoolCoin) -> Option<String> {
+    let sent_atomic: u128 = findings
+        .spends
+        .iter()
+        .filter(|spend| !stated.iter().any(|hash| hash.trim().eq_ignore_ascii_case(&spend.tx_hash)))
+        .flat_map(|spend| {
+            let strangers = spend.payees.iter().filter(|payee| payee.balance_atomic.is_none());
+            strangers.map(|payee| payee.amount_atomic).chain(spend.unexplained_atomic)
+        })
+        .map(|amount| amount.0)
+        .sum();
+    (!findings.is_wanted && sent_atomic > findings.wallet_atomic.0).then(|| {
+        format!(
+            "nothing was changed, because most of the funds went to unknown payees: if that is the \
+             pool's new wallet, record nothing and run {}; otherwise state each transaction with \
+             --write-off or --paid, and add --apply --reason TEXT",
+            coin.command("pool move-wallet")
+        )
+    })
 }
 
 fn next_step(findings: &Reconciliation) -> &'static str {
@@ -172,12 +202,28 @@ pub(super) fn print_findings(findings: &Reconciliation, coin: &PoolCoin) {
         );
         print_payees(spend, coin);
     }
+    if let Some(charges) = describe_charges(findings, coin) {
+        println!("{charges}");
+    }
     for note in &findings.unbooked {
         println!("nothing to record: {}", sanitize(note));
     }
     for problem in &findings.problems {
         println!("blocked: {}", sanitize(problem));
     }
+}
+
+fn describe_charges(findings: &Reconciliation, coin: &PoolCoin) -> Option<String> {
+    let parts = Vec::from_iter(findings.charges.iter().map(|charge| {
+        let amount = coin.amount(charge.amount_atomic);
+        match charge.account.as_str() {
+            "reconciled" => format!("{amount} that its accounts cannot cover"),
+            account => format!("{amount} from {}", sanitize(account)),
+        }
+    }));
+    let has_unknown_payees = findings.spends.iter().any(|it| it.unexplained_atomic.is_some());
+    let action = if has_unknown_payees { "with --write-off, recording" } else { "recording" };
+    (!parts.is_empty()).then(|| format!("{action} this charges the pool {}", parts.join(", ")))
 }
 
 fn print_payees(spend: &Spend, coin: &PoolCoin) {
@@ -209,5 +255,54 @@ fn print_payees(spend: &Spend, coin: &PoolCoin) {
         for candidate in &unknown.candidates {
             println!("    candidate: {candidate}");
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// The wallet has sent 14 XEL to an address that is not in the ledger, and kept 1 XEL.
+    fn findings() -> Reconciliation {
+        serde_json::from_value(json!({
+            "is_wanted": false, "problems": [], "books_nonce": 0, "stable_nonce": 1, "top_nonce": 1,
+            "stable_topoheight": 9, "wallet_atomic": "100000000", "owed_atomic": "500000000",
+            "spends": [{
+                "nonce": 0, "tx_hash": "ab", "topoheight": 1, "fee_atomic": "0",
+                "payees": [{"address": "new", "amount_atomic": "1400000000", "balance_atomic": null}],
+            }],
+            "charges": [
+                {"account": "reserve", "amount_atomic": "1000000000"},
+                {"account": "reconciled", "amount_atomic": "400000000"},
+            ],
+        }))
+        .unwrap()
+    }
+
+    #[test]
+    fn transfer_of_most_funds_to_a_stranger_is_recorded_only_if_stated() {
+        let coin = PoolCoin::default();
+        let advice = move_advice(&findings(), &[&"cd".into()], &coin).unwrap();
+        assert!(advice.contains("`raftpool pool move-wallet`"), "{advice}");
+        assert_eq!(move_advice(&findings(), &[&"AB".into()], &coin), None);
+
+        let restored = Reconciliation { is_wanted: true, ..findings() };
+        let minor = Reconciliation { wallet_atomic: 1_400_000_000_u64.into(), ..findings() };
+        let mut to_miner = findings();
+        to_miner.spends[0].payees[0].balance_atomic = Some(0_u64.into());
+        for findings in [restored, minor, to_miner] {
+            assert_eq!(move_advice(&findings, &[], &coin), None, "{findings:?}");
+        }
+    }
+
+    #[test]
+    fn preview_names_each_charge() {
+        assert_eq!(
+            describe_charges(&findings(), &PoolCoin::default()).unwrap(),
+            "recording this charges the pool 10.00000000 XEL from reserve, 4.00000000 XEL that its \
+             accounts cannot cover"
+        );
     }
 }

@@ -11,7 +11,7 @@ use super::types::Reserve;
 use crate::admin::types::Source;
 use crate::dto::Decimal;
 use crate::dto::enums::DifferenceKind;
-use crate::payouts::reconcile::{PaidTo, Reconciliation, Spend, UncertainTransfer};
+use crate::payouts::reconcile::{Charge, PaidTo, Reconciliation, Spend, UncertainTransfer};
 
 impl AccountsAndReserve {
     pub(crate) fn read(view: &LedgerView<'_>, source: Source) -> Result<Self, StateError> {
@@ -85,6 +85,14 @@ impl Reconciliation {
         report: raftpool_payout::Reconciliation,
     ) -> Result<Self, StateError> {
         let is_reversal = report.is_reversal();
+        let charges = report
+            .charges(view)?
+            .into_iter()
+            .map(|(account, amount_atomic)| Charge {
+                account: account_name(account).into(),
+                amount_atomic: amount_atomic.into(),
+            })
+            .collect();
         let spends = report.spends.into_iter();
         Ok(Self {
             is_wanted: view.must_reconcile_payouts()?,
@@ -98,6 +106,7 @@ impl Reconciliation {
             wallet_atomic: report.wallet_atomic.into(),
             owed_atomic: report.owed_atomic.into(),
             unbooked: report.non_payments,
+            charges,
             spends: spends
                 .map(|spend| Spend::new(view, spend, &report.uncertain))
                 .collect::<Result<_, _>>()?,

@@ -83,6 +83,17 @@ pub struct Reconciliation {
     /// Descriptions of transactions that used a nonce but paid no one, and so need no ledger entry.
     #[serde(default)]
     pub unbooked: Vec<String>,
+    /// What recording these findings takes from the pool, if unknown payees are written off.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub charges: Vec<Charge>,
+}
+
+/// An amount that a reconciliation takes from the pool.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Charge {
+    /// One of the pool's own accounts, or `reconciled` for what they cannot cover.
+    pub account: String,
+    pub amount_atomic: Decimal,
 }
 
 /// A transaction that is missing from the ledger.

@@ -28,6 +28,9 @@ const LISTED_MAX: usize = 80;
 const NAMED_MAX: usize = 8;
 /// A scope that no payout has, so that no payout's progress clears the audit's alarms.
 const ALARM_SCOPE: u64 = u64::MAX;
+/// Recording the transfer to a new wallet would charge the pool for coins that it still has.
+const MOVE_ADVICE: &str =
+    "or `raftpool pool move-wallet` if the funds went to the pool's new wallet";
 
 /// The driver's memory of earlier audits.
 pub(super) struct AuditState {
@@ -139,7 +142,10 @@ impl PayoutDriver {
         let is_shortfall = |it: &Difference| it.kind() == DifferenceKind::Shortfall;
         self.set_audit_alarm(AlarmKind::WalletShortfall, self.name(is_shortfall, NAMED_MAX));
         if let Ok(history) = &audit.history {
-            let detail = history.newest_unknown.and(self.name(is_unknown_spend, NAMED_MAX));
+            let detail = history
+                .newest_unknown
+                .and(self.name(is_unknown_spend, NAMED_MAX))
+                .map(|detail| format!("{detail}, {MOVE_ADVICE}"));
             self.set_audit_alarm(AlarmKind::UnexplainedNonce, detail);
         }
     }

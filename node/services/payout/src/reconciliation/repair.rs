@@ -5,8 +5,12 @@ use std::collections::BTreeMap;
 use raftpool_coin_traits::payout::SpentTo;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Difference, DifferenceKind, ReconcilePayouts, RepairDifference};
+use raftpool_ledger::command::{
+    Account, Difference, DifferenceKind, PausePayouts, ReconcilePayouts, RepairDifference,
+};
 use raftpool_ledger::differences::is_lost;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{StateError, compose};
 
 use super::{Reconciliation, Statements};
 use crate::audit::difference;
@@ -51,6 +55,27 @@ impl Reconciliation {
             })
         }));
         Ok(commands)
+    }
+
+    /// Returns what the repair would [charge the pool](LedgerView::preview_charges), if the
+    /// transactions without known payees are written off. Returns nothing while it is blocked, or a
+    /// single transfer needs a name.
+    pub fn charges(&self, view: &LedgerView<'_>) -> Result<Vec<(Account, u128)>, StateError> {
+        const PREVIEW: &str = "preview";
+        let mut repair = Self { payee_problems: Vec::new(), ..self.clone() };
+        for spend in &mut repair.spends {
+            spend.is_written_off |= spend.payees.is_empty();
+        }
+        let bodies = match repair.commands(PREVIEW) {
+            Ok(bodies) if self.uncertain.iter().all(|it| it.guess.is_some()) => bodies,
+            _ => return Ok(Vec::new()),
+        };
+        let pause = PausePayouts { paused: true, reason: PREVIEW.into(), ..Default::default() };
+        let commands: Vec<_> = std::iter::once(Body::PausePayouts(pause))
+            .chain(bodies)
+            .map(|body| compose(PREVIEW, 0, body))
+            .collect();
+        view.preview_charges(&commands)
     }
 
     /// A reversal takes earnings from miners, so one daemon's word is never enough for it.

@@ -2,8 +2,9 @@
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    MoveWallet, PublishNetworkSample, ReconcilePayouts, RecordRestore, Settings,
+    Account, MoveWallet, PublishNetworkSample, ReconcilePayouts, RecordRestore, Settings,
 };
+use raftpool_ledger::testing::move_funds;
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::{AlarmKind, ScanStep};
 
@@ -82,4 +83,31 @@ async fn move_in_restored_ledger_scans_again_from_the_backup() {
     let strays = fixture.view(|view| view.stray_blocks());
     assert_eq!(Vec::from_iter(strays.iter().map(|stray| stray.hash)), lost);
     assert_eq!(fixture.view(|view| view.wallet_history()).rescan, None);
+}
+
+#[tokio::test]
+async fn transfer_to_a_new_wallet_names_the_move_and_what_recording_it_would_cost() {
+    let fixture = PayoutFixture::with(Settings { solo_fee_bps: 1_000, ..settings() });
+    let mut driver = fixture.driver();
+    fixture.credit(&miner(1), AMOUNT);
+    fixture.finish(&mut driver).await;
+    fixture.chain.lock().deposit(5 * AMOUNT);
+    fixture.apply(move_funds(Account::Deposits, Account::Reserve, 5 * AMOUNT));
+    fixture.credit(&miner(1), AMOUNT);
+    // The network fee is one unit.
+    fixture.chain.lock().send(&miner(7), 6 * AMOUNT - 1);
+    fixture.mine_to_stability();
+    let found = driver.queries().reconciliation().await.unwrap();
+    let expected = [
+        (Account::Reconciled, AMOUNT * 4 / 5),
+        (Account::FeesSolo, AMOUNT / 5),
+        (Account::Reserve, 5 * AMOUNT),
+    ];
+    let expected = expected.map(|(account, amount)| (account, u128::from(amount)));
+    assert_eq!(fixture.view(|view| found.charges(view)), expected);
+
+    fixture.pause(true);
+    driver.run_steps(3).await;
+    assert_eq!(driver.alarms(), [AlarmKind::UnexplainedNonce]);
+    assert!(driver.alarms.list()[0].detail.contains("`raftpool pool move-wallet`"));
 }
