@@ -3,3 +3,4 @@
 mod disaster;
 mod runbook;
 mod theft;
+mod wallet_move;

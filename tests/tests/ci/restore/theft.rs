@@ -59,7 +59,7 @@ async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
     let (name, _) = created.split_once(": ").context("the backup's name")?;
     let backup = first.directory().join("backups").join(name);
 
-    let network = &with_new_wallet(network, chain_file, "final").await?;
+    let network = &with_new_wallet(network, chain_file, "final", "new").await?;
     let new = PoolView { network, node };
     switch_network(node, &pool.network, network)?;
     check_doctor_reports_the_address(node)?;
@@ -96,7 +96,7 @@ async fn steal(old: PoolView<'_>, chain_file: &Path) -> Result<()> {
     node.run_cli(&["payout", "pause"], &[])?;
     node.run_cli(&["payout", "abandon"], &["--force"])?;
 
-    let early = with_new_wallet(network, chain_file, "early").await?;
+    let early = with_new_wallet(network, chain_file, "early", "new").await?;
     switch_network(node, network, &early)?;
     let rejected = node.cli_error(&["pool", "move-wallet"], &["--reason", "too early"])?;
     ensure_contains(&rejected, "can still execute")?;
@@ -115,7 +115,7 @@ async fn steal(old: PoolView<'_>, chain_file: &Path) -> Result<()> {
 }
 
 /// To the pool, the theft looks like the operator's transfer to the new wallet.
-async fn check_transfer_is_not_recorded_as_a_payout(old: PoolView<'_>) -> Result<()> {
+pub(super) async fn check_transfer_is_not_recorded_as_a_payout(old: PoolView<'_>) -> Result<()> {
     let preview = run_all(old, ["raftpool payout reconcile"].into_iter(), &[]).await?;
     ensure_contains(&preview, "recording this charges the pool")?;
     ensure_contains(&preview, "pool move-wallet")?;
@@ -124,10 +124,11 @@ async fn check_transfer_is_not_recorded_as_a_payout(old: PoolView<'_>) -> Result
 }
 
 /// A simulated network has one wallet, so the new wallet runs on a copy of the chain.
-async fn with_new_wallet(
+pub(super) async fn with_new_wallet(
     old: &SimulatedNetwork,
     chain_file: &Path,
     name: &str,
+    seed: &str,
 ) -> Result<SimulatedNetwork> {
     let directory = &chain_file.with_file_name(name);
     std::fs::create_dir(directory)?;
@@ -135,7 +136,7 @@ async fn with_new_wallet(
     let options = &PoolOptions {
         network_arguments: vec![
             format!("--state-file={}", copy.display()),
-            "--wallet-seed=new".to_owned(),
+            format!("--wallet-seed={seed}"),
         ],
         ..hashing_options()
     };
@@ -150,7 +151,7 @@ async fn with_new_wallet(
 }
 
 /// Replaces the pool address, daemon and wallet in a node's configuration.
-fn switch_network(
+pub(super) fn switch_network(
     node: &NodeProcess,
     from: &SimulatedNetwork,
     to: &SimulatedNetwork,
