@@ -5,7 +5,7 @@
 //! total. For any other, the operator must name them or write it off.
 
 use raftpool_coin_traits::payout::{Input, WalletSpend};
-use raftpool_ledger::view::{Payout, PayoutStatus};
+use raftpool_ledger::view::Payout;
 
 use super::{History, Spend, payees_of, unconfirmed, unknown};
 use crate::audit::Depth;
@@ -33,8 +33,7 @@ pub(super) async fn read(
         payouts = ctx.read(|view| view.stored_payouts(None, SEARCH_DEPTH))?;
         // Read before the history, so that a transaction executed in between appears in both
         // rather than in neither.
-        let pending = wallet.pending_inputs().await?;
-        if !pending.iter().all(|input| is_in_signed_payout(snapshot, input)) {
+        if has_unknown_pending(ctx, snapshot, wallet).await? {
             gaps.push(WaitReason::UnknownPending);
         }
         wallet.all_spends(from).await?
@@ -79,9 +78,24 @@ fn first_unaudited(ctx: &Context, snapshot: &LedgerSnapshot, tip: &Tip) -> u64 {
     reserved.min(tip.topoheight).saturating_sub(margin)
 }
 
-fn is_in_signed_payout(snapshot: &LedgerSnapshot, input: &Input) -> bool {
-    let mut signed = snapshot.open.iter().filter(|payout| payout.status == PayoutStatus::Signed);
-    signed.any(|payout| payout.inputs.contains(input))
+/// A payout explains its pending inputs only if the daemons have one of its stored transactions. The
+/// lost cluster may have replaced it with one that has the same inputs and more payees.
+async fn has_unknown_pending(
+    ctx: &Context,
+    snapshot: &LedgerSnapshot,
+    wallet: &PoolWallet,
+) -> Result<bool, WaitReason> {
+    let mut pending = wallet.pending_inputs().await?;
+    for payout in &snapshot.open {
+        if !pending.iter().any(|input| payout.inputs.contains(input)) {
+            continue;
+        }
+        let is_pending = !ctx.chain.mempools(payout).await?.has_gap;
+        if is_pending || ctx.chain.executions(payout).await?.iter().any(Option::is_some) {
+            pending.retain(|input| !payout.inputs.contains(input));
+        }
+    }
+    Ok(!pending.is_empty())
 }
 
 fn matching_payout<'a>(payouts: &[&'a Payout], spend: &WalletSpend) -> Option<&'a Payout> {

@@ -1,6 +1,5 @@
 //! A payout in the mempool, with the real programs of any supported release (guarantees P3 and P4).
 
-use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
@@ -38,7 +37,14 @@ async fn pending_payout_is_no_loss_blocks_reconciliation_and_keeps_its_anchor() 
     for leader in [&mut leader, &mut successor] {
         leader.assert_quiet().await;
     }
-    reconcile_with_a_restored_wallet(&chain, &backup, &wallet, directory.path()).await?;
+    let seed = wallet.seed().await?;
+    let restored =
+        RegtestWallet::restore(&directory.path().join("restored"), &chain, &seed).await?;
+    assert_reconciliation_waits(&chain, &backup, &restored).await?;
+    let signed_backup = ledger.restored();
+    let found =
+        Leader::new(&chain, &signed_backup, &restored, None).await?.reconciliation().await?;
+    assert!(found.problems.is_empty(), "this backup has the pending transaction: {found:?}");
 
     let abandoned = &first.variants[0];
     ledger.pause(true);
@@ -50,6 +56,7 @@ async fn pending_payout_is_no_loss_blocks_reconciliation_and_keeps_its_anchor() 
     let replacement = send(&mut leader, &ledger, &chain).await?;
     assert_eq!(replacement.inputs[0], first.inputs[0]);
     assert_eq!(chain.client().send_raw_transaction(&abandoned.tx).await?, SendOutcome::DoubleSpend);
+    assert_reconciliation_waits(&chain, &signed_backup, &restored).await?;
 
     chain.generate(PAYOUT_STABILITY_BLOCKS + 1, &regtest::address(0)).await?;
     leader.assert_quiet().await;
@@ -70,15 +77,12 @@ async fn send(leader: &mut Leader, ledger: &Ledger, chain: &RegtestDaemon) -> Re
     Ok(payout)
 }
 
-async fn reconcile_with_a_restored_wallet(
+async fn assert_reconciliation_waits(
     chain: &RegtestDaemon,
     backup: &Arc<Ledger>,
-    lost: &RegtestWallet,
-    directory: &Path,
+    wallet: &RegtestWallet,
 ) -> Result<()> {
-    let seed = lost.seed().await?;
-    let restored = RegtestWallet::restore(&directory.join("restored"), chain, &seed).await?;
-    let found = Leader::new(chain, backup, &restored, None).await?.reconciliation().await?;
+    let found = Leader::new(chain, backup, wallet, None).await?.reconciliation().await?;
     assert!(found.problems.concat().contains("belongs to no open payout"), "{found:?}");
     assert_eq!(found.differences, []);
     Ok(())
