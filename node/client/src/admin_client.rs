@@ -35,7 +35,7 @@ const SERVER: &str = "http://localhost";
 /// A change waits for the previous one and for the cluster, both of which have shorter timeouts.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Timeout for requests that scan the whole ledger.
+/// Timeout for requests that scan the whole ledger, or a wallet's whole history.
 const SLOW_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// Interval between checks of whether a new node has caught up.
@@ -233,8 +233,26 @@ impl AdminClient {
         endpoint: Post<B, T>,
         body: &B,
     ) -> anyhow::Result<T> {
+        self.post_within(TIMEOUT, endpoint, body).await
+    }
+
+    /// Like [`Self::post`], with a timeout for long-running requests.
+    pub async fn post_long_running<B: Serialize, T: DeserializeOwned>(
+        &self,
+        endpoint: Post<B, T>,
+        body: &B,
+    ) -> anyhow::Result<T> {
+        self.post_within(SLOW_TIMEOUT, endpoint, body).await
+    }
+
+    async fn post_within<B: Serialize, T: DeserializeOwned>(
+        &self,
+        timeout: Duration,
+        endpoint: Post<B, T>,
+        body: &B,
+    ) -> anyhow::Result<T> {
         let url = format!("{SERVER}{}", self.coin.path(endpoint.path()));
-        let response = self.response(self.http.post(url).json(body)).await?;
+        let response = self.response(self.http.post(url).timeout(timeout).json(body)).await?;
         parse_response(endpoint.path(), response)
             .context("the node accepted the request, so the change is applied or in progress")
     }

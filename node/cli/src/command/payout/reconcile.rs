@@ -78,7 +78,7 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
     let coin = client.coin();
     let paid = args.paid.iter().map(|transfer| transfer.to_request(coin));
     let paid = paid.collect::<anyhow::Result<Vec<_>>>()?;
-    let findings = client.get(paths::RECONCILIATION).await?.value;
+    let findings = client.get_long_running(paths::RECONCILIATION).await?.value;
     print!("{}", coin.heading());
     print_findings(&findings, coin);
     if !findings.problems.is_empty() {
@@ -114,7 +114,7 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
         is_reversal: findings.is_reversal,
         trusts_daemon: args.trust_daemon,
     };
-    let changed = client.post(paths::RECONCILE, &request).await?;
+    let changed = client.post_long_running(paths::RECONCILE, &request).await?;
     if findings.is_reversal {
         println!(
             "reversed them at log index {}; run {} again to compare the wallet",

@@ -11,6 +11,7 @@ use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_run
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::user_name;
 use raftpool_server::terminal::formatting::{error_chain, sanitize};
+use raftpool_server::terminal::progress::Progress;
 
 use super::reconcile::print_findings;
 use crate::arguments::ChangeArgs;
@@ -82,7 +83,7 @@ async fn reconcile(client: &AdminClient, reason: &str, is_agreed: bool) -> anyho
             is_reversal: findings.is_reversal,
             trusts_daemon: false,
         };
-        client.post(paths::RECONCILE, &request).await?;
+        client.post_long_running(paths::RECONCILE, &request).await?;
     }
 }
 
@@ -90,7 +91,10 @@ async fn reconcile(client: &AdminClient, reason: &str, is_agreed: bool) -> anyho
 async fn compare(client: &AdminClient) -> anyhow::Result<Reconciliation> {
     let mut wait = Wait::default();
     loop {
-        match client.get(paths::RECONCILIATION).await {
+        let progress = Progress::waiting("comparing the ledger with the wallet");
+        let response = client.get_long_running(paths::RECONCILIATION).await;
+        drop(progress);
+        match response {
             Ok(found) if found.value.problems.is_empty() => return Ok(found.value),
             Ok(found) => wait.because(found.value.problems.join("; ")).await,
             Err(error) if is_not_running(&error) || is_invalid_response(&error) => {

@@ -252,6 +252,28 @@ impl Wallet {
         Ok(out.unwrap_or_default())
     }
 
+    /// Returns the outgoing transactions from `height` on, sorted by height. They are read in ranges,
+    /// because years of them exceed the size limit of a response.
+    pub async fn outgoing_history(&self, height: u64) -> Result<Vec<Transfer>, ChainError> {
+        /// A week, in which a pool sends less than half of what fits into a response.
+        const RANGE_BLOCKS: u64 = 5_000;
+        let tip_height = self.tip_height().await?;
+        let mut above = height.saturating_sub(1);
+        let mut history = Vec::new();
+        while tip_height.saturating_sub(above) > RANGE_BLOCKS {
+            let params = json!({
+                "account_index": 0, "out": true, "filter_by_height": true,
+                "min_height": above, "max_height": above + RANGE_BLOCKS,
+            });
+            let out: Option<Vec<Transfer>> = self.field("get_transfers", params, "out").await?;
+            history.extend(out.unwrap_or_default());
+            above += RANGE_BLOCKS;
+        }
+        history.extend(self.outgoing_above(above).await?);
+        history.sort_by_key(|transfer| transfer.height);
+        Ok(history)
+    }
+
     /// Saves the wallet's state to its file.
     pub async fn store(&self) -> Result<(), ChainError> {
         self.command("store", json!({})).await

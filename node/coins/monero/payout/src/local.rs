@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use raftpool_coin_traits::payout::{DailyLimit, SigningRecord, WalletError};
 use raftpool_monero_chain::daemon::KeyImageStatus;
-use raftpool_monero_chain::wallet::{Output, Payee, SignedTransaction, TransferKind, code};
+use raftpool_monero_chain::wallet::{Output, Payee, SignedTransaction, code};
 use raftpool_monero_chain::{ChainError, Daemon, DaemonSet, KeyImage, Wallet};
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
@@ -86,10 +86,7 @@ impl LocalWallet {
                 result => result.map(|()| json!(true)),
             },
             Call::Reconnect => client.refresh().await.map(|()| Value::Null),
-            Call::Spends(from) => client.transfers(from..=u64::MAX).await.map(|mut all| {
-                all.retain(|transfer| transfer.kind == TransferKind::Out);
-                json!(all)
-            }),
+            Call::Spends(from) => client.outgoing_history(from).await.map(|all| json!(all)),
             Call::Transfers(at) => client.transfers(at..=at).await.map(|all| json!(all)),
             Call::Allowance(anchor) => match &self.limiter {
                 Some(limiter) => return limiter.allowance(anchor).await.map(|it| json!(it)),

@@ -3,6 +3,7 @@
 mod audit;
 mod daemon_load;
 mod fixture;
+mod history;
 mod leader;
 mod ledger;
 mod lending;
