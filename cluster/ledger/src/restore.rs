@@ -23,7 +23,7 @@ use crate::record::{each, text};
 use crate::state::Direction;
 use crate::version::finalize::raise;
 use crate::version::supported::COMMAND_VERSION;
-use crate::{Outcome, Rule, key, notifications, owners, payouts, sales, users};
+use crate::{Outcome, Rule, key, notifications, owners, payouts, sales, strays, users};
 
 /// How long an operator is assumed to take for the steps after a restore.
 const RECOVERY_MS_MAX: u64 = 7 * DAY_MS;
@@ -85,6 +85,7 @@ fn restore_coin(draft: &mut Draft<'_>, reason: &str) -> Result<(), CommandError>
         author: draft.author.to_owned(),
         reason: reason.to_owned(),
         unscanned_topoheight: unscanned_topoheight(draft)?,
+        work: strays::ownership::record_restore(draft)?,
     };
     draft.put(key::beginning(), &last_restore);
     Ok(())

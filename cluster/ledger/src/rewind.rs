@@ -61,6 +61,12 @@ fn rewind_coin(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
     rewrite_one(draft, key::beginning(), |restore| {
         now.cap(&mut restore.time_ms);
         now.cap(&mut restore.kept_until_ms);
+        for work in &mut restore.work {
+            now.cap(&mut work.restored_at_ms);
+            if let Some(time_ms) = &mut work.window_time_ms {
+                now.cap(time_ms);
+            }
+        }
     })?;
     Ok(())
 }

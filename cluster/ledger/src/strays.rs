@@ -7,6 +7,7 @@
 //! it.
 
 pub(crate) mod adoption;
+pub(crate) mod ownership;
 pub(crate) mod repayment;
 pub(crate) mod verify;
 pub(crate) mod view;

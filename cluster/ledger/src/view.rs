@@ -32,7 +32,7 @@ pub use crate::reader::{LedgerView, Result};
 pub use crate::restore::RestoreInfo;
 pub use crate::series::view::{SPANS_MAX, SeriesQuery, Span};
 pub use crate::shares::view::Totals;
-pub use crate::strays::adoption::WeightsSource;
+pub use crate::strays::ownership::{StrayScheme, WeightsSource};
 pub use crate::strays::repayment::AdoptedPart;
 pub use crate::strays::view::{StrayBlock, StrayCounts};
 pub use crate::tokens::view::{Admission, Token, TokenError, TokenPolicy, TokenRule};

@@ -303,12 +303,13 @@ fn block_that_is_reversed_and_returns_counts_once_against_the_advance() {
 
 #[test]
 fn blocks_with_different_weights_repay_the_advance_once() {
-    let pool = Pool::new(COMMAND_VERSION, &one("a", 1));
+    let pool = Pool::new(14, &one("a", 1));
     pool.recover(&one("b", SHARED));
     pool.distribute(&[1], Scheme::Pplns, 1);
     pool.done(credit_shares(2, vec![sample_share("b", 1, 1 << 20)]));
     pool.distribute(&[2], Scheme::Pplns, 1);
     assert_eq!(pool.balances().values().sum::<u64>(), SHARED);
+    assert!(pool.balances()["b"] > 0, "this version borrows the current window");
 }
 
 #[test]

@@ -27,12 +27,17 @@ pub(crate) fn add(meter: &mut Meter, now_ms: u64, work: u64) {
 /// shorter. The period is at least one minute.
 pub(crate) fn hashrate(meter: &Meter, now_ms: u64) -> u64 {
     let minute = now_ms / MINUTE_MS;
-    let age = minute.saturating_sub(meter.newest_minute);
-    let counted = (BUCKETS as u64).saturating_sub(age) as usize;
-    let work: u128 = meter.work.iter().take(counted).copied().map(u128::from).sum();
+    let work = recent_work(meter, minute);
     let start_ms = minute.saturating_sub(BUCKETS as u64 - 1) * MINUTE_MS;
     let elapsed_ms = now_ms.saturating_sub(start_ms.max(meter.since_ms)).max(MINUTE_MS);
     u64::try_from(work * 1_000 / u128::from(elapsed_ms)).unwrap_or(u64::MAX)
+}
+
+/// Returns the work of this minute and the ten before it.
+pub(crate) fn recent_work(meter: &Meter, minute: u64) -> u128 {
+    let age = minute.saturating_sub(meter.newest_minute);
+    let counted = (BUCKETS as u64).saturating_sub(age) as usize;
+    meter.work.iter().take(counted).copied().map(u128::from).sum()
 }
 
 #[cfg(test)]

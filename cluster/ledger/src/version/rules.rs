@@ -159,6 +159,7 @@ rules! {
     15 in "0.7.0" {
         CashOnly "The pool does not spend [what miners owe it](payouts.md#missing-funds)";
         WholeBalanceApproval "A partly paid balance counts in full towards the approval limit";
+        RestoredWork "Lost blocks follow the schemes and the PPLNS window of the backup";
     }
 }
 

@@ -102,7 +102,7 @@ test("a stray block shows who would be credited before it is distributed", async
   await screen.findByTitle(MINER);
   await screen.findByText(/^1(\.0+)? XEL of this was already paid before the restore/);
   await screen.findByText("Paid to other addresses before the restore");
-  expect(await send()).toMatchObject({ hash, scheme: "pplns", miner: null, is_forced: false });
+  expect(await send()).toMatchObject({ hash, scheme: null, miner: null, is_forced: false });
 });
 
 test("one confirmation distributes the previewed stray blocks, and no others", async () => {
@@ -114,6 +114,7 @@ test("one confirmation distributes the previewed stray blocks, and no others", a
   const { posted } = renderPanel(<Strays />, {
     "/admin/v1/blocks/stray/plan": {
       blocks: previewed,
+      scheme: "pps",
       remaining: 0,
       amount_atomic: "600000000",
       miners: 1,
@@ -129,9 +130,10 @@ test("one confirmation distributes the previewed stray blocks, and no others", a
   });
   fireEvent.click(await screen.findByText("Distribute all"));
   await screen.findByText("Reward of 2 blocks");
+  screen.getByText("PPS", { selector: "dd" });
   submit();
   await screen.findByText("Funds moved", { selector: "[role=status] *" });
   expect(posted("/blocks/distribution")).toEqual(
-    previewed.map((block) => ({ ...block, scheme: "pplns", is_forced: false, reason: "checked" })),
+    previewed.map((block) => ({ ...block, scheme: null, is_forced: false, reason: "checked" })),
   );
 });

@@ -74,7 +74,7 @@ function DistributeAll({ stable_topoheight, looked_up_to }: Schemas["StrayBlocks
         const previewed: Schemas["PlannedBlock"][] = JSON.parse(field("blocks") || "[]");
         const [first, ...rest] = previewed.map(({ hash, weights_block_number }) => ({
           hash,
-          scheme: field("scheme"),
+          scheme: field("scheme") || null,
           weights_block_number,
           is_forced: false,
         }));
@@ -88,7 +88,7 @@ function DistributeAll({ stable_topoheight, looked_up_to }: Schemas["StrayBlocks
 }
 
 function DistributeAllFields() {
-  const [scheme, setScheme] = useState("pplns");
+  const [scheme, setScheme] = useState("");
   const { solo: _, ...schemes } = settings.schemes;
   return (
     <>
@@ -98,10 +98,10 @@ function DistributeAllFields() {
         value={scheme}
         onChange={(event) => setScheme(event.target.value)}
       >
-        <Options names={schemes} />
+        <Options names={{ "": messages.presumedScheme, ...schemes }} />
       </SelectField>
       <Loaded
-        query={useRead("/blocks/stray/plan", { query: { scheme }, isOnce: true })}
+        query={useRead("/blocks/stray/plan", { query: { scheme: scheme || null }, isOnce: true })}
         skeleton={<RowsSkeleton rows={2} />}
       >
         {(plan) => (
@@ -131,7 +131,7 @@ function Actions({ hash, acknowledged_by, reason }: Schemas["StrayBlock"]) {
         wide
         body={(field) => ({
           hash,
-          scheme: field("scheme"),
+          scheme: field("scheme") || null,
           miner: field("miner") || null,
           is_forced: field("force") !== "",
         })}
@@ -154,7 +154,7 @@ function Actions({ hash, acknowledged_by, reason }: Schemas["StrayBlock"]) {
 }
 
 function DistributeFields({ hash }: { hash: string }) {
-  const [scheme, setScheme] = useState("pplns");
+  const [scheme, setScheme] = useState("");
   const [typed, setTyped] = useState("");
   const finder = checkAddress(typed);
   const isSolo = scheme === "solo";
@@ -166,7 +166,7 @@ function DistributeFields({ hash }: { hash: string }) {
         value={scheme}
         onChange={(event) => setScheme(event.target.value)}
       >
-        <Options names={settings.schemes} />
+        <Options names={{ "": messages.presumedScheme, ...settings.schemes }} />
       </SelectField>
       {isSolo && (
         <TextField
@@ -178,13 +178,13 @@ function DistributeFields({ hash }: { hash: string }) {
           spellCheck={false}
         />
       )}
-      {!isSolo && <Preview query={{ hash, scheme }} />}
+      {!isSolo && <Preview query={{ hash, scheme: scheme || null }} />}
       {isSolo && finder.ok && <Preview query={{ hash, scheme, miner: finder.address }} />}
     </>
   );
 }
 
-function Preview({ query }: { query: Record<string, string> }) {
+function Preview({ query }: { query: Record<string, string | null> }) {
   return (
     <Loaded
       query={useRead("/blocks/distribution", { query, isOnce: true })}
@@ -206,6 +206,7 @@ function Preview({ query }: { query: Record<string, string> }) {
 function Credits(plan: Schemas["Distribution"] | Schemas["StrayPlan"]) {
   return (
     <>
+      <DetailItem name={messages.distributedAs}>{settings.schemes[plan.scheme]}</DetailItem>
       {plan.repaid_atomic !== "0" && (
         <DetailItem name={messages.repaid}>
           <Amount atomic={plan.repaid_atomic} />

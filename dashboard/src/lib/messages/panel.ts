@@ -306,6 +306,8 @@ export const money = {
   rewardOf: (number: number) => `Reward of ${count(number, "block")}`,
   remaining: (number: number) => `Repeat this for the remaining ${count(number, "block")}.`,
   foundUnder: "Reward scheme",
+  presumedScheme: "Automatic",
+  distributedAs: "Distributed as",
   finder: "Finder's address",
   minedAt: "Mined",
   weightsAt: "Weights as of",

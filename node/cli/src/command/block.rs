@@ -41,7 +41,8 @@ pub(crate) enum BlockCommand {
     /// Credit one or all stray blocks to the miners, with a preview
     ///
     /// Uses the PPLNS weights nearest to the time at which the block was mined: those of another
-    /// block, or the current window. The block is then settled like any other, with the current fee.
+    /// block, or the window. A block that a restore lost uses those of the backup.
+    /// The block is then settled like any other, with the current fee.
     /// After a restore, amounts that were already paid are not credited again.
     ///
     /// With --all, one preview and one confirmation cover every unacknowledged block. If the command

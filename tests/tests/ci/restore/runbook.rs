@@ -280,7 +280,9 @@ async fn distribute_lost_blocks(pool: PoolView<'_>, pplns_block: &str) -> Result
             pool.node.run_cli(&["block", "distribute"], &to_reserve)?;
         }
     }
-    let printed = pool.node.run_cli(&["payout", "recover"], &["--yes"])?;
+    let question = pool.node.cli_error(&["payout", "recover"], &["--yes"])?;
+    ensure!(question.contains(" % pps") && question.contains(" % pplns"), "{question}");
+    let printed = pool.node.run_cli(&["payout", "recover"], &["--yes", "--scheme", "pplns"])?;
     ensure_contains(&printed, "was paid before the restore")?;
     pool.node.run_cli(&["payout", "resume"], &[])?;
     mine_until_paid(pool).await?;

@@ -30,9 +30,9 @@ pub(crate) struct DistributeArgs {
     #[arg(long, conflicts_with = "hash", requires = "apply")]
     yes: bool,
     /// Payout scheme under which the block was found; a pps or fpps block is credited to the
-    /// reserve
-    #[arg(long, default_value = "pplns", value_parser = ["pplns", "solo", "pps", "fpps"], ignore_case = true)]
-    scheme: String,
+    /// reserve. Defaults to the backup's scheme for a lost block, and otherwise to pplns
+    #[arg(long, value_parser = ["pplns", "solo", "pps", "fpps"], ignore_case = true)]
+    scheme: Option<String>,
     /// Address of the miner that found the block; required for solo
     #[arg(long, value_name = "ADDRESS", value_parser = crate::arguments::address, required_if_eq("scheme", "solo"))]
     miner: Option<String>,
@@ -53,7 +53,10 @@ pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyho
         return distribute_all(args, &client).await;
     };
     let coin = client.coin();
-    let mut query = paths::DISTRIBUTION.with("hash", hash).with("scheme", &args.scheme);
+    let mut query = paths::DISTRIBUTION.with("hash", hash);
+    if let Some(scheme) = &args.scheme {
+        query = query.with("scheme", scheme);
+    }
     if let Some(miner) = &args.miner {
         query = query.with("miner", miner);
     }
@@ -66,7 +69,7 @@ pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyho
         author: user_name(),
         reason,
         hash: hash.clone(),
-        scheme: Some(args.scheme.clone()),
+        scheme: args.scheme.clone(),
         miner: args.miner.clone(),
         weights_block_number: None,
         is_forced: args.force,
@@ -79,9 +82,9 @@ pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyho
 async fn distribute_all(args: &DistributeArgs, client: &AdminClient) -> anyhow::Result<()> {
     print!("{}", super::scan_progress(&client.get(paths::STRAY_BLOCKS).await?.value));
     if let Some(reason) = args.reason.as_ref().filter(|_| args.apply) {
-        return all::distribute(client, &args.scheme, reason, args.yes).await;
+        return all::distribute(client, args.scheme.as_deref(), reason, args.yes).await;
     }
-    if all::preview(client, &args.scheme).await?.is_some() {
+    if all::preview(client, args.scheme.as_deref()).await?.is_some() {
         println!("nothing was changed; to distribute these blocks, add --apply --reason TEXT");
     }
     Ok(())
@@ -98,7 +101,7 @@ fn preview(plan: &Distribution, coin: &PoolCoin) -> String {
     // Writing to a string cannot fail.
     if let Some(at_ms) = plan.weights_at_ms {
         let source = plan.weights_block_number;
-        let source = source.map_or("the current window".into(), |at| format!("block {at}"));
+        let source = source.map_or("the window".into(), |at| format!("block {at}"));
         let distance = duration(at_ms.abs_diff(plan.mined_at_ms));
         let side = if at_ms < plan.mined_at_ms { "before" } else { "after" };
         let _ =

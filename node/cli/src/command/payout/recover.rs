@@ -26,9 +26,9 @@ pub(crate) struct RecoverArgs {
     #[command(flatten)]
     change: ChangeArgs,
     /// Payout scheme under which the lost blocks were found; pps and fpps blocks are credited to the
-    /// reserve
-    #[arg(long, default_value = "pplns", value_parser = ["pplns", "pps", "fpps"], ignore_case = true)]
-    scheme: String,
+    /// reserve. Required only if the backup's miners used different schemes
+    #[arg(long, value_parser = ["pplns", "pps", "fpps"], ignore_case = true)]
+    scheme: Option<String>,
     /// Apply each preview without asking
     #[arg(long)]
     yes: bool,
@@ -40,7 +40,7 @@ pub(super) async fn execute(args: &RecoverArgs, option: &CoinOption) -> anyhow::
     client.print_report(&token::list::describe_restored(&client).await?);
     reconcile(&client, &reason, args.yes).await?;
     wait_for_scan(&client).await?;
-    all::distribute(&client, &args.scheme, &reason, args.yes).await?;
+    all::distribute(&client, args.scheme.as_deref(), &reason, args.yes).await?;
     // The comparison waits until the blocks are settled.
     print_findings(&compare(&client).await?, coin);
     let accounts = client.get(paths::ACCOUNTS).await?.value.accounts;

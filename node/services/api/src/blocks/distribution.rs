@@ -4,7 +4,7 @@ use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AdoptBlock, Scheme};
 use raftpool_ledger::settings::parse_scheme;
-use raftpool_ledger::view::{LedgerView, StrayBlock, WeightsSource};
+use raftpool_ledger::view::{LedgerView, StrayBlock, StrayScheme, WeightsSource, scheme_name};
 use raftpool_ledger::{Rejection, StateError, compose};
 
 use super::admin::read_hash;
@@ -27,7 +27,8 @@ query_params! {
     Wanted {
         /// The block's hash.
         hash: Option<String>,
-        /// The scheme under which the block was found; defaults to PPLNS.
+        /// The scheme under which the block was found;
+        /// defaults to that of the backup after a restore, and otherwise to PPLNS.
         scheme: Option<String>,
         /// The miner to credit, if the scheme is solo.
         miner: Option<String>,
@@ -74,7 +75,7 @@ pub(crate) async fn distribute(
 
 async fn plan(admin: &Admin, query: Wanted, previewed: Option<u64>) -> AdminResult<Plan> {
     let hash = read_hash(&query.hash.unwrap_or_default())?;
-    let scheme = read_scheme(query.scheme.as_deref())?;
+    let scheme = query.scheme.as_deref().map(read_scheme).transpose()?;
     let miner = query.miner.map(|miner| body_address(admin, &miner));
     let miner = miner.transpose()?.unwrap_or_default();
     admin.catch_up().await?;
@@ -90,16 +91,21 @@ async fn plan(admin: &Admin, query: Wanted, previewed: Option<u64>) -> AdminResu
 pub(super) async fn plan_stray(
     admin: &Admin,
     stray: StrayBlock,
-    scheme: Scheme,
+    scheme: Option<Scheme>,
     previewed: Option<u64>,
 ) -> AdminResult<Plan> {
     let origin = admin.payouts.block_origin(stray.hash).await;
     let origin = origin.map_err(|error| Problem::new(problem::BLOCK_NOT_CONFIRMED, error))?;
     let mined_at_ms = origin.mined_at_ms;
+    let scheme = match scheme {
+        Some(scheme) => scheme,
+        None => presumed_scheme(admin, mined_at_ms).await?,
+    };
     let mut weights = None;
     if scheme == Scheme::Pplns && previewed.is_none() {
         let nearest = move |view: &LedgerView<'_>| view.weights_nearest(mined_at_ms);
-        let detail = "the ledger has no PPLNS work; choose another scheme";
+        let detail =
+            "the ledger has no PPLNS work from the time of the block; choose another scheme";
         let nearest = admin.reader.read(None, nearest).await?.value;
         weights = Some(nearest.ok_or_else(|| Problem::new(problem::REFUSED, detail))?);
     }
@@ -115,10 +121,25 @@ pub(super) async fn plan_stray(
     Ok(Plan { stray, weights, command })
 }
 
-pub(super) fn read_scheme(name: Option<&str>) -> AdminResult<Scheme> {
-    let Some(name) = name else {
-        return Ok(Scheme::Pplns);
-    };
+async fn presumed_scheme(admin: &Admin, mined_at_ms: u64) -> AdminResult<Scheme> {
+    let mined =
+        match admin.reader.read(None, move |view| view.stray_scheme(mined_at_ms)).await?.value {
+            StrayScheme::Presumed(scheme) => return Ok(scheme),
+            StrayScheme::Ambiguous(mined) => mined,
+        };
+    let total: f64 = mined.iter().map(|(_, work)| *work as f64).sum();
+    let parts = Vec::from_iter(mined.into_iter().map(|(scheme, work)| {
+        format!("{:.1} % {}", 100.0 * work as f64 / total, scheme_name(scheme))
+    }));
+    let proportions = if parts.is_empty() { "unknown".to_owned() } else { parts.join(", ") };
+    let detail = format!(
+        "cannot tell the scheme of a lost block: the work at the backup was {proportions}; choose \
+         a scheme (--scheme), as `raftpool help RestoreFromBackup` explains"
+    );
+    Err(Problem::new(problem::REFUSED, detail))
+}
+
+pub(super) fn read_scheme(name: &str) -> AdminResult<Scheme> {
     parse_scheme(&trimmed(name).to_ascii_lowercase()).ok_or_else(|| {
         let detail =
             format!("scheme: expected pplns, solo, pps or fpps, got \"{}\"", shorten(name));

@@ -31,7 +31,8 @@ const CREDITS_MAX: usize = 1_000_000;
 query_params! {
     /// Selects the scheme for the distribution of all stray blocks.
     CommonScheme {
-        /// The scheme under which the blocks were found; defaults to PPLNS.
+        /// The scheme under which the blocks were found;
+        /// defaults to that of the backup after a restore, and otherwise to PPLNS.
         scheme: Option<String>,
     }
 }
@@ -40,22 +41,29 @@ pub(crate) async fn preview(
     State(admin): State<Admin>,
     params: QueryParams<CommonScheme>,
 ) -> AdminResult<At<StrayPlan>> {
-    let scheme = read_scheme(params.params.scheme.as_deref())?;
-    if scheme == Scheme::Solo {
+    let chosen = params.params.scheme.as_deref().map(read_scheme).transpose()?;
+    if chosen == Some(Scheme::Solo) {
         return Err(Problem::field("scheme", "each solo block needs its own finder"));
     }
     admin.catch_up().await?;
     let read = |view: &LedgerView<'_>| Ok((view.must_reconcile_payouts()?, view.stray_blocks()?));
-    let (must_reconcile, strays) = admin.reader.read(params.min_index, read).await?.value;
+    let (must_reconcile, mut strays) = admin.reader.read(params.min_index, read).await?.value;
     if must_reconcile {
         let detail = "lost payouts may already have paid for these blocks: reconcile the ledger \
                       first (`raftpool payout recover`)";
         return Err(Problem::new(problem::REFUSED, detail));
     }
+    strays.retain(|stray| stray.acknowledgement.is_none());
+    let mut scheme = chosen;
     let mut plans = Vec::new();
-    for stray in strays.into_iter().rev().filter(|stray| stray.acknowledgement.is_none()) {
-        plans.push(plan_stray(&admin, stray, scheme, None).await?);
+    for stray in strays.into_iter().rev() {
+        let plan = plan_stray(&admin, stray, chosen, None).await?;
+        if *scheme.get_or_insert(plan.command.scheme()) != plan.command.scheme() {
+            break;
+        }
+        plans.push(plan);
     }
+    let scheme = scheme.unwrap_or(Scheme::Pplns);
     let now_ms = admin.now_ms();
     let simulated = move |state: &dyn StateRead| match simulate(state, scheme, &plans, now_ms) {
         Ok(plan) => Ok(Ok(plan)),
@@ -122,7 +130,7 @@ fn simulate(
     });
     Ok(StrayPlan {
         scheme: scheme.into(),
-        remaining: (plans.len() - blocks.len()) as u64,
+        remaining: LedgerView::new(&state).stray_counts()?.unacknowledged,
         amount_atomic: blocks.iter().map(|block| block.amount_atomic.0).sum::<u128>().into(),
         blocks,
         miners: sums.len() as u64,

@@ -102,7 +102,8 @@ pub struct DistributeRequest {
     pub reason: String,
     /// Block hash: 64 hex digits.
     pub hash: String,
-    /// The reward scheme under which the block was found; defaults to "pplns".
+    /// The reward scheme under which the block was found; defaults to that of the backup after a
+    /// restore, and otherwise to "pplns".
     #[serde(default)]
     pub scheme: Option<String>,
     /// The miner to credit, if the scheme is "solo".
@@ -128,7 +129,7 @@ pub struct Distribution {
     pub mined_at_ms: u64,
     /// Time of the PPLNS window whose weights are used; null for other schemes.
     pub weights_at_ms: Option<u64>,
-    /// The block whose weights are used; null for the current window and for other schemes.
+    /// The block whose weights are used; null for the window and for other schemes.
     pub weights_block_number: Option<u64>,
     /// Number of miners credited.
     pub miners: u64,
@@ -151,7 +152,7 @@ pub struct StrayPlan {
     pub scheme: SchemeName,
     /// The blocks, in the order in which to distribute them.
     pub blocks: Vec<PlannedBlock>,
-    /// Number of further blocks, which a pool with very many miners previews after these.
+    /// Number of further blocks, which are previewed after these.
     pub remaining: u64,
     /// Amount paid by the chain for the blocks.
     pub amount_atomic: Decimal,
@@ -176,7 +177,7 @@ pub struct PlannedBlock {
     pub mined_at_ms: u64,
     /// Time of the PPLNS window whose weights are used; null for other schemes.
     pub weights_at_ms: Option<u64>,
-    /// The block whose weights are used; 0 for the current window and for other schemes.
+    /// The block whose weights are used; 0 for the window and for other schemes.
     pub weights_block_number: u64,
 }
 

@@ -20,9 +20,10 @@ use crate::confirmation::confirm;
 /// Prints the preview, and returns it unless there is nothing to distribute.
 pub(crate) async fn preview(
     client: &AdminClient,
-    scheme: &str,
+    scheme: Option<&str>,
 ) -> anyhow::Result<Option<StrayPlan>> {
-    let plan = client.get(paths::STRAY_PLAN.with("scheme", scheme)).await?.value;
+    let query = scheme.map_or(paths::STRAY_PLAN, |it| paths::STRAY_PLAN.with("scheme", it));
+    let plan = client.get_long_running(query).await?.value;
     if plan.blocks.is_empty() {
         println!("no stray block awaits distribution");
         return Ok(None);
@@ -34,20 +35,20 @@ pub(crate) async fn preview(
 /// Distributes the blocks of the preview, and no others, with the weights that it showed.
 pub(crate) async fn distribute(
     client: &AdminClient,
-    scheme: &str,
+    scheme: Option<&str>,
     reason: &str,
     is_agreed: bool,
 ) -> anyhow::Result<()> {
     while let Some(plan) = preview(client, scheme).await? {
         let blocks = pluralize(plan.blocks.len(), "block");
-        confirm(&format!("Distribute {blocks} as {scheme}?"), is_agreed)?;
+        confirm(&format!("Distribute {blocks} as {}?", plan.scheme), is_agreed)?;
         let progress = Progress::items("distributing", plan.blocks.len() as u64);
         for (done, block) in plan.blocks.iter().enumerate() {
             let request = DistributeRequest {
                 author: user_name(),
                 reason: reason.to_owned(),
                 hash: block.hash.to_string(),
-                scheme: Some(scheme.to_owned()),
+                scheme: Some(plan.scheme.to_string()),
                 miner: None,
                 weights_block_number: Some(block.weights_block_number),
                 is_forced: false,
