@@ -86,8 +86,23 @@ fn restore_coin(draft: &mut Draft<'_>, reason: &str) -> Result<(), CommandError>
         reason: reason.to_owned(),
         unscanned_topoheight: unscanned_topoheight(draft)?,
         work: strays::ownership::record_restore(draft)?,
+        awaits_recovery: draft.has_rule(Rule::RecoveryStatus)?,
     };
     draft.put(key::beginning(), &last_restore);
+    Ok(())
+}
+
+/// Records the first reconciliation after a restore, which the pause then no longer demands.
+pub(crate) fn end_recovery(
+    draft: &mut Draft<'_>,
+    pause: &mut row::Pause,
+) -> Result<(), CommandError> {
+    let mut restore = draft.get_or_default(&key::beginning())?;
+    if restore.awaits_recovery {
+        restore.awaits_recovery = false;
+        pause.reason.clone_from(&restore.reason);
+        draft.put(key::beginning(), &restore);
+    }
     Ok(())
 }
 
@@ -125,6 +140,12 @@ fn end_sessions(draft: &mut Draft<'_>) -> Result<(), CommandError> {
 }
 
 impl LedgerView<'_> {
+    /// Returns whether payouts are paused because the ledger was restored and is not reconciled yet.
+    pub fn awaits_recovery(&self) -> ViewResult<bool> {
+        Ok(self.must_reconcile_payouts()?
+            && self.load(key::beginning())?.is_some_and(|restore| restore.awaits_recovery))
+    }
+
     /// Returns the latest restore from a backup or after the loss of a majority, if any.
     pub fn last_restore(&self) -> ViewResult<Option<RestoreInfo>> {
         let last_restore = self.load(key::beginning())?;

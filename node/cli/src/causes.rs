@@ -25,6 +25,17 @@ fn explains(cause: &HealthFinding, finding: &HealthFinding, all: &[HealthFinding
     if cause.coin.is_some() && cause.coin != finding.coin {
         return false;
     }
+    if finding.awaits_recovery() {
+        return false;
+    }
+    // A restored ledger is expected to lack blocks and payouts, and to owe what those have paid.
+    if cause.awaits_recovery() {
+        return matches!(finding.kind(), Some(AlarmKind::StrayBlocks | AlarmKind::WalletShortfall))
+            || matches!(
+                finding.alert(),
+                Some(Alert::ForeignSpend | Alert::WalletBelowLiabilities | Alert::PayoutStuck)
+            );
+    }
     let is_same_node = cause.node_id == finding.node_id;
     // The finding about the daemon itself has the error, so it stands for the node's lack of one.
     if cause.alert() == Some(Alert::DaemonUnhealthy) && cause.fault.is_none() {

@@ -36,7 +36,7 @@ use crate::payouts::{daily_limit, fee_budget, inputs, lost, recovery, wallet_his
 use crate::record::each;
 use crate::settings::pool_pays_network_fee;
 use crate::state::Direction;
-use crate::{Outcome, Rejection, Rule, differences, key};
+use crate::{Outcome, Rejection, Rule, differences, key, restore};
 
 /// Records one transaction, completes the reconciliation, or both.
 pub(crate) fn reconcile(
@@ -80,6 +80,7 @@ pub(crate) fn reconcile(
     }
     if command.is_complete {
         pause.until_reconciled = false;
+        restore::end_recovery(draft, &mut pause)?;
         draft.put(key::pause(), &pause);
     }
     let change = row::audit::Change::PayoutsReconciled(command.is_complete);

@@ -160,6 +160,7 @@ rules! {
         CashOnly "The pool does not spend [what miners owe it](payouts.md#missing-funds)";
         WholeBalanceApproval "A partly paid balance counts in full towards the approval limit";
         RestoredWork "Lost blocks follow the schemes and the PPLNS window of the backup";
+        RecoveryStatus "`status` reports that a restored pool awaits `payout recover`";
     }
 }
 

@@ -40,7 +40,7 @@ pub use coin_health::merge_coin_findings;
 pub use config::{PanelConfig, PanelError};
 pub use document::openapi_json;
 pub(crate) use health::public_health;
-pub use health::{evaluate, findings};
+pub use health::{evaluate, findings, mark_recovery};
 
 /// Maximum number of open connections, in total and per IP address.
 const CONNECTIONS_MAX: usize = 256;

@@ -166,6 +166,7 @@ impl PayoutDriver {
 
     async fn advance(&mut self, term: u64, turn: Turn) -> Result<PayoutStep, WaitReason> {
         let snapshot = self.read_ledger()?;
+        self.state.auditing.follow(&snapshot);
         self.update_open_payout(turn.payout(&snapshot));
         if !matches!(turn, Turn::Payout(_)) {
             if let Some(confirmed) = self.follow_abandoned(&snapshot).await? {

@@ -86,7 +86,7 @@ impl Scanner {
             let fees = view.network_fees()?;
             Ok((settings, fees, view.stray_counts()?, view.reserve()?))
         })?;
-        self.update_stray_alarm(strays.unacknowledged);
+        self.update_stray_alarm(strays.unacknowledged)?;
         let settings = settings.ok_or(WaitReason::NoSettings)?;
         crate::pps_reserve::update_alarms(&self.alarms, &settings, reserve, self.ctx.now_ms());
         crate::luck::update_alarm(&self.ctx, &self.alarms)?;

@@ -11,7 +11,7 @@ use raftpool_tests::scenario::{
 };
 use raftpool_tests::wait;
 use raftpool_xelis_chain::{Address, Network};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::fixtures::runbooks::{
     alarm, check_paid_exactly, follow_runbook, mine_block, run_all, send_coins, start,
@@ -106,6 +106,7 @@ async fn five_commands_restore_a_pool_that_lost_paid_and_unpaid_blocks() -> Resu
     run_all((&pool).into(), [restore.as_str()].into_iter(), &[]).await?;
     pool.start_node(&[]).await?;
     let node = &pool.node;
+    check_status_names_only_the_recovery(&pool).await?;
     let report = run(&["doctor".as_ref(), pool.config_file().as_os_str()])?.stdout;
     let report = String::from_utf8(report)?;
     ensure!(report.contains("payout recover") && !report.contains("payout resume"), "{report}");
@@ -125,8 +126,24 @@ async fn five_commands_restore_a_pool_that_lost_paid_and_unpaid_blocks() -> Resu
     ensure!(matches!(amounts[..], [all, before] if all - before == unpaid), "{unpaid}: {printed}");
     let again = node.run_cli(&["payout", "recover"], &[])?;
     ensure_contains(&again, "no stray block awaits distribution")?;
-    run_all((&pool).into(), [simulate.as_str(), resume].into_iter(), &[]).await?;
+    let printed = run_all((&pool).into(), [simulate.as_str(), resume].into_iter(), &[]).await?;
+    ensure!(!printed.contains("be reconciled") && !printed.contains("not covered"), "{printed}");
     check_paid_exactly(&pool).await.map(drop)
+}
+
+async fn check_status_names_only_the_recovery(pool: &Pool) -> Result<()> {
+    alarm(pool, AlarmKind::StrayBlocks).await?;
+    alarm(pool, AlarmKind::UnexplainedNonce).await?;
+    let config = pool.config_file();
+    wait::until_ok("the status has one problem", || async {
+        let output = run(&["status".as_ref(), config.as_os_str(), "--output=json".as_ref()])?;
+        let status: Value = serde_json::from_slice(&output.stdout)?;
+        let problems = &status["problems"];
+        // The severity shows that the status includes the unknown transaction.
+        ensure!(problems[0]["severity"] == "critical" && problems[1].is_null(), "{problems}");
+        ensure_contains(&problems[0]["next_step"].to_string(), "payout recover")
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]

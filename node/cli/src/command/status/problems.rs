@@ -64,6 +64,9 @@ impl Problem {
 fn next_step(finding: &HealthFinding) -> String {
     let place = finding.node_id.map_or_else(String::new, |id| format!(" on node {id}"));
     match (finding.alert(), &finding.runbook) {
+        _ if finding.awaits_recovery() => {
+            "run `raftpool payout recover`; see `raftpool help RestoreFromBackup`".into()
+        }
         (Some(Alert::DrainedTooLong), _) => {
             format!("after the maintenance, run `raftpool node undrain`{place}")
         }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use raftpool_api::control::{Connections, ConnectionsQuery};
 use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, MemberChange};
-use raftpool_api::panel::evaluate;
+use raftpool_api::panel::{evaluate, mark_recovery};
 use raftpool_api::{ClusterControl, MemberChangeError, MemberChangeStatus};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
@@ -162,5 +162,8 @@ fn evaluate_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u
     // An unreadable ledger has its own finding.
     let paused = read(&*coin.cluster, |state| LedgerView::new(state).payouts_paused());
     evaluate(cluster, paused.ok().flatten().as_deref(), now_ms());
+    if read(&*coin.cluster, |state| LedgerView::new(state).awaits_recovery()).unwrap_or(false) {
+        mark_recovery(cluster);
+    }
     set_serving(&mut cluster.nodes, false);
 }

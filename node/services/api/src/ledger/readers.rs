@@ -21,6 +21,11 @@ impl AccountsAndReserve {
             owed_atomic: all.owed_atomic().into(),
             available_fees_atomic: view.pool_fees()?.available_atomic.into(),
         };
+        let mut differences = view.differences()?;
+        // The audit's report outlasts the credit that covers the loss.
+        differences.retain(|it| {
+            it.kind() != command::DifferenceKind::Uncovered || all.reconciled_atomic > 0
+        });
         let accounts = all.by_account().into_iter();
         Ok(Self {
             source,
@@ -31,7 +36,7 @@ impl AccountsAndReserve {
                 })
                 .collect(),
             reserve: Reserve::read(view)?,
-            differences: Difference::list(view, &view.differences()?)?,
+            differences: Difference::list(view, &differences)?,
             totals: Some(totals),
         })
     }

@@ -23,11 +23,24 @@ const NOTIFICATION_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 
 /// Last segment of the finding key for a node that is not serving miners.
 pub(super) const NOT_SERVING: &str = "not_serving";
+/// The same for the pause of a restored ledger.
+pub(super) const AWAITS_RECOVERY: &str = "awaits_recovery";
 
 /// Sets a status's findings and derives its health and problems from them.
 pub fn evaluate(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>, now_ms: u64) {
     cluster.findings = findings(cluster, payouts_paused_reason, now_ms);
     derive_health(cluster);
+}
+
+/// Marks the pause in an evaluated status as that of a restored ledger, which resuming cannot end.
+pub fn mark_recovery(cluster: &mut ClusterStatus) {
+    let is_pause = |finding: &&mut HealthFinding| finding.alert() == Some(Alert::PayoutsPaused);
+    if let Some(pause) = cluster.findings.iter_mut().find(is_pause) {
+        pause.key = AWAITS_RECOVERY.into();
+        pause.summary =
+            "payouts are paused: the ledger was restored, and awaits `raftpool payout recover`"
+                .into();
+    }
 }
 
 /// Derives the health and the problems of a status from its findings.

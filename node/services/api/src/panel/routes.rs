@@ -15,7 +15,7 @@ use raftpool_ledger::sales::WHOLE_CURRENCIES;
 use raftpool_ledger::users::has_second_factor;
 use raftpool_ledger::view::LedgerView;
 
-use super::health::evaluate;
+use super::health::{evaluate, mark_recovery};
 use super::types::{Operator, PoolHealth, Runbook};
 use super::{Runbooks, permissions};
 use crate::accounts::{self, Caller};
@@ -106,20 +106,24 @@ pub(crate) async fn health(
     // the pause.
     let pauses = admin.reader.read(query.min_index, pauses).await?;
     let amend = |coin: CoinId, status: &mut ClusterStatus| {
-        let paused = pauses.value.get(&coin).map(String::as_str);
-        evaluate(status, paused, admin.now_ms());
+        let (paused, awaits_recovery) = pauses.value.get(&coin).cloned().unzip();
+        evaluate(status, paused.as_deref(), admin.now_ms());
+        if awaits_recovery == Some(true) {
+            mark_recovery(status);
+        }
     };
     let cluster = admin.status_of_all_coins(amend).await;
     let coin = admin.coins.get(admin.coin_id)?;
     Ok(pauses.map(|_| PoolHealth::new(cluster, &coin.name)))
 }
 
-/// Returns the pause reason of each coin whose payouts are paused.
-fn pauses(view: &LedgerView<'_>) -> Result<BTreeMap<CoinId, String>, StateError> {
+/// Returns the pause reason of each coin whose payouts are paused, and whether it awaits recovery.
+fn pauses(view: &LedgerView<'_>) -> Result<BTreeMap<CoinId, (String, bool)>, StateError> {
     let mut reasons = BTreeMap::new();
     for coin in view.coins()? {
         if let Some(reason) = view.in_coin(coin.params.id, |view| view.payouts_paused())? {
-            reasons.insert(coin.params.id, reason);
+            let awaits_recovery = view.in_coin(coin.params.id, |view| view.awaits_recovery())?;
+            reasons.insert(coin.params.id, (reason, awaits_recovery));
         }
     }
     Ok(reasons)

@@ -6,7 +6,7 @@ use raftpool_ledger::{users, view};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::health::NOT_SERVING;
+use super::health::{AWAITS_RECOVERY, NOT_SERVING};
 use crate::accounts::Accounts;
 use crate::admin::types::Source;
 use crate::cluster::node_types::Daemon;
@@ -157,6 +157,11 @@ impl HealthFinding {
     /// Returns whether the finding is that a node is not serving miners, which has no alert.
     pub fn is_not_serving(&self) -> bool {
         self.runbook.is_none() && self.key.rsplit('/').next() == Some(NOT_SERVING)
+    }
+
+    /// Returns whether the finding is that a restored ledger awaits `payout recover`.
+    pub fn awaits_recovery(&self) -> bool {
+        self.key.rsplit('/').next() == Some(AWAITS_RECOVERY)
     }
 
     /// Formats the finding as one line, prefixed with its node and fault name.

@@ -56,6 +56,14 @@ impl AuditState {
             has_run: false,
         }
     }
+
+    /// Adopts the ledger's list. If a repair has changed it, an audit must update the alarms now.
+    pub(super) fn follow(&mut self, snapshot: &LedgerSnapshot) {
+        if snapshot.has_repairs && self.reported != snapshot.differences {
+            self.reported.clone_from(&snapshot.differences);
+            self.due_at = Instant::now();
+        }
+    }
 }
 
 impl PayoutDriver {
@@ -104,9 +112,7 @@ impl PayoutDriver {
         if let Ok((_, funds)) = &audit.wallet {
             self.ctx.metrics.record_wallet(&funds.holdings, self.ctx.now_ms());
         }
-        if snapshot.has_repairs {
-            self.state.auditing.reported.clone_from(&snapshot.differences);
-        }
+        self.state.auditing.follow(snapshot);
         self.update_reported(&audit);
         self.report_differences(&audit);
         let differences = self.state.auditing.reported.clone();

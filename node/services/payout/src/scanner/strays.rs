@@ -103,17 +103,21 @@ impl Scanner {
         Ok(Some(ScanStep::Reported { hash, amount_atomic, currency: self.ctx.chain.currency }))
     }
 
-    pub(super) fn update_stray_alarm(&self, unacknowledged: u64) {
+    pub(super) fn update_stray_alarm(&self, unacknowledged: u64) -> Result<(), WaitReason> {
         if unacknowledged == 0 {
             self.alarms.clear(AlarmKind::StrayBlocks);
-            return;
+            return Ok(());
         }
-        let detail = format!(
-            "{unacknowledged} blocks pay the pool but are not in the ledger: list them with \
-             `raftpool block list-stray`, and credit each with `raftpool block distribute`"
-        );
-        let now_ms = self.ctx.now_ms();
-        self.alarms.raise(AlarmKind::StrayBlocks, detail, now_ms);
+        let advice = if self.ctx.read(|view| view.awaits_recovery())? {
+            "run `raftpool payout recover`"
+        } else {
+            "list them with `raftpool block list-stray`, and credit each with `raftpool block \
+             distribute`"
+        };
+        let detail =
+            format!("{unacknowledged} blocks pay the pool but are not in the ledger: {advice}");
+        self.alarms.raise(AlarmKind::StrayBlocks, detail, self.ctx.now_ms());
+        Ok(())
     }
 }
 
