@@ -85,7 +85,7 @@ pub mod luck;
 pub mod network;
 pub mod price;
 pub mod reserve;
-pub mod strays;
+mod strays;
 
 mod accounts;
 pub mod differences;

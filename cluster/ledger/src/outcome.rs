@@ -120,7 +120,9 @@ pub enum Rejection {
     )]
     NetworkSampleOverlap { provided: u64, expected: u64 },
     /// The stray block limit is reached, and none of the blocks is acknowledged.
-    #[error("the limit of {limit} stray blocks has been reached: acknowledge some first")]
+    #[error(
+        "the limit of {limit} stray blocks has been reached: distribute or acknowledge some first"
+    )]
     StrayBlocksFull { limit: u64 },
     #[error("block {0} is not orphaned")]
     BlockNotOrphaned(String),

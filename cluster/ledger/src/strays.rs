@@ -25,10 +25,14 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::record::{damaged, each};
 use crate::state::Direction;
-use crate::{Outcome, Rejection, key};
+use crate::{Outcome, Rejection, Rule, key};
 
 /// Maximum number of stored stray blocks. At the limit, the oldest acknowledged one is evicted.
-pub const STRAY_BLOCKS_MAX: u64 = 1_000;
+///
+/// What a lost block repays depends on all others, so they must fit together.
+const STRAY_BLOCKS_MAX: u64 = 100_000;
+/// The limit without [`Rule::MoreStrayBlocks`].
+const EARLIER_STRAY_BLOCKS_MAX: u64 = 1_000;
 
 pub(crate) fn report(
     draft: &mut Draft<'_>,
@@ -79,7 +83,8 @@ fn is_recorded(draft: &Draft<'_>, hash: &[u8]) -> Result<bool, CommandError> {
 
 fn evict_if_full(draft: &mut Draft<'_>) -> Result<(), CommandError> {
     let head = draft.get_or_default(&key::stray_blocks_head())?;
-    if head.count < STRAY_BLOCKS_MAX {
+    let limit = draft.view().stray_blocks_max()?;
+    if head.count < limit {
         return Ok(());
     }
     let mut oldest: Option<row::StrayBlock> = None;
@@ -93,7 +98,7 @@ fn evict_if_full(draft: &mut Draft<'_>) -> Result<(), CommandError> {
     })?;
     match oldest {
         Some(stray) => remove(draft, &stray),
-        None => Err(Rejection::StrayBlocksFull { limit: STRAY_BLOCKS_MAX }.into()),
+        None => Err(Rejection::StrayBlocksFull { limit }.into()),
     }
 }
 
@@ -135,7 +140,21 @@ pub(crate) fn record_wallet_move(draft: &mut Draft<'_>) -> Result<(), CommandErr
             Ok(())
         })?;
     }
-    Ok(())
+    store_lost_rewards(draft, None)
+}
+
+/// Stores the sum of the lost rewards, or drops one that is outdated.
+pub(crate) fn store_lost_rewards(
+    draft: &mut Draft<'_>,
+    lost: Option<row::LostRewards>,
+) -> Result<(), CommandError> {
+    if !draft.has_rule(Rule::MoreStrayBlocks)? {
+        return Ok(());
+    }
+    draft.change(key::stray_blocks_head(), |head| {
+        head.lost = lost;
+        Ok(())
+    })
 }
 
 /// Removes the stray report, if any, of a block that has now been recorded.
@@ -161,5 +180,8 @@ fn change_head(
     draft: &mut Draft<'_>,
     change: impl FnOnce(&mut row::StrayBlocks) -> Result<(), CommandError>,
 ) -> Result<(), CommandError> {
-    draft.change(key::stray_blocks_head(), change)
+    draft.change(key::stray_blocks_head(), |head| {
+        head.lost = None;
+        change(head)
+    })
 }

@@ -6,7 +6,6 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, PublishNetworkSample, ReportBlock};
 use raftpool_ledger::network::{NETWORK_SAMPLES_KEPT, SAMPLE_BLOCKS_MAX};
 use raftpool_ledger::state::MemoryState;
-use raftpool_ledger::strays::STRAY_BLOCKS_MAX;
 use raftpool_ledger::testing::{apply_entry, change_settings, sample_settings};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{EntryContext, Outcome, Rejection, compose, verify};
@@ -142,10 +141,10 @@ fn number_of_samples_is_bounded() {
 #[test]
 fn full_stray_table_evicts_only_acknowledged_blocks() {
     let mut ledger = Ledger::new();
-    for number in 1..=STRAY_BLOCKS_MAX {
+    let capacity = ledger.view().stray_blocks_max().unwrap();
+    for number in 1..=capacity {
         assert_eq!(ledger.report(number), Outcome::Done);
     }
-    let capacity = STRAY_BLOCKS_MAX;
     let full = Outcome::Rejected(Rejection::StrayBlocksFull { limit: capacity });
     assert_eq!(ledger.report(0), full);
     assert_eq!(ledger.report(1), Outcome::Done, "it is known");

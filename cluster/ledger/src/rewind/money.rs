@@ -10,7 +10,7 @@ use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::incentives::day_of;
 use crate::journal::earnings;
-use crate::{key, price};
+use crate::{key, price, strays};
 
 pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
     credits(draft, now)?;
@@ -64,6 +64,7 @@ fn blocks(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
             now.cap(&mut seen.acknowledged_at_ms);
         }
     })?;
+    strays::store_lost_rewards(draft, None)?;
     rewrite(draft, key::network_samples(), |sample| {
         now.cap(&mut sample.published_at_ms);
     })?;

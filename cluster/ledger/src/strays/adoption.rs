@@ -52,7 +52,9 @@ pub(crate) fn adopt(
         _ => 0,
     };
     block.weights_total = encode_u128(total);
+    let lost = draft.view().lost_rewards_without(&stray)?;
     blocks::store_maturing(draft, &block)?;
+    super::store_lost_rewards(draft, lost)?;
     let adopted = row::BlockConfirmed { hash: stray.hash, amount_atomic: stray.amount_atomic };
     audit(draft, &command.reason, Change::BlockAdopted(adopted))?;
     Ok(Outcome::Done)

@@ -42,6 +42,20 @@ pub(crate) fn take(repayment: &mut row::Repayment, unpaid_atomic: u64) -> u64 {
     amount_atomic
 }
 
+/// Returns what a stray block contributes to `lost`.
+pub(super) fn lost_atomic(lost: &row::LostRewards, stray: &row::StrayBlock) -> u64 {
+    // An operator who repeats a lost move acknowledges blocks to distribute them after it.
+    let awaits_distribution = stray
+        .acknowledgement
+        .as_ref()
+        .is_none_or(|it| stray.pays_former_wallet && it.acknowledged_at_ms >= lost.restored_at_ms);
+    if awaits_distribution && stray.topoheight < lost.below_topoheight {
+        stray.amount_atomic
+    } else {
+        0
+    }
+}
+
 impl LedgerView<'_> {
     /// Returns the parts that settling an adopted block would credit now, without empty ones.
     pub fn adopted_parts(&self, stray: &StrayBlock) -> Result<Vec<AdoptedPart>> {
@@ -129,17 +143,7 @@ impl LedgerView<'_> {
 
     /// Sums the other blocks below `topoheight` that are stray, or adopted but not settled.
     fn other_lost_blocks_atomic(&self, block: &row::Block, topoheight: u64) -> Result<u64> {
-        let mut sum_atomic = 0_u64;
-        let restored_at_ms = self.last_restore()?.map_or(0, |restore| restore.time_ms);
-        for stray in self.stray_blocks()? {
-            // An operator who repeats a lost move acknowledges blocks to distribute them after it.
-            let awaits_distribution = stray.acknowledgement.is_none_or(|it| {
-                stray.pays_former_wallet && it.acknowledged_at_ms >= restored_at_ms
-            });
-            if awaits_distribution && stray.topoheight < topoheight {
-                sum_atomic = sum_atomic.saturating_add(stray.amount_atomic);
-            }
-        }
+        let mut sum_atomic = self.lost_rewards(topoheight)?.amount_atomic;
         each(self.state, key::blocks_maturing(), Direction::Ascending, |_, reference| {
             let other = self.load(key::block(reference.number))?.unwrap_or_default();
             if other.number != block.number
@@ -151,6 +155,36 @@ impl LedgerView<'_> {
             Ok(ControlFlow::Continue(()))
         })?;
         Ok(sum_atomic)
+    }
+
+    /// Returns the sum that remains once `stray` is adopted, or `None` if no payout was recovered.
+    pub(super) fn lost_rewards_without(
+        &self,
+        stray: &row::StrayBlock,
+    ) -> Result<Option<row::LostRewards>> {
+        let Some(advance) = self.advance()? else {
+            return Ok(None);
+        };
+        let mut lost = self.lost_rewards(advance.topoheight)?;
+        lost.amount_atomic = lost.amount_atomic.saturating_sub(lost_atomic(&lost, stray));
+        Ok(Some(lost))
+    }
+
+    /// Uses the stored sum if it is valid, or each lost block would read all others.
+    fn lost_rewards(&self, below_topoheight: u64) -> Result<row::LostRewards> {
+        let restored_at_ms = self.last_restore()?.map_or(0, |restore| restore.time_ms);
+        if let Some(stored) = self.load(key::stray_blocks_head())?.and_then(|head| head.lost)
+            && stored.below_topoheight == below_topoheight
+            && stored.restored_at_ms == restored_at_ms
+        {
+            return Ok(stored);
+        }
+        let mut lost = row::LostRewards { amount_atomic: 0, below_topoheight, restored_at_ms };
+        each(self.state, key::stray_blocks(), Direction::Ascending, |_, stray| {
+            lost.amount_atomic = lost.amount_atomic.saturating_add(lost_atomic(&lost, &stray));
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(lost)
     }
 
     fn advance(&self) -> Result<Option<row::Advance>> {

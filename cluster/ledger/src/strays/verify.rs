@@ -3,19 +3,24 @@
 use raftpool_proto::ledger as row;
 use row::block::End;
 
+use super::repayment::lost_atomic;
 use crate::scan::Scan;
 use crate::{StateError, key};
 
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
-    let mut found = row::StrayBlocks::default();
+    let head = scan.load(key::stray_blocks_head())?;
+    let lost = head.lost.map(|lost| row::LostRewards { amount_atomic: 0, ..lost });
+    let mut found = row::StrayBlocks { lost, ..row::StrayBlocks::default() };
     let mut strays = Vec::new();
     scan.each(key::stray_blocks(), |key, stray| {
         found.count += 1;
         found.unacknowledged += u64::from(stray.acknowledgement.is_none());
+        if let Some(lost) = &mut found.lost {
+            lost.amount_atomic = lost.amount_atomic.saturating_add(lost_atomic(lost, &stray));
+        }
         strays.push((key == key::stray_block(&stray.hash).as_bytes(), stray.hash));
         Ok(())
     })?;
-    let head = scan.load(key::stray_blocks_head())?;
     scan.check_equal("L10", || "stray blocks".into(), head, found);
     for (has_correct_key, hash) in strays {
         if !has_correct_key {

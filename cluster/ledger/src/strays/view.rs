@@ -5,10 +5,11 @@ use std::ops::ControlFlow;
 
 use raftpool_proto::ledger::{self as row, Acknowledgement};
 
-use crate::key;
+use super::{EARLIER_STRAY_BLOCKS_MAX, STRAY_BLOCKS_MAX};
 use crate::reader::{LedgerView, Result};
 use crate::record::{each, hash};
 use crate::state::Direction;
+use crate::{Rule, key};
 
 /// Counts of stray blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -42,13 +43,19 @@ impl LedgerView<'_> {
         Ok(StrayCounts { total: head.count, unacknowledged: head.unacknowledged })
     }
 
+    /// Returns the maximum number of stored stray blocks.
+    pub fn stray_blocks_max(&self) -> Result<u64> {
+        let is_raised = self.has_rule(Rule::MoreStrayBlocks)?;
+        Ok(if is_raised { STRAY_BLOCKS_MAX } else { EARLIER_STRAY_BLOCKS_MAX })
+    }
+
     pub fn stray_block(&self, hash: &[u8; 32]) -> Result<Option<StrayBlock>> {
         let stray = self.load(key::stray_block(hash))?;
         stray.map(read_stray).transpose()
     }
 
     /// Returns all stray blocks, highest topoheight first. There are at most
-    /// [`crate::strays::STRAY_BLOCKS_MAX`].
+    /// [`Self::stray_blocks_max`].
     pub fn stray_blocks(&self) -> Result<Vec<StrayBlock>> {
         let mut strays = Vec::new();
         let range = key::stray_blocks();

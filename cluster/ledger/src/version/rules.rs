@@ -161,6 +161,7 @@ rules! {
         WholeBalanceApproval "A partly paid balance counts in full towards the approval limit";
         RestoredWork "Lost blocks follow the schemes and the PPLNS window of the backup";
         RecoveryStatus "`status` reports that a restored pool awaits `payout recover`";
+        MoreStrayBlocks "100,000 stray blocks instead of 1,000";
     }
 }
 

@@ -37,8 +37,10 @@ export function Strays() {
       {confirm}
     </>
   );
+  const unlisted = strays.data ? strays.data.kept - strays.data.blocks.length : 0;
+  const note = unlisted > 0 ? messages.unlistedStrays(unlisted) : messages.straysNote;
   return (
-    <Panel title={messages.strays} note={messages.straysNote} actions={actions} flush>
+    <Panel title={messages.strays} note={note} actions={actions} flush>
       <Loaded query={strays} skeleton={<RowsSkeleton rows={1} />}>
         {({ blocks }) => (
           <Table

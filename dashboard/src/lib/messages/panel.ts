@@ -286,6 +286,7 @@ export const money = {
   },
   strays: "Stray blocks",
   straysNote: "Blocks that paid the pool wallet but are not recorded in the ledger.",
+  unlistedStrays: (number: number) => `The list omits ${count(number, "further block")}.`,
   noStrays: "No stray blocks.",
   block: "Block",
   height: "Height",

@@ -201,6 +201,10 @@ fn stray_listing(response: &StrayBlocks, now_ms: u64, coin: &PoolCoin) -> String
             acknowledgement_text(block, now_ms),
         );
     }
+    let unlisted = response.counts.kept.saturating_sub(response.blocks.len() as u64);
+    if unlisted > 0 {
+        let _ = writeln!(text, "  and {unlisted} more");
+    }
     text + &scan_progress(response)
 }
 

@@ -50,7 +50,7 @@ pub struct Scanner {
 impl ControlLoop for Scanner {
     type Step = ScanStep;
 
-    /// Reads the next range, and either publishes its sample or reports one of its blocks.
+    /// Reads the next range, and either publishes its sample or reports its blocks.
     async fn step(&mut self) -> ScanStep {
         if leading_term(&*self.ctx.cluster).is_none() {
             self.unreadable.clear();
@@ -103,7 +103,7 @@ impl Scanner {
         if let Some(step) = self.recheck_orphans(&before, topoheight).await? {
             return Ok(step);
         }
-        let range = self.next_range(fees, &before);
+        let range = self.next_range(fees, &before).await?;
         if range.last > before.stable_topoheight {
             return self.scan_ahead(topoheight, range.first, &before).await;
         }
@@ -114,10 +114,8 @@ impl Scanner {
         let after = self.check_still_stable(range).await?;
         let sums = self.sum_blocks(&blocks, &after)?;
         self.cross_check(range, &blocks).await?;
-        for paid in self.pool_blocks(&blocks) {
-            if let Some(step) = self.handle_pool_block(&paid).await? {
-                return Ok(step);
-            }
+        if let Some(step) = self.handle_pool_blocks(&blocks).await? {
+            return Ok(step);
         }
         self.publish(range, &sums).await
     }
@@ -136,14 +134,34 @@ impl Scanner {
     }
 
     /// Returns the next range, which may not be stable yet.
-    fn next_range(&self, fees: Option<NetworkFees>, tip: &Tip) -> BlockRange {
+    async fn next_range(
+        &self,
+        fees: Option<NetworkFees>,
+        tip: &Tip,
+    ) -> Result<BlockRange, WaitReason> {
         let first = match fees {
             Some(fees) => fees.last_topoheight.saturating_add(1),
-            None => tip
-                .stable_topoheight
-                .saturating_sub(self.ctx.chain.coin.params().network_blocks_kept - 1),
+            None => self.first_topoheight(tip).await?,
         };
-        BlockRange::new(first, self.ctx.config.sample_blocks, fees.is_none())
+        Ok(BlockRange::new(first, self.ctx.config.sample_blocks, fees.is_none()))
+    }
+
+    /// Returns where a ledger without samples starts. If it was restored, its lost blocks may be
+    /// older than those that the fee statistics need.
+    async fn first_topoheight(&self, tip: &Tip) -> Result<u64, WaitReason> {
+        let chain = &self.ctx.chain;
+        let recent =
+            tip.stable_topoheight.saturating_sub(chain.coin.params().network_blocks_kept - 1);
+        let (restore, created_at_ms) =
+            self.ctx.read(|view| Ok((view.last_restore()?, view.created_at_ms()?)))?;
+        let Some(since_ms) = restore.and(created_at_ms).filter(|_| recent > 0) else {
+            return Ok(recent);
+        };
+        match wallet_start::first_block_since(chain, tip, since_ms).await {
+            // Reading from here raises the alarm for pruned blocks.
+            Err(WaitReason::Pruned { .. }) => Ok(0),
+            first => Ok(first?.min(recent)),
+        }
     }
 
     /// Scans stable blocks that do not fill a sample yet for pool blocks, each once. After a
@@ -168,14 +186,11 @@ impl Scanner {
                 }
             };
             self.check_still_stable(range).await?;
-            let paid = self.pool_blocks(&blocks);
-            if !paid.is_empty() {
+            if !self.pool_blocks(&blocks).is_empty() {
                 self.cross_check(range, &blocks).await?;
             }
-            for paid in paid {
-                if let Some(step) = self.handle_pool_block(&paid).await? {
-                    return Ok(step);
-                }
+            if let Some(step) = self.handle_pool_blocks(&blocks).await? {
+                return Ok(step);
             }
             self.scanned_ahead = Some(stable);
         }
@@ -220,7 +235,10 @@ impl Scanner {
         let reason = WaitReason::Pruned { pruned, detail };
         let now_ms = self.ctx.now_ms();
         self.alarms.raise(AlarmKind::HistoryPruned, reason.to_string(), now_ms);
-        if observations < self.ctx.config.orphan_observations {
+        // After a restore, these blocks include the lost ones.
+        if observations < self.ctx.config.orphan_observations
+            || self.ctx.read(|view| view.awaits_recovery())?
+        {
             return Err(reason);
         }
         let available = range.skip_to(pruned, self.ctx.config.sample_blocks);
@@ -313,7 +331,6 @@ impl Scanner {
                     WaitReason::Rejected {
                         rejection: Rejection::NetworkSampleGap { .. }
                             | Rejection::NetworkSampleOverlap { .. }
-                            | Rejection::StrayBlocksFull { .. }
                             | Rejection::BlockNotOrphaned(_)
                             | Rejection::BlockWeightsGone(_),
                         ..

@@ -175,7 +175,11 @@ async fn at_time(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<WalletStart, 
 
 /// Returns the topoheight of the first block with a timestamp at or after `time_ms`, or of the next
 /// block if there is none.
-async fn first_block_since(chain: &Chain, tip: &Tip, time_ms: u64) -> Result<u64, WaitReason> {
+pub(crate) async fn first_block_since(
+    chain: &Chain,
+    tip: &Tip,
+    time_ms: u64,
+) -> Result<u64, WaitReason> {
     let blocks = |first, last| async move {
         let blocks = chain.daemons.ordered_blocks(first, last).await;
         blocks.map_err(WaitReason::daemon("ordered blocks"))

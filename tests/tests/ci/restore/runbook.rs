@@ -1,5 +1,7 @@
 //! Restoring a backup that predates blocks and payouts, also to integrated addresses and under PPS.
 
+use std::time::Instant;
+
 use anyhow::{Context, Result, bail, ensure};
 use raftpool_payout::AlarmKind;
 use raftpool_raft::certified_name;
@@ -144,6 +146,37 @@ async fn check_status_names_only_the_recovery(pool: &Pool) -> Result<()> {
         ensure_contains(&problems[0]["next_step"].to_string(), "payout recover")
     })
     .await
+}
+
+/// With `RAFTPOOL_TEST_LOST_BLOCKS`, this measures a large recovery.
+#[tokio::test(flavor = "multi_thread")]
+async fn recovery_credits_every_lost_block_and_none_to_a_newcomer() -> Result<()> {
+    let count: u64 = std::env::var("RAFTPOOL_TEST_LOST_BLOCKS").map_or(Ok(40), |it| it.parse())?;
+    let mut pool = start_with_backups().await?;
+    find_block(&pool).await?;
+    let backup = back_up(&mut pool).await?;
+    pool.kill_node().await;
+    let own = json!({"count": 1, "miner": pool.network.addresses.pool_address});
+    for _ in 0..count {
+        pool.network.control("produce_blocks", own.clone()).await?;
+    }
+    // The lost cluster pays after these blocks, so each of them may have to repay that.
+    pool.start_node(&[]).await?;
+    mine_until_paid(&pool).await?;
+
+    let began = Instant::now();
+    lose_and_restore(&mut pool, &backup).await?;
+    mine_with(&pool, &[MINERS[1].to_owned()], "x").await?;
+    let printed = pool.node.run_cli(&["payout", "recover"], &["--yes"])?;
+    let process = pool.node.id().await.context("the node has stopped")?;
+    let memory = std::fs::read_to_string(format!("/proc/{process}/status"))?;
+    let peak = memory.lines().find(|line| line.starts_with("VmHWM")).context("peak memory")?;
+    println!("{count} lost blocks: {:.1?}, {peak}", began.elapsed());
+
+    ensure!(pool.api("/api/v1/pool").await?["totals"]["blocks_settled"] == count + 1);
+    ensure!(!printed.contains("surplus") && !printed.contains(MINERS[1]), "{printed}");
+    pool.node.run_cli(&["payout", "resume"], &[])?;
+    check_paid_exactly(&pool).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]

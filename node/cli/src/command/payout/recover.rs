@@ -38,9 +38,16 @@ pub(super) async fn execute(args: &RecoverArgs, option: &CoinOption) -> anyhow::
     let client = args.change.node.coin_client(option, Access::Financial).await?;
     let (coin, reason) = (client.coin(), args.change.reason.text("ledger recovered"));
     client.print_report(&token::list::describe_restored(&client).await?);
-    reconcile(&client, &reason, args.yes).await?;
+    // Once the ledger is reconciled, the scan skips the blocks that the daemons have pruned.
     wait_for_scan(&client).await?;
-    all::distribute(&client, args.scheme.as_deref(), &reason, args.yes).await?;
+    reconcile(&client, &reason, args.yes).await?;
+    loop {
+        let is_scanned = wait_for_scan(&client).await?;
+        all::distribute(&client, args.scheme.as_deref(), &reason, args.yes).await?;
+        if is_scanned {
+            break;
+        }
+    }
     // The comparison waits until the blocks are settled.
     print_findings(&compare(&client).await?, coin);
     let accounts = client.get(paths::ACCOUNTS).await?.value.accounts;
@@ -107,14 +114,25 @@ async fn compare(client: &AdminClient) -> anyhow::Result<Reconciliation> {
 }
 
 /// Waits for the blocks that are stable now, because each block's amounts depend on the others.
-async fn wait_for_scan(client: &AdminClient) -> anyhow::Result<()> {
+/// Returns `false` if some must first be distributed to make room for the rest.
+async fn wait_for_scan(client: &AdminClient) -> anyhow::Result<bool> {
     let (mut wait, mut target) = (Wait::default(), None);
     loop {
         let strays = client.get(paths::STRAY_BLOCKS).await?.value;
         target = target.or(strays.stable_topoheight);
         match target.map(|target| target.saturating_sub(strays.looked_up_to.unwrap_or(0))) {
-            Some(0) => return Ok(()),
-            Some(left) => wait.because(format!("{left} stable blocks are not scanned yet")).await,
+            Some(0) => return Ok(true),
+            Some(left) if strays.counts.unacknowledged >= strays.kept_max => {
+                println!(
+                    "the list of stray blocks is full, with {left} stable blocks left to scan: the \
+                     listed ones may repay lost payouts that later ones have funded"
+                );
+                return Ok(false);
+            }
+            Some(left) => {
+                let advice = "if the number does not fall, run `raftpool status`";
+                wait.because(format!("{left} stable blocks are not scanned yet; {advice}")).await;
+            }
             None => wait.because("no daemon is responding".to_owned()).await,
         }
     }

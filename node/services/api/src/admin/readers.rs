@@ -2,7 +2,6 @@
 
 use raftpool_ledger::command::PausePayouts;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::strays::STRAY_BLOCKS_MAX;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::{StateError, compose};
 
@@ -16,6 +15,8 @@ use crate::payouts::types::PayoutDetail;
 
 /// Number of recent audit entries in a status.
 const CHANGES_SHOWN: usize = 5;
+/// Maximum number of stray blocks in a response.
+const STRAYS_SHOWN: usize = 1_000;
 
 /// Maximum number of ledger bans in a response.
 const BANS_SHOWN: usize = 500;
@@ -146,13 +147,19 @@ impl StrayBlocks {
         scanned_topoheight: Option<u64>,
         stable_topoheight: Option<u64>,
     ) -> Result<Self, StateError> {
-        let blocks = view.stray_blocks()?;
+        let mut blocks = view.stray_blocks()?;
+        if blocks.len() > STRAYS_SHOWN {
+            blocks.sort_by_key(|block| block.acknowledgement.is_some());
+            blocks.truncate(STRAYS_SHOWN);
+        }
+        let rescanned =
+            view.wallet_history()?.rescan.map(|it| it.first_topoheight.saturating_sub(1));
         let sampled = view.network_fees()?.map(|fees| fees.last_topoheight);
         Ok(Self {
             source,
             counts: StrayCounts::read(view)?,
-            kept_max: STRAY_BLOCKS_MAX,
-            looked_up_to: scanned_topoheight.max(sampled),
+            kept_max: view.stray_blocks_max()?,
+            looked_up_to: rescanned.or(scanned_topoheight.max(sampled)),
             stable_topoheight,
             blocks: blocks.into_iter().map(StrayBlock::from).collect(),
         })

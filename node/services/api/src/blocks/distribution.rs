@@ -1,11 +1,14 @@
 //! Distributing a stray block and previewing the distribution. Both build the same command.
 
+use std::time::Duration;
+
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AdoptBlock, Scheme};
 use raftpool_ledger::settings::parse_scheme;
 use raftpool_ledger::view::{LedgerView, StrayBlock, StrayScheme, WeightsSource, scheme_name};
 use raftpool_ledger::{Rejection, StateError, compose};
+use tokio::time::{Instant, sleep};
 
 use super::admin::read_hash;
 use super::stray_types::{DistributeRequest, Distribution, DistributionPart};
@@ -21,6 +24,11 @@ use crate::input::{shorten, trimmed};
 
 /// Maximum number of miners listed in a preview.
 pub(super) const PARTS_MAX: usize = 100;
+
+/// Number of adopted blocks that may await settlement before the next one is delayed.
+const UNSETTLED_MAX: usize = 32;
+const SETTLEMENT_TIMEOUT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 query_params! {
     /// Selects a stray block and the scheme for its distribution.
@@ -62,6 +70,7 @@ pub(crate) async fn distribute(
     State(admin): State<Admin>,
     Authored(author, request): Authored<DistributeRequest>,
 ) -> AdminResult<Changed> {
+    await_settlement(&admin).await?;
     let _lock = admin.lock_changes().await?;
     let query = Wanted { hash: Some(request.hash), scheme: request.scheme, miner: request.miner };
     let plan = plan(&admin, query, request.weights_block_number).await?;
@@ -71,6 +80,20 @@ pub(crate) async fn distribute(
     }
     let body = Body::AdoptBlock(AdoptBlock { reason: request.reason, ..plan.command });
     admin.propose(&author, ChangeKind::BlockDistributed, body).await
+}
+
+/// Keeps a long series of distributions at the leader's pace, because each settlement and each audit
+/// reads all unsettled blocks.
+async fn await_settlement(admin: &Admin) -> AdminResult<()> {
+    let deadline = Instant::now() + SETTLEMENT_TIMEOUT;
+    loop {
+        let maturing = admin.reader.read(None, |view| view.blocks_maturing()).await?.value;
+        let adopted = maturing.iter().filter(|block| block.miner.is_empty()).count();
+        if adopted < UNSETTLED_MAX || Instant::now() >= deadline {
+            return Ok(());
+        }
+        sleep(POLL_INTERVAL).await;
+    }
 }
 
 async fn plan(admin: &Admin, query: Wanted, previewed: Option<u64>) -> AdminResult<Plan> {

@@ -27,6 +27,8 @@ use crate::http::reading::At;
 /// Number of credits to miners after which a preview takes no further block. It limits the memory
 /// and the time of the request.
 const CREDITS_MAX: usize = 1_000_000;
+/// Maximum number of blocks in a preview, each of which takes a request to a daemon.
+const BLOCKS_MAX: usize = 1_000;
 
 query_params! {
     /// Selects the scheme for the distribution of all stray blocks.
@@ -56,7 +58,7 @@ pub(crate) async fn preview(
     strays.retain(|stray| stray.acknowledgement.is_none());
     let mut scheme = chosen;
     let mut plans = Vec::new();
-    for stray in strays.into_iter().rev() {
+    for stray in strays.into_iter().rev().take(BLOCKS_MAX) {
         let plan = plan_stray(&admin, stray, chosen, None).await?;
         if *scheme.get_or_insert(plan.command.scheme()) != plan.command.scheme() {
             break;

@@ -33,7 +33,8 @@ pub struct StrayBlocks {
     pub looked_up_to: Option<u64>,
     /// Topoheight up to which the chain is final; null if no daemon responds.
     pub stable_topoheight: Option<u64>,
-    /// All stored stray blocks, highest topoheight first.
+    /// The stored stray blocks, highest topoheight first. If there are over 1,000, only that many are
+    /// listed, starting with the unacknowledged ones.
     pub blocks: Vec<StrayBlock>,
 }
 

@@ -176,3 +176,19 @@ async fn distribution_preview_changes_nothing_and_reports_errors() -> anyhow::Re
     assert_eq!(rejection(&socket, DISTRIBUTION, &request).await?, "refused");
     Ok(())
 }
+
+#[tokio::test]
+async fn listing_and_preview_count_the_stray_blocks_that_they_omit() -> anyhow::Result<()> {
+    let (pool, socket) = finalized().await?;
+    for number in 1..=1_003_u64 {
+        let mut hash = [0xee; 32];
+        hash[..8].copy_from_slice(&number.to_be_bytes());
+        pool.propose(report_block(hash, number, number, 1_000))?;
+    }
+    let count = |response: &Value| response["blocks"].as_array().map(Vec::len);
+    let listed = socket.get("/admin/v1/blocks/stray").await?;
+    assert_eq!((count(&listed), &listed["kept"]), (Some(1_000), &json!(1_003)));
+    let plan = socket.get("/admin/v1/blocks/stray/plan").await?;
+    assert_eq!((count(&plan), &plan["remaining"]), (Some(1_000), &json!(3)));
+    Ok(())
+}

@@ -21,7 +21,7 @@ impl Scanner {
         };
         *self.ctx.scanned_up_to.lock() = None;
         let first = match rescan.first_topoheight {
-            0 => self.next_range(None, tip).first.clamp(1, rescan.last_topoheight.max(1)),
+            0 => self.next_range(None, tip).await?.first.clamp(1, rescan.last_topoheight.max(1)),
             first => first,
         };
         let remaining = rescan.last_topoheight.saturating_sub(first) + 1;
@@ -31,10 +31,8 @@ impl Scanner {
         };
         self.check_still_stable(range).await?;
         self.cross_check(range, &blocks).await?;
-        for paid in self.pool_blocks(&blocks) {
-            if let Some(step) = self.handle_pool_block(&paid).await? {
-                return Ok(Some(step));
-            }
+        if let Some(step) = self.handle_pool_blocks(&blocks).await? {
+            return Ok(Some(step));
         }
         // The lost cluster mined nothing after the restore, which may be years before this move.
         let restore = self.ctx.read(|view| view.last_restore())?;

@@ -30,6 +30,19 @@ impl Scanner {
         ours.filter_map(PoolBlock::from_block).collect()
     }
 
+    /// Handles all pool blocks of a range, so that it is not read again for each. Returns the last
+    /// action, if any.
+    pub(super) async fn handle_pool_blocks(
+        &self,
+        blocks: &[ChainBlock],
+    ) -> Result<Option<ScanStep>, WaitReason> {
+        let mut step = None;
+        for paid in self.pool_blocks(blocks) {
+            step = self.handle_pool_block(&paid).await?.or(step);
+        }
+        Ok(step)
+    }
+
     /// Reopens or reports a stable block that pays the pool. Returns `None` if no action is needed.
     pub(super) async fn handle_pool_block(
         &self,
@@ -80,18 +93,8 @@ impl Scanner {
             amount_atomic: paid.amount_atomic,
         });
         let (before, after) = (CrashPoint::BeforeReport, CrashPoint::AfterReport);
-        let proposed = self.propose(Proposal { step: "report_block", before, after, body });
-        match proposed.await {
-            Err(WaitReason::Rejected { rejection: Rejection::StrayBlocksFull { .. }, .. }) => {
-                // Sampling must continue, and the alarm is already active.
-                tracing::error!(
-                    block = hash,
-                    "cannot report a stray block: the stray block limit has been reached"
-                );
-                return Ok(None);
-            }
-            result => result?,
-        }
+        // A full list stops the scan, because the reward of a skipped block would pass for a surplus.
+        self.propose(Proposal { step: "report_block", before, after, body }).await?;
         let amount_atomic = paid.amount_atomic;
         tracing::error!(
             block = hash,

@@ -1,16 +1,19 @@
 //! Tests that blocks which pay the pool but are not in its ledger are detected and reported, but
 //! never credited.
 
-use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, RecordBlock, Scheme, Share};
+use raftpool_ledger::command::{
+    AcknowledgeBlock, OrphanBlock, PausePayouts, RecordBlock, RecordRestore, Scheme, Share,
+};
+use raftpool_ledger::testing::{finalize_at, report_block};
 use raftpool_ledger::view::{EntryKind, JournalQuery, StrayCounts};
+use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule};
 use raftpool_payout::{AlarmKind, CrashPoint, ScanStep};
 use raftpool_payout_testkit::catch_kill;
 use raftpool_xelis_chain::Hash;
 
-use super::chain::STABILITY;
-use super::fixtures::{miner, pool};
+use super::chain::{FakeBlock, STABILITY};
+use super::fixtures::{miner, pool, settings};
 use super::harness::PayoutFixture;
 use super::scanner::killed_at;
 
@@ -72,6 +75,51 @@ async fn stray_block_is_reported_once_and_never_credited() {
     scanner.step().await;
     assert_eq!(scanner.alarms(), []);
     assert_eq!(scan(&fixture).await, []);
+}
+
+#[tokio::test]
+async fn full_list_delays_the_scan_and_loses_no_block() {
+    let fixture = PayoutFixture::not_finalized(settings());
+    fixture.apply(finalize_at(Rule::MoreStrayBlocks.version() - 1, 1));
+    for number in 0..fixture.view(|view| view.stray_blocks_max()) {
+        let mut hash = [0; 32];
+        hash[..8].copy_from_slice(&number.to_be_bytes());
+        fixture.apply(report_block(hash, 1, 1, 1));
+    }
+    let (hash, _) = mine_stable_block(&fixture, 4_000);
+    let mut scanner = fixture.scanner();
+    scanner.run_steps(10).await;
+    assert!(scanner.alarm_details().concat().contains("limit of 1000 stray blocks"));
+    fixture.acknowledge_strays(|hash| hash == [0; 32]);
+    assert_eq!(scanner.step().await, reported(hash, 4_005));
+}
+
+#[tokio::test]
+async fn restored_ledger_skips_neither_old_nor_pruned_blocks() {
+    let fixture = PayoutFixture::new();
+    let (hash, height) = mine_stable_block(&fixture, 4_000);
+    let empty = fixture.chain.lock().blocks.last().unwrap().clone();
+    let block = |number: u64| FakeBlock { hash: Hash::of(&number.to_le_bytes()), ..empty.clone() };
+    let sampled_blocks = raftpool_ledger::coin::CoinParams::DEFAULT.network_blocks_kept;
+    fixture.chain.lock().blocks.extend((0..sampled_blocks).map(block));
+    let reason = String::from("test");
+    fixture.apply(Body::RecordRestore(RecordRestore {
+        version: COMMAND_VERSION,
+        reason: reason.clone(),
+    }));
+    fixture.apply(Body::PausePayouts(PausePayouts {
+        paused: true,
+        until_reconciled: true,
+        reason,
+        ..PausePayouts::default()
+    }));
+    fixture.chain.lock().pruned = Some(height + 1);
+    let mut scanner = fixture.scanner();
+    scanner.run_steps(10).await;
+    assert_eq!(scanner.alarms(), [AlarmKind::HistoryPruned]);
+    fixture.chain.lock().pruned = None;
+    scanner.run_steps(10).await;
+    assert!(fixture.view(|view| view.stray_block(&hash.0)).is_some());
 }
 
 #[tokio::test]
