@@ -9,6 +9,7 @@
 
 pub(super) mod disasters;
 mod outcome;
+mod ownership;
 mod runbook;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -66,6 +67,8 @@ pub(super) trait Network: Endpoints {
     fn use_wallet(&self, number: u64);
     /// Makes the next leader's wallet lack all history below `height`.
     fn restore_wallet(&mut self, height: u64);
+    /// Gives the next leader's wallet a daily limit.
+    fn limit_wallet(&self, limit_atomic: u64);
     /// Returns the wallet's executed transactions, oldest first.
     fn transactions(&self) -> Vec<Transaction>;
     /// Returns the on-chain balance of the wallet's address.
@@ -145,6 +148,7 @@ struct Pool<N> {
     /// Set if each payout is backed up before it is sent. No log survives a loss then.
     backed_up: Option<watch::Sender<BackedUp>>,
     leader: Option<Leader>,
+    seed: u64,
     random: Random,
     records: Records,
     past_transactions: usize,
@@ -176,6 +180,7 @@ impl<N: Network> Pool<N> {
         let settings = Settings {
             network: chain.network(),
             pool_address: chain.pool_address().into(),
+            pplns_fee_bps: 1_000,
             solo_fee_bps: 1_000,
             payout_threshold_atomic: params.currency.one_atomic() / 100,
             payout_interval_ms: 1_000,
@@ -190,6 +195,7 @@ impl<N: Network> Pool<N> {
             backup: MemoryState::default(),
             backed_up: None,
             leader: None,
+            seed,
             random,
             records: Records::default(),
             past_transactions: pool.network.transactions().len(),

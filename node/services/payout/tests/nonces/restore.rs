@@ -110,6 +110,10 @@ impl Network for Nonces {
         self.wallet.lock().history_from = height;
     }
 
+    fn limit_wallet(&self, limit_atomic: u64) {
+        self.wallet.lock().daily_limit_atomic = Some(limit_atomic);
+    }
+
     fn transactions(&self) -> Vec<Transaction> {
         let convert = |tx: &Tx| Transaction {
             hash: tx.hash().0,

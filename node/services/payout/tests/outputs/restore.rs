@@ -93,6 +93,10 @@ impl Network for Outputs {
         self.restore_heights = vec![height];
     }
 
+    fn limit_wallet(&self, limit_atomic: u64) {
+        self.chain().limit_atomic = Some(limit_atomic);
+    }
+
     fn transactions(&self) -> Vec<Transaction> {
         let convert = |(tx, _): &(Tx, u64)| Transaction {
             hash: tx.hash,

@@ -2,7 +2,7 @@
 //! order (guarantees P3 and P4).
 //!
 //! The operator acts only on pauses, alarms and the reported differences. The expected amounts come
-//! from the chain.
+//! from the chain. Some histories vary the schemes and the miners instead (`ownership.rs`).
 
 use raftpool_payout::AlarmKind;
 
@@ -23,7 +23,8 @@ pub(crate) async fn check<N: Network>(also_expected: &[&str]) {
         LOST_REBROADCAST,
     ];
     let seeds = raftpool_testkit::cases(super::SEEDS);
-    check_seeds(&[&expected, also_expected].concat(), seeds, Pool::<N>::run_disasters).await;
+    let expected = [&expected, ownership::SITUATIONS, also_expected].concat();
+    check_seeds(&expected, seeds, Pool::<N>::run_disasters).await;
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -48,6 +49,9 @@ struct History<N: Network> {
 
 impl<N: Network> Pool<N> {
     async fn run_disasters(&mut self) {
+        if self.seed % 4 == ownership::LONG_SEED {
+            return self.run_ownership().await;
+        }
         self.apply(finalize_at(COMMAND_VERSION, 1));
         self.backed_up = (self.below(3) == 0).then(watch::Sender::default);
         self.work(1).await;

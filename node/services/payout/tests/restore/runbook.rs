@@ -12,12 +12,16 @@ impl<N: Network> Pool<N> {
         self.pause(false, false);
     }
 
-    pub(super) async fn restore_and_reconcile(&mut self) {
+    pub(super) fn record_restore(&self) {
         self.apply(Body::RecordRestore(RecordRestore {
             version: COMMAND_VERSION,
             reason: "restored".into(),
         }));
         self.pause(true, true);
+    }
+
+    pub(super) async fn restore_and_reconcile(&mut self) {
+        self.record_restore();
         // For an output-based wallet, only the funding record can reveal a restore from too recent
         // a height.
         let has_funding = self.view(|view| view.wallet_history()).funding.is_some();
