@@ -5,7 +5,7 @@
 //! keep producing the same ledger.
 
 /// Defines [`Rule`]. A group has a command version and the release that introduced it, and a row has
-/// a name and a line for the upgrade guide, whose links are relative to that page.
+/// a name and a line for `docs/internals/command-versions.md`, with links relative to that page.
 macro_rules! rules {
     ($($version:literal in $release:literal { $($name:ident $description:literal;)+ })+) => {
         /// A behaviour that applies from the finalization of its command version.
@@ -54,7 +54,7 @@ rules! {
         BlockConfirmation "`block confirm`";
     }
     4 in "0.3.0" {
-        Corrections "[Reversals, debits and the distribution of stray blocks](payouts.md#correct-a-mistake)";
+        Corrections "[Reversals, debits and the distribution of stray blocks](../operations/payouts.md#correct-a-mistake)";
         LatePayouts "An abandoned payout that executes is charged to its payees";
         RestoreOffsets "After a restore, recovered payouts are offset against repeated credits and bonuses";
         IntegratedAddresses "Miner logins with integrated addresses";
@@ -87,8 +87,8 @@ rules! {
         OperatorInvitations "[Operator invitations](../features/panel.md#invite-an-operator)";
         Branding "[Branding](../features/branding.md)";
         Prices "[Fiat values](../features/prices.md)";
-        FeeRecipients "[Fee recipients and withdrawals](payouts.md#pay-out-the-pools-fees)";
-        BroadBans "[Bans](miners.md#bans) of whole addresses and networks";
+        FeeRecipients "[Fee recipients and withdrawals](../operations/payouts.md#pay-out-the-pools-fees)";
+        BroadBans "[Bans](../operations/miners.md#bans) of whole addresses and networks";
         WorkerBackNotification "New accounts start with the `worker_back` notification";
     }
     9 in "0.3.0" {
@@ -96,18 +96,18 @@ rules! {
         OutputPayouts "Payouts that spend wallet outputs, for [Monero](../setup/monero.md)";
     }
     10 in "0.3.0" {
-        Archive "The [history archive](archive.md); months older than `history_days` move out of the ledger";
+        Archive "The [history archive](../operations/archive.md); months older than `history_days` move out of the ledger";
         RebateParties "A rebate records the addresses whose work was counted together";
     }
     11 in "0.3.0" {
         Sales "[Payment gateways](../features/gateways.md)";
     }
     12 in "0.4.0" {
-        NodeInvitations "[Invitations for nodes](cluster.md#invitations)";
+        NodeInvitations "[Invitations for nodes](../operations/cluster.md#invitations)";
         DefaultCoin "A new pool can start with any coin";
         HeadlineCoin "The branding selects the site's main coin";
         WalletMove "[Moving a coin to another wallet](../setup/coins.md#move-a-coin-to-another-wallet)";
-        WalletHistory "The [start of each wallet's history](../internals/backups.md#where-the-pools-history-starts)";
+        WalletHistory "The [start of each wallet's history](backups.md#where-the-pools-history-starts)";
         PeerWallets "A borrowed wallet is compared with the ledger, and uses the leader's fee priority";
         BoughtCoinsCover "Bought coins cover the losses of a restore";
         DestinationSignatures "Wallet signatures for [payment destinations](../features/gateways.md#destinations)";
@@ -131,17 +131,17 @@ rules! {
         JobTerms "Fees and the reserve's fallback are fixed by a share's job";
         WorkerSchemes "Each worker's scheme is recorded";
         BlockWindow "Each block's PPLNS window is recorded";
-        Luck "Counts of [missing blocks](payouts.md#missing-blocks)";
+        Luck "Counts of [missing blocks](../operations/payouts.md#missing-blocks)";
         RetiredWorkers "Retired worker names";
         BrandingNotification "Notifications of changes to the branding";
         RestrictedSchemes "[Two approvals](../features/panel.md#two-approvals) restrict the schemes and the reserve floor";
         LostBlocks "After a restore, lost blocks repay recovered payouts";
         WalletRescan "After a restore, a wallet move rescans the chain";
-        Repairs "The [audit's](payouts.md#the-audit) list of differences, and their repair";
-        CaRotation "[CA rotation](cluster.md#rotate-the-ca)";
+        Repairs "The [audit's](../operations/payouts.md#the-audit) list of differences, and their repair";
+        CaRotation "[CA rotation](../operations/cluster.md#rotate-the-ca)";
         InvitationCancellation "Cancelling a node's invitation";
         PayoutRequests "`miner pay`";
-        StoppedSalesWait "The [wait after stopped gateway payments](miners.md#miners-who-cannot-sign)";
+        StoppedSalesWait "The [wait after stopped gateway payments](../operations/miners.md#miners-who-cannot-sign)";
         PayoutQueue "Payouts in the order in which balances became due";
         MoreOpenPayouts "64 open Monero payouts instead of 8";
         JointDistribution "Several blocks are credited together";
@@ -151,13 +151,13 @@ rules! {
         SocketOnlyWaiver "The ledger accepts the [waiver of a gateway's reconciliation](../features/gateway-operations.md) only from the command line";
         BoundAnchors "The payees of an abandoned Monero payout are paid only with its first output, until the ledger records that output as spent or a repair is applied";
         PeerOutputs "A borrowed Monero wallet lists its outputs regardless of the mempool";
-        ReplannedPayouts "A reopened payout that must be signed again is [reduced by the rewards that were reversed](payouts.md#reopened-payouts)";
-        MissingFunds "Withdrawals, fee payments and bonuses leave the [funds that are missing](payouts.md#missing-funds)";
+        ReplannedPayouts "A reopened payout that must be signed again is [reduced by the rewards that were reversed](../operations/payouts.md#reopened-payouts)";
+        MissingFunds "Withdrawals, fee payments and bonuses leave the [funds that are missing](../operations/payouts.md#missing-funds)";
         MiningOnlyNodes "Nodes can be admitted for mining only, or restricted to it";
         TrustAudit "The audit log records CA rotations, revocations and restrictions of nodes";
     }
     15 in "0.7.0" {
-        CashOnly "The pool does not spend [what miners owe it](payouts.md#missing-funds)";
+        CashOnly "The pool does not spend [what miners owe it](../operations/payouts.md#missing-funds)";
         WholeBalanceApproval "A partly paid balance counts in full towards the approval limit";
         RestoredWork "Lost blocks follow the schemes and the PPLNS window of the backup";
         RecoveryStatus "`status` reports that a restored pool awaits `payout recover`";
@@ -178,7 +178,8 @@ mod tests {
 
     use super::*;
 
-    const GUIDE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operations/upgrading.md");
+    const PAGE: &str =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/internals/command-versions.md");
     const HEADER: &str = "| Command version | Release | Change |\n|---|---|---|\n";
 
     #[test]
@@ -196,14 +197,14 @@ mod tests {
             let (release, description) = rule.documentation();
             writeln!(rows, "| {} | {release} | {description} |", rule.version()).unwrap();
         }
-        let page = std::fs::read_to_string(GUIDE).unwrap();
+        let page = std::fs::read_to_string(PAGE).unwrap();
         let (before, rest) = page.split_once(HEADER).unwrap();
         let (_, after) = rest.split_once("\n\n").unwrap();
         let current = format!("{before}{HEADER}{rows}\n{after}");
         if raftpool_testkit::is_updating() {
-            std::fs::write(GUIDE, current).unwrap();
+            std::fs::write(PAGE, current).unwrap();
         } else {
-            assert!(page == current, "the upgrade guide is outdated: run `make generated`");
+            assert!(page == current, "the list of rules is outdated: run `make generated`");
         }
     }
 }

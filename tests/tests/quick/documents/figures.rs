@@ -128,8 +128,8 @@ fn documented_limits_and_defaults_match_the_code() -> Result<()> {
 }
 
 #[test]
-fn the_upgrade_guide_lists_every_command_version_with_its_release() -> Result<()> {
-    let page = read("docs/operations/upgrading.md")?;
+fn the_manual_lists_every_command_version_with_its_release() -> Result<()> {
+    let page = read("docs/internals/command-versions.md")?;
     for version in 1..=COMMAND_VERSION {
         let mut releases = Release::ALL.into_iter();
         let first = releases.find(|release| release.command_version() >= version);
