@@ -29,7 +29,7 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "miner-account", "mining/account.md", "a miner's account and worker groups";
         "miner-notifications", "mining/notifications.md", "a miner's notifications and webhooks";
         "concepts", "concepts.md", "nodes, shares, funds and payouts";
-        "guarantees", "guarantees.md", "what miners and operators can rely on";
+        "guarantees", "guarantees.md", "what miners can rely on";
         "demo-pool", "setup/demo.md", "a complete pool on one machine";
         "install", "setup/install.md", "install Raftpool";
         "one-node", "setup/single-node.md", "run a single-node pool";
@@ -61,6 +61,7 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "gateway-operations", "features/gateway-operations.md", "terms, approvals and accounting";
         "site-branding", "features/branding.md", "the site's name, logo, texts and languages";
         "limits", "reference/limits.md", "limits and the behaviour when they are reached";
+        "guarantee-terms", "reference/guarantees.md", "each guarantee, with its exceptions";
         "api", "reference/api.md", "the HTTP API";
         "joining", "reference/joining.md", "what a new node receives";
         "archive-files", "reference/archive.md", "the archive's tables, and queries";
