@@ -33,8 +33,9 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "demo-pool", "setup/demo.md", "a complete pool on one machine";
         "install", "setup/install.md", "install Raftpool";
         "one-node", "setup/single-node.md", "run a single-node pool";
+        "three-nodes", "setup/three-nodes.md", "grow to three nodes";
         "rehearsal", "setup/rehearsal.md", "from a test network to a first real payout";
-        "first-cluster", "setup/first-cluster.md", "set up a three-node cluster";
+        "first-cluster", "setup/first-cluster.md", "run a cluster without systemd";
         "second-region", "setup/second-region.md", "add a mining-only server in another region";
         "https", "setup/https.md", "certificates and reverse proxies";
         "names-and-balancers", "setup/dns-and-balancers.md", "DNS and load balancers for failover";
@@ -63,9 +64,12 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "limits", "reference/limits.md", "limits and the behaviour when they are reached";
         "guarantee-terms", "reference/guarantees.md", "each guarantee, with its exceptions";
         "api", "reference/api.md", "the HTTP API";
+        "host", "reference/host.md", "the service, its sandbox and its files";
         "joining", "reference/joining.md", "what a new node receives";
+        "backup-storage", "reference/backups.md", "retention, buckets and restores in detail";
         "archive-files", "reference/archive.md", "the archive's tables, and queries";
         "other-pools", "reference/other-pools.md", "import files, logins and APIs of other pools";
+        "health", "reference/health.md", "probes, and what miners see of an outage";
         "metrics", "reference/metrics.md", "metrics reference";
     }
 }

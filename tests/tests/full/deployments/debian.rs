@@ -63,7 +63,7 @@ async fn live(operator: &mut Operator) -> Result<()> {
     report("corrected mistakes");
     operator.provision(2).await?;
     operator.provision(3).await?;
-    operator.follow(CLUSTER, "Expand a single node to a cluster", 0).await?;
+    operator.follow("docs/setup/three-nodes.md", "Expand a single node to a cluster", 0).await?;
     operator.wait_for_voters(&[1, 2, 3]).await?;
     report(&format!("grew to three nodes with {} of the manual's commands", operator.commands));
     maintain(operator).await?;
