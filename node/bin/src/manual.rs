@@ -43,7 +43,7 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "monero", "setup/monero.md", "run a Monero pool";
         "coins", "setup/coins.md", "mine several coins";
         "migration", "setup/migration.md", "switch from xelis-pool or Miningcore";
-        "monitoring", "operations/monitoring.md", "alerts and probes";
+        "monitoring", "operations/monitoring.md", "the status, Prometheus and alerts";
         "clusters", "operations/cluster.md", "add, drain and replace nodes";
         "upgrading", "operations/upgrading.md", "upgrade to a new version";
         "mining-ports", "operations/miners.md", "mining ports, tokens and bans";
@@ -51,8 +51,8 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "payout-states", "operations/payout-states.md", "troubleshoot delayed payouts";
         "backups", "operations/backups.md", "backups and recovery";
         "archive", "operations/archive.md", "history retention and the archive";
-        "capacity", "operations/sizing.md", "load and hardware sizing";
-        "security", "operations/security.md", "access control";
+        "capacity", "operations/sizing.md", "hardware sizing";
+        "security", "operations/security.md", "what to protect, and known limitations";
         "accounts", "features/accounts.md", "enable user accounts";
         "panel", "features/panel.md", "the admin panel";
         "notifications", "features/notifications.md", "configure email, SMS and chat notifications";
@@ -62,6 +62,8 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "gateway-operations", "features/gateway-operations.md", "terms, approvals and accounting";
         "site-branding", "features/branding.md", "the site's name, logo, texts and languages";
         "limits", "reference/limits.md", "limits and the behaviour when they are reached";
+        "load", "reference/load.md", "behaviour under load, and load tests";
+        "access", "reference/access.md", "roles, stolen credentials and privacy";
         "guarantee-terms", "reference/guarantees.md", "each guarantee, with its exceptions";
         "api", "reference/api.md", "the HTTP API";
         "host", "reference/host.md", "the service, its sandbox and its files";
