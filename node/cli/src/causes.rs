@@ -4,8 +4,8 @@
 //! is omitted although it has another cause reappears once the listed one is fixed.
 
 use raftpool_alarms::{AlarmKind, Alert, Effect};
-use raftpool_api::dto::cluster::ClusterStatus;
-use raftpool_api::dto::panel::HealthFinding;
+use raftpool_api::cluster::types::ClusterStatus;
+use raftpool_api::panel::types::HealthFinding;
 
 /// Returns the findings that no other explains, most severe first. Each is as severe as the worst
 /// of its consequences.

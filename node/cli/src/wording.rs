@@ -1,7 +1,7 @@
 //! Today's terms for the released names that the API uses.
 
-use raftpool_api::dto::audit::ChangeByHand;
-use raftpool_api::dto::payout::PayoutSummary;
+use raftpool_api::audit::types::ChangeByHand;
+use raftpool_api::payouts::types::PayoutSummary;
 
 pub(crate) fn payout_status(payout: &PayoutSummary) -> &str {
     match payout.status.as_str() {

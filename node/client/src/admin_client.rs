@@ -10,10 +10,10 @@ use std::time::Duration;
 use anyhow::Context;
 use clap::ValueEnum;
 use raftpool_api::ProblemBody;
-use raftpool_api::dto::cluster::{MemberChange, MemberRequest};
-use raftpool_api::dto::coin::CoinSummary;
-use raftpool_api::dto::settings::ALL_SETTINGS;
+use raftpool_api::cluster::types::{MemberChange, MemberRequest};
+use raftpool_api::coins::types::CoinSummary;
 use raftpool_api::paths::{self, Get, Post};
+use raftpool_api::settings::types::ALL_SETTINGS;
 use raftpool_base::error::causes;
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::command::Settings;
@@ -415,7 +415,7 @@ fn connect_failure(error: &reqwest::Error) -> Option<ErrorKind> {
 #[cfg(test)]
 mod tests {
     use raftpool_api::At;
-    use raftpool_api::dto::admin::Verified;
+    use raftpool_api::admin::types::Verified;
     use raftpool_server::terminal::formatting::error_chain;
     use serde_json::json;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -1,10 +1,10 @@
 //! The coin that a command applies to, with its API paths, amount formatting and terminology.
 
 use anyhow::Context;
+use raftpool_api::audit::types::ChangeByHand;
+use raftpool_api::coins::types::CoinSummary;
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::audit::ChangeByHand;
-use raftpool_api::dto::coin::CoinSummary;
-use raftpool_api::dto::export::ExportCoin;
+use raftpool_api::ledger::export::ExportCoin;
 use raftpool_api::paths;
 use raftpool_ledger::coin::{Coin, Currency};
 

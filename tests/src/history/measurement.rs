@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use raftpool_api::dto::export::selection::Selection;
-use raftpool_api::dto::export::{ExportRow, export};
+use raftpool_api::ledger::export::selection::Selection;
+use raftpool_api::ledger::export::{ExportRow, export};
 use raftpool_archive::ArchiveDirectory;
 use raftpool_ledger::StateError;
 use raftpool_ledger::archive::{

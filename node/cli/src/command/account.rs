@@ -7,8 +7,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use raftpool_api::dto::incentive::PayeeConfirmation;
-use raftpool_api::dto::panel::{
+use raftpool_api::incentives::types::PayeeConfirmation;
+use raftpool_api::panel::types::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserRequest,
 };
 use raftpool_api::paths;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::bail;
 use clap::{Args, Subcommand};
-use raftpool_api::dto::ban::{BanRequest, Bans, LiftRequest};
+use raftpool_api::bans::types::{BanRequest, Bans, LiftRequest};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};

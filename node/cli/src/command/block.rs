@@ -6,8 +6,10 @@ use std::fmt::Write;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use raftpool_api::dto::journal::BlockProof;
-use raftpool_api::dto::stray::{AcknowledgeRequest, ConfirmRequest, StrayBlock, StrayBlocks};
+use raftpool_api::blocks::stray_types::{
+    AcknowledgeRequest, ConfirmRequest, StrayBlock, StrayBlocks,
+};
+use raftpool_api::ledger::types::BlockProof;
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;

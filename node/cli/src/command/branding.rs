@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context, ensure};
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
-use raftpool_api::dto::branding::{BrandLink, BrandingRequest, BrandingSettings, encode_logo};
+use raftpool_api::branding::types::{BrandLink, BrandingRequest, BrandingSettings, encode_logo};
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::branding::LOGO_BYTES_MAX;

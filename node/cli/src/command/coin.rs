@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use raftpool_api::dto::coin::{CoinList, CoinSummary};
+use raftpool_api::coins::types::{CoinList, CoinSummary};
 use raftpool_server::terminal::formatting::table;
 use serde_json::json;
 

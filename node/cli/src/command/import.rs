@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, ValueEnum};
-use raftpool_api::dto::import::{ImportLookup, ImportRequest, ImportedBalance};
+use raftpool_api::finance::import::{ImportLookup, ImportRequest, ImportedBalance};
 use raftpool_api::paths::{self, Post};
 use raftpool_client::admin_client::{AdminClient, is_transient};
 use raftpool_client::coin_option::{Access, CoinOption};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
-use raftpool_api::dto::drain::{DrainRequest, DrainStatus, UndrainRequest};
+use raftpool_api::cluster::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use raftpool_api::dto::enums::DrainPhase;
 use raftpool_api::dto::open_enum::OpenEnum;
 use raftpool_api::paths;

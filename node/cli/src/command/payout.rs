@@ -12,7 +12,7 @@ mod status;
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use raftpool_api::dto::payout::PayoutSummary;
+use raftpool_api::payouts::types::PayoutSummary;
 use raftpool_client::coin_option::CoinOption;
 use raftpool_client::pool_coin::PoolCoin;
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
-use raftpool_api::dto::price::{Price, PriceChange, PriceRequest, PriceStatus};
 use raftpool_api::input::{number, trimmed};
+use raftpool_api::price::types::{Price, PriceChange, PriceRequest, PriceStatus};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};

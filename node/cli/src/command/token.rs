@@ -5,8 +5,8 @@ pub(super) mod list;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use raftpool_api::dto::token::{CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest};
 use raftpool_api::paths;
+use raftpool_api::tokens::types::{CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest};
 use raftpool_base::time::DAY_MS;
 use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};

@@ -3,11 +3,11 @@
 use std::collections::HashMap;
 use std::fmt::Display;
 
-use raftpool_api::dto::block::Block;
-use raftpool_api::dto::cluster::Nodes;
+use raftpool_api::blocks::types::Block;
+use raftpool_api::cluster::types::Nodes;
 use raftpool_api::dto::enums::{BlockState, PayoutStage, Role};
 use raftpool_api::dto::open_enum::OpenEnum;
-use raftpool_api::dto::payout::PayoutSummary;
+use raftpool_api::payouts::types::PayoutSummary;
 use raftpool_ledger::coin::Currency;
 use raftpool_server::terminal::formatting::pluralize;
 

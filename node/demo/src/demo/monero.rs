@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use raftpool_api::dto::cluster::MemberChange;
+use raftpool_api::cluster::types::MemberChange;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_monero_chain::Address;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};

@@ -4,8 +4,8 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::Context;
-use raftpool_api::dto::cluster::MemberChange;
-use raftpool_api::dto::panel::CreateUserRequest;
+use raftpool_api::cluster::types::MemberChange;
+use raftpool_api::panel::types::CreateUserRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::host::files::AtomicFile;

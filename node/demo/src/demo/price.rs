@@ -1,7 +1,7 @@
 //! The sample price of XELIS.
 
-use raftpool_api::dto::price::{PriceChange, PriceRequest};
 use raftpool_api::paths;
+use raftpool_api::price::types::{PriceChange, PriceRequest};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::price::LIFETIME_MS_MAX;
 use raftpool_server::system::user_name;

@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal, Write};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use raftpool_api::dto::cluster::Nodes;
+use raftpool_api::cluster::types::Nodes;
 use raftpool_api::dto::enums::Role;
 use raftpool_server::terminal::formatting::pluralize;
 use raftpool_server::terminal::output::Output;

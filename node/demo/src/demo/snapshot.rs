@@ -4,11 +4,11 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use anyhow::Context;
-use raftpool_api::dto::block::Block;
-use raftpool_api::dto::cluster::Nodes;
-use raftpool_api::dto::payout::PayoutSummary;
-use raftpool_api::dto::pool::PoolAndNode;
+use raftpool_api::blocks::types::Block;
+use raftpool_api::cluster::types::Nodes;
 use raftpool_api::paths::public;
+use raftpool_api::payouts::types::PayoutSummary;
+use raftpool_api::pool::types::PoolAndNode;
 use raftpool_ledger::coin::{CoinParams, Currency};
 
 use super::api::Api;

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use raftpool_adapter::config::{
     ChainConfig, CoinPoolSection, DaemonSection, WalletSection, full_key, qualify_error,
 };
-use raftpool_api::dto::settings::SettingsSection;
 use raftpool_api::input::trimmed;
+use raftpool_api::settings::types::SettingsSection;
 use raftpool_config::{forms, require};
 use raftpool_ledger::command::Settings;
 use raftpool_payout::PayoutConfig;

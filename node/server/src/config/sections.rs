@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raftpool_adapter::config::{DaemonSection, WalletSection};
-use raftpool_api::dto::settings::SettingsSection;
 use raftpool_api::panel::PanelConfig;
+use raftpool_api::settings::types::SettingsSection;
 use raftpool_config::{forms, require};
 use raftpool_ledger::coin::Coin;
 use raftpool_payout::PayoutConfig;

@@ -1,8 +1,8 @@
 //! Converts `[settings]` to ledger settings. They affect funds, so they are proposed as a command.
 
-use raftpool_api::dto::settings::AdminSettings;
-use raftpool_api::dto::settings::incentives::canonicalize_addresses;
 use raftpool_api::input::trimmed;
+use raftpool_api::settings::types::AdminSettings;
+use raftpool_api::settings::types::incentives::canonicalize_addresses;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::settings::check_settings;
 use toml::de::DeTable;

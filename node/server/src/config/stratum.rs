@@ -3,7 +3,7 @@
 
 use std::net::SocketAddr;
 
-use raftpool_api::dto::settings::Choice;
+use raftpool_api::settings::types::Choice;
 use raftpool_config::{ConfigError, require};
 use raftpool_stratum::{
     Encryption, Listener, ListenerSection, Protocol, ProtocolName, StratumSection,

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use prost::Message;
-use raftpool_api::dto::cluster::MemberChange;
+use raftpool_api::cluster::types::MemberChange;
 use raftpool_api::{ClusterControl, MemberChangeStatus};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinId;

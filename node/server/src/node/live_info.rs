@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 use raftpool_adapter::clock::Moment;
 use raftpool_alarms::{Alarm, LAG_ENTRIES_MAX, TEMPLATE_AGE_MS_MAX};
 use raftpool_api::dto::open_enum::ApiEnum;
-use raftpool_api::dto::rejection;
 use raftpool_api::dto::rejects_by_name;
-use raftpool_api::dto::worker::Session;
+use raftpool_api::miners::rejection_types;
+use raftpool_api::workers::types::Session;
 use raftpool_api::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo};
 use raftpool_coin_traits::Condition;
 use raftpool_payout::ServiceStatus;
@@ -209,7 +209,7 @@ impl NodeInfoSource for LiveInfo {
         matching.map(session).collect()
     }
 
-    fn rejected_workers(&self, address: &str) -> Vec<rejection::RejectedWorker> {
+    fn rejected_workers(&self, address: &str) -> Vec<rejection_types::RejectedWorker> {
         let workers = |mining: &Mining| mining.stratum.worker_rejections(address);
         let found = self.coin.serving.inspect_mining(workers).unwrap_or_default();
         found.into_iter().map(rejected_worker).collect()
@@ -230,8 +230,8 @@ fn session(snapshot: SessionSnapshot) -> Session {
     }
 }
 
-fn rejected_worker(worker: WorkerRejections) -> rejection::RejectedWorker {
-    rejection::RejectedWorker {
+fn rejected_worker(worker: WorkerRejections) -> rejection_types::RejectedWorker {
+    rejection_types::RejectedWorker {
         name: worker.worker,
         first_at_ms: worker.first_at_ms,
         last_at_ms: worker.last_at_ms,

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::Context;
 use prometheus::Registry;
 use raftpool_alarms::LAG_ENTRIES_MAX;
-use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 

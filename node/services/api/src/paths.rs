@@ -94,14 +94,20 @@ fn fill_placeholder(path: &str, segment: &str) -> String {
 pub mod public {
     use super::Get;
     use crate::At;
-    use crate::dto::{PageBack, block, cluster, coin, miner, payout, pool};
+    use crate::blocks::types::Block;
+    use crate::cluster::types::Nodes;
+    use crate::coins::types::CoinList;
+    use crate::dto::PageBack;
+    use crate::miners::types::MinerDetail;
+    use crate::payouts::types::PayoutSummary;
+    use crate::pool::types::PoolAndNode;
 
-    pub const COINS: Get<At<coin::CoinList>> = Get::new("/api/v1/coins");
-    pub const POOL: Get<At<pool::PoolAndNode>> = Get::new("/api/v1/pool");
-    pub const NODES: Get<cluster::Nodes> = Get::new("/api/v1/nodes");
-    pub const BLOCKS: Get<At<PageBack<block::Block>>> = Get::new("/api/v1/blocks");
-    pub const PAYOUTS: Get<At<PageBack<payout::PayoutSummary>>> = Get::new("/api/v1/payouts");
-    pub const MINER: Get<At<miner::MinerDetail>> = Get::new("/api/v1/miners/{address}");
+    pub const COINS: Get<At<CoinList>> = Get::new("/api/v1/coins");
+    pub const POOL: Get<At<PoolAndNode>> = Get::new("/api/v1/pool");
+    pub const NODES: Get<Nodes> = Get::new("/api/v1/nodes");
+    pub const BLOCKS: Get<At<PageBack<Block>>> = Get::new("/api/v1/blocks");
+    pub const PAYOUTS: Get<At<PageBack<PayoutSummary>>> = Get::new("/api/v1/payouts");
+    pub const MINER: Get<At<MinerDetail>> = Get::new("/api/v1/miners/{address}");
 }
 
 #[cfg(test)]

@@ -5,8 +5,8 @@ pub(crate) mod all;
 use std::fmt::Write;
 
 use clap::Args;
+use raftpool_api::blocks::stray_types::{DistributeRequest, Distribution, DistributionPart};
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::stray::{DistributeRequest, Distribution, DistributionPart};
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};

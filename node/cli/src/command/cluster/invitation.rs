@@ -1,7 +1,7 @@
 //! `raftpool cluster invitation`
 
 use clap::Subcommand;
-use raftpool_api::dto::cluster::{MemberChange, NodeInvitation};
+use raftpool_api::cluster::types::{MemberChange, NodeInvitation};
 use raftpool_api::paths;
 use raftpool_ledger::node_invitations::invitation_id;
 use raftpool_server::invitation::{Invitation, hash_of};

@@ -5,9 +5,9 @@ use std::fmt::Write;
 use std::process::ExitCode;
 
 use raftpool_alarms::AlarmKind;
-use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health};
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::enums::{DrainPhase, Role};
-use raftpool_api::dto::panel::Severity;
+use raftpool_api::panel::types::Severity;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::host::disk::forecast_text;

@@ -4,12 +4,12 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::Args;
-use raftpool_api::dto::gateway::{
+use raftpool_api::gateways::types::{
     DestinationConfirmation, GatewayRequest, RefundSettlement, SaleDecision, SaleRecord,
     SaleResolution,
 };
-use raftpool_api::dto::settings::Choice;
 use raftpool_api::paths;
+use raftpool_api::settings::types::Choice;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::command::{Provider, SaleState};
 use raftpool_ledger::sales::{provider_title, state_name};

@@ -1,8 +1,8 @@
 //! The read-only `raftpool gateway` subcommands.
 
 use clap::Args;
-use raftpool_api::dto::gateway::{GatewayState, GatewayStatus, SaleDetail};
-use raftpool_api::dto::sale::SaleRefund;
+use raftpool_api::gateways::sale_types::SaleRefund;
+use raftpool_api::gateways::types::{GatewayState, GatewayStatus, SaleDetail};
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::fmt::Write;
 
 use anyhow::ensure;
-use raftpool_api::dto::import::{ImportWallet, OpeningBalances, PastRecipient};
+use raftpool_api::finance::import::{ImportWallet, OpeningBalances, PastRecipient};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::coins::Recipient;
 use raftpool_server::terminal::formatting::pluralize;

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
-use raftpool_api::dto::export::{
+use raftpool_api::ledger::export::{
     Amounts, EXPORT_FORMAT, EXPORT_FORMAT_WORK, ExportRow, miners_accounts,
 };
 use raftpool_client::pool_coin::PoolCoin;

@@ -1,7 +1,7 @@
 //! `raftpool miner adjust`
 
 use clap::{ArgGroup, Args};
-use raftpool_api::dto::admin::MoveRequest;
+use raftpool_api::admin::types::MoveRequest;
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::user_name;

@@ -1,8 +1,8 @@
 //! `raftpool miner pay`
 
 use clap::Args;
-use raftpool_api::dto::payout_rules::PayMinerRequest;
 use raftpool_api::paths;
+use raftpool_api::payouts::admin_types::PayMinerRequest;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::user_name;
 

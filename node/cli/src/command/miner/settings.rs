@@ -3,11 +3,11 @@
 use std::fmt::Write;
 
 use clap::Args;
+use raftpool_api::blocks::effort_types::Luck;
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::effort::Luck;
-use raftpool_api::dto::miner_admin::MinerFunds;
-use raftpool_api::dto::payout::MinerPayout;
-use raftpool_api::dto::payout_rules::{MinerTerms, PreferencesRequest};
+use raftpool_api::miners::admin_types::MinerFunds;
+use raftpool_api::payouts::admin_types::{MinerTerms, PreferencesRequest};
+use raftpool_api::payouts::types::MinerPayout;
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};

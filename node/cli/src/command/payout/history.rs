@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use clap::Args;
-use raftpool_api::dto::payout_rules::{History, HistoryEntry};
+use raftpool_api::payouts::admin_types::{History, HistoryEntry};
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;

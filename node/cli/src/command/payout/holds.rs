@@ -1,8 +1,8 @@
 //! `raftpool payout hold`, `unhold` and `holds`
 
 use clap::Args;
-use raftpool_api::dto::payout_rules::{Hold, HoldRequest};
 use raftpool_api::paths;
+use raftpool_api::payouts::admin_types::{Hold, HoldRequest};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::{now_ms, user_name};
 use raftpool_server::terminal::formatting::{ago, sanitize};

@@ -1,7 +1,7 @@
 //! `raftpool payout proof`
 
 use clap::Args;
-use raftpool_api::dto::payout::PaymentProof;
+use raftpool_api::payouts::types::PaymentProof;
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 

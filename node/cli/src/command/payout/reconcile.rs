@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use anyhow::{bail, ensure};
 use clap::Args;
-use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation, Spend, StatedTransfer};
 use raftpool_api::paths;
+use raftpool_api::payouts::reconcile::{ReconcileRequest, Reconciliation, Spend, StatedTransfer};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::system::user_name;

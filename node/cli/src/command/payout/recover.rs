@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use clap::Args;
-use raftpool_api::dto::reconcile::{ReconcileRequest, Reconciliation};
 use raftpool_api::paths;
+use raftpool_api::payouts::reconcile::{ReconcileRequest, Reconciliation};
 use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::user_name;

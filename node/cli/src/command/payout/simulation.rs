@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use raftpool_api::dto::Decimal;
 use raftpool_api::dto::enums::LeftOutReason;
-use raftpool_api::dto::payout_rules::{LeftOut, Simulation};
+use raftpool_api::payouts::admin_types::{LeftOut, Simulation};
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;

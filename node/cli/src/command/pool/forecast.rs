@@ -1,9 +1,9 @@
 //! The estimated cost of incentives that `raftpool pool apply` prints.
 
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::settings::AdminSettings;
-use raftpool_api::dto::settings::incentives::{ForecastRequest, IncentivesCost};
 use raftpool_api::paths;
+use raftpool_api::settings::types::AdminSettings;
+use raftpool_api::settings::types::incentives::{ForecastRequest, IncentivesCost};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::pool_coin::PoolCoin;
 

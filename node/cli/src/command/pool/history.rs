@@ -3,8 +3,8 @@
 use std::fmt::Write;
 
 use clap::Args;
-use raftpool_api::dto::admin::AdminSettings;
-use raftpool_api::dto::audit::ChangeByHand;
+use raftpool_api::admin::types::AdminSettings;
+use raftpool_api::audit::types::ChangeByHand;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};

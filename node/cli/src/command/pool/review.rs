@@ -1,9 +1,9 @@
 //! The checks and warnings of `raftpool pool set` and `raftpool pool apply`.
 
 use anyhow::bail;
-use raftpool_api::dto::admin::AdminSettings;
-use raftpool_api::dto::audit::ChangeByHand;
-use raftpool_api::dto::finance::ReviewRequest;
+use raftpool_api::admin::types::AdminSettings;
+use raftpool_api::audit::types::ChangeByHand;
+use raftpool_api::finance::admin::ReviewRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_client::pool_coin::PoolCoin;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, bail};
 use clap::Args;
-use raftpool_api::dto::admin::{AdminSettings, SettingsInForce, SettingsRequest};
+use raftpool_api::admin::types::{AdminSettings, SettingsInForce, SettingsRequest};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};

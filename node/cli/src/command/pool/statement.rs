@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
+use raftpool_api::cluster::types::ClusterStatus;
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::cluster::ClusterStatus;
-use raftpool_api::dto::ledger_accounts::{AccountAmount, AccountsAndReserve};
+use raftpool_api::ledger::account_types::{AccountAmount, AccountsAndReserve};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::terminal::formatting::ago;
 

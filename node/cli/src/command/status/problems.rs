@@ -1,8 +1,8 @@
 //! Lists each problem once, whatever the number of nodes that have it, with its next step.
 
 use raftpool_alarms::Alert;
-use raftpool_api::dto::cluster::ClusterStatus;
-use raftpool_api::dto::panel::{HealthFinding, Severity};
+use raftpool_api::cluster::types::ClusterStatus;
+use raftpool_api::panel::types::{HealthFinding, Severity};
 use raftpool_client::pool_coin::PoolCoin;
 use serde::Serialize;
 

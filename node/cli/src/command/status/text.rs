@@ -1,8 +1,8 @@
 //! Formats the result of `raftpool status` for one screen.
 
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::panel::Severity;
-use raftpool_api::dto::pool::PayoutState;
+use raftpool_api::panel::types::Severity;
+use raftpool_api::pool::types::PayoutState;
 use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 
 use super::problems::Problem;

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use clap::Args;
-use raftpool_api::dto::token::{Token, TokenRule, Tokens};
+use raftpool_api::tokens::types::{Token, TokenRule, Tokens};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::{AdminClient, encode_path_segment};
 use raftpool_client::coin_option::{Access, CoinOption};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use raftpool_alarms::AlarmKind;
 use raftpool_api::ClusterControl;
-use raftpool_api::dto::cluster::ClusterNode;
+use raftpool_api::cluster::types::ClusterNode;
 use raftpool_ledger::Cluster;
 use raftpool_raft::RaftNode;
 use tokio::sync::watch;

@@ -3,8 +3,8 @@
 mod screen;
 
 use raftpool_alarms::{Alarm, AlarmKind};
+use raftpool_api::cluster::types::{ClusterNode, Endpoint, PublicInfo};
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicInfo};
 use raftpool_api::dto::enums::{DrainPhaseName, SchemeName};
 use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicInfo as PublicReport};
 use raftpool_raft::{Member, NodeStatus};

@@ -4,8 +4,8 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use raftpool_api::dto::export::{ExportRow, export};
-use raftpool_api::dto::selection::Selection;
+use raftpool_api::ledger::export::selection::Selection;
+use raftpool_api::ledger::export::{ExportRow, export};
 use raftpool_ledger::archive::{ArchivedCluster, ArchivedState, Table};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::testing::{MemoryArchive, record_block, sample_share, settle_block};

@@ -3,9 +3,9 @@
 use std::net::IpAddr;
 
 use anyhow::{Context, ensure};
+use raftpool_api::bans::types::NodeBan;
 use raftpool_api::control::Connections;
-use raftpool_api::dto::ban::NodeBan;
-use raftpool_api::dto::miner_admin::WorkerSource;
+use raftpool_api::miners::admin_types::WorkerSource;
 use raftpool_ledger::Outcome;
 use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::view::LedgerView;

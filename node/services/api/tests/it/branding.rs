@@ -1,7 +1,7 @@
 //! Branding, from the admin socket to the page, the public API and the audit log.
 
 use anyhow::Context;
-use raftpool_api::dto::branding::encode_logo;
+use raftpool_api::branding::types::encode_logo;
 use raftpool_ledger::branding::LOGO_BYTES_MAX;
 use serde_json::{Value, json};
 

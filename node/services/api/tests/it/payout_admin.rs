@@ -1,7 +1,7 @@
 //! Operator actions on payouts over the admin socket, and their public visibility.
 
 use anyhow::Context;
-use raftpool_api::dto::payout_rules::NonceStatus;
+use raftpool_api::payouts::admin_types::NonceStatus;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::testing::change_settings;
 use raftpool_ledger::view::LedgerView;

@@ -2,7 +2,7 @@
 //! which the command line uses.
 
 use anyhow::{Context, ensure};
-use raftpool_api::dto::cluster::ClusterStatus;
+use raftpool_api::cluster::types::ClusterStatus;
 use raftpool_api::dto::enums::Role;
 use raftpool_api::paths::{self, Get, public};
 use reqwest::Method;

@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex};
 
 use anyhow::{Context, Result, bail, ensure};
 use raftpool_alarms::{Alarm, AlarmKind, Effect};
-use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Nodes};
-use raftpool_api::dto::node::Daemon;
-use raftpool_api::dto::panel::{Gauges, NodeHealth, PoolHealth};
+use raftpool_api::cluster::node_types::Daemon;
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Nodes};
+use raftpool_api::panel::types::{Gauges, NodeHealth, PoolHealth};
 use raftpool_api::panel::{evaluate, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
@@ -105,7 +105,7 @@ async fn a_coin_without_daemons_is_one_problem_and_leaves_the_other_working() ->
         merge_coin_findings(&mut cluster, findings.clone());
         node.respond(path, json!(cluster));
     }
-    let coins = [Coin::default(), other].map(raftpool_api::dto::coin::CoinSummary::from);
+    let coins = [Coin::default(), other].map(raftpool_api::coins::types::CoinSummary::from);
     node.respond("coins", json!({"index": 1, "ledger_time_ms": 1, "coins": coins}));
     let (code, printed) = status(&node.config, &[])?;
     let verdicts = "xelis        Miners can mine, and payouts are running.\n\

@@ -6,7 +6,7 @@
 use std::fmt::Write;
 
 use anyhow::Context;
-use raftpool_api::dto::stray::{DistributeRequest, StrayPlan};
+use raftpool_api::blocks::stray_types::{DistributeRequest, StrayPlan};
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::pool_coin::PoolCoin;

@@ -6,9 +6,9 @@ mod daily_work;
 use std::collections::BTreeMap;
 
 use raftpool_api::dto::enums::EntryKindName;
-use raftpool_api::dto::export::incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
-use raftpool_api::dto::export::{Amounts, ExportRow};
 use raftpool_api::dto::open_enum::OpenEnum;
+use raftpool_api::ledger::export::incentives::{BonusPartRow, BonusRow, CreditRow, RulesRow};
+use raftpool_api::ledger::export::{Amounts, ExportRow};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::incentives::day_of;

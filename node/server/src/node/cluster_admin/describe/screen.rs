@@ -4,9 +4,9 @@
 //! requests, or put its own text into a terminal or into the commands that the site gives to miners.
 
 use raftpool_alarms::AlarmKind;
-use raftpool_api::dto::cluster::{ClusterNode, Endpoint, PublicInfo};
+use raftpool_api::cluster::types::{ClusterNode, Endpoint, PublicInfo};
 use raftpool_api::dto::open_enum::OpenEnum;
-use raftpool_api::dto::panel::{Gauges, NodeHealth};
+use raftpool_api::panel::types::{Gauges, NodeHealth};
 use raftpool_ledger::text::sanitize;
 use reqwest::Url;
 
@@ -106,9 +106,9 @@ fn clean(text: &mut String) {
 
 #[cfg(test)]
 mod tests {
-    use raftpool_api::dto::cluster::{ClusterStatus, Nodes};
-    use raftpool_api::dto::panel::Fault;
+    use raftpool_api::cluster::types::{ClusterStatus, Nodes};
     use raftpool_api::panel::evaluate;
+    use raftpool_api::panel::types::Fault;
     use raftpool_proto::node::{self, MinerEndpoint, NodeReport};
     use raftpool_raft::{Member, NodeStatus};
     use serde_json::json;

@@ -1,7 +1,7 @@
 //! Managing gateways over the admin socket and in the panel.
 
 use raftpool_api::At;
-use raftpool_api::dto::gateway::{GatewayStatus, SalesPage};
+use raftpool_api::gateways::types::{GatewayStatus, SalesPage};
 use raftpool_base::time::DAY_MS;
 
 use super::*;

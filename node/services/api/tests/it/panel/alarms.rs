@@ -1,9 +1,9 @@
 //! Records what the released alarms and alerts mean. Nodes of different releases exchange the kinds,
 //! and operators' tools match on the alerts, so a row changes only on purpose.
 
-use raftpool_api::dto::cluster::{ClusterStatus, Health, Nodes};
-use raftpool_api::dto::node::Daemon;
-use raftpool_api::dto::panel::{Gauges, NodeHealth};
+use raftpool_api::cluster::node_types::Daemon;
+use raftpool_api::cluster::types::{ClusterStatus, Health, Nodes};
+use raftpool_api::panel::types::{Gauges, NodeHealth};
 use raftpool_api::panel::{evaluate, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;

@@ -2,9 +2,9 @@
 
 use prometheus::{IntGauge, Registry};
 use raftpool_api::ClusterControl;
-use raftpool_api::dto::cluster::{ClusterNode, ClusterStatus, Health, Nodes};
-use raftpool_api::dto::node::Daemon;
-use raftpool_api::dto::panel::{Fault, Gauges, NodeHealth, Severity};
+use raftpool_api::cluster::node_types::Daemon;
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health, Nodes};
+use raftpool_api::panel::types::{Fault, Gauges, NodeHealth, Severity};
 use raftpool_api::panel::{evaluate, findings, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;

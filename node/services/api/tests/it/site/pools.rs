@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
-use raftpool_api::dto::cluster::{ClusterNode, Health};
+use raftpool_api::cluster::types::{ClusterNode, Health};
 use raftpool_api::{ApiDeps, ClusterControl, NodeInfoSource, SiteFile};
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::Clock;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use raftpool_api::dto::export::incentives::CreditRow;
-use raftpool_api::dto::export::work::WorkRow;
+use raftpool_api::ledger::export::incentives::CreditRow;
+use raftpool_api::ledger::export::work::WorkRow;
 
 /// Work by miner and day.
 #[derive(Default)]

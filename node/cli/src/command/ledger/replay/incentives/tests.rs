@@ -2,8 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use raftpool_api::dto::export::export;
-use raftpool_api::dto::selection::Selection;
+use raftpool_api::ledger::export::export;
+use raftpool_api::ledger::export::selection::Selection;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
