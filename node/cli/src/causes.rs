@@ -5,7 +5,7 @@
 
 use raftpool_alarms::{AlarmKind, Alert, Effect};
 use raftpool_api::cluster::types::ClusterStatus;
-use raftpool_api::panel::types::HealthFinding;
+use raftpool_api::health::types::HealthFinding;
 
 /// Returns the findings that no other explains, most severe first. Each is as severe as the worst
 /// of its consequences.

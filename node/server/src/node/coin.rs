@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use prometheus::Registry;
 use raftpool_alarms::Alarm;
 use raftpool_api::PoolMetadata;
-use raftpool_api::panel::types::Gauges;
+use raftpool_api::health::types::Gauges;
 use raftpool_coin_traits::Addresses;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;

@@ -12,7 +12,7 @@ use raftpool_adapter::clock::Moment;
 use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_api::cluster::node_types::Daemon;
 use raftpool_api::dto::open_enum::ApiEnum;
-use raftpool_api::panel::types::{Fault, NodeHealth};
+use raftpool_api::health::types::{Fault, NodeHealth};
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicInfo};

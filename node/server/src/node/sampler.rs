@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use prometheus::{IntGauge, Registry};
-use raftpool_api::panel::types::Gauges;
+use raftpool_api::health::types::Gauges;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;

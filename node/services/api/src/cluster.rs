@@ -8,5 +8,4 @@ mod miner_addresses;
 pub(crate) mod node_info;
 pub mod node_types;
 pub(crate) mod public;
-pub mod service;
 pub mod types;

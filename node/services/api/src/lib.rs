@@ -19,7 +19,7 @@
 //! | `http::guard`, `owners` | The checks common to all requests; proof of address ownership |
 //! | `accounts`, `groups`, [`notifications`] | Login ([`Accounts`]), and the handlers for logged-in users |
 //! | [`admin`], [`panel`] | The admin socket, and the listener that exposes its handlers to operators by role |
-//! | `panel::health` | The source of all health reports |
+//! | [`health`] | The source of all health reports |
 //! | `compatibility` | The read APIs of other pool software, over the same readers |
 //!
 //! # Serving
@@ -31,7 +31,7 @@
 //! | `http::server::tls` | Distinguishes TLS from plain HTTP by the first byte |
 //! | `http::server::http2`, `http::server::https` | HTTP/2 when it is negotiated over TLS; redirects of pages to HTTPS |
 //! | `events` | One task reads the journal once a second for all subscribers, so every node reports the same events under the same indexes |
-//! | `health` | `/livez` and each coin's `/readyz`, on a listener that shares no connections, rate limits or reads with the API |
+//! | `health::probes` | `/livez` and each coin's `/readyz`, on a listener that shares no connections, rate limits or reads with the API |
 //!
 //! # Invariants
 //!
@@ -64,7 +64,7 @@ pub mod events;
 pub mod finance;
 pub mod gateways;
 pub mod groups;
-mod health;
+pub mod health;
 mod http;
 pub mod incentives;
 pub mod input;
@@ -95,7 +95,7 @@ pub use cluster::control::{ClusterControl, MemberChangeError, MemberChangeStatus
 pub use cluster::drain::DrainControl;
 pub use cluster::node_info::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata};
 pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
-pub use health::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
+pub use health::probes::{HealthCoinDeps, HealthDeps, HealthError, HealthServer};
 pub use http::openapi::openapi_json;
 pub use http::problem::ProblemBody;
 pub use http::reading::At;

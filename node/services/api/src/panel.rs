@@ -8,12 +8,9 @@
 //! Without a majority, a node cannot tell whether a session has ended, so the panel is unavailable.
 //! The admin socket keeps working.
 
-mod coin_health;
 mod config;
 mod document;
-mod gauges;
 mod guard;
-mod health;
 mod permissions;
 pub(crate) mod routes;
 pub mod types;
@@ -36,11 +33,8 @@ use crate::http::server::{ApiTls, https};
 use crate::site::{Site, SiteFile};
 use guard::Guard;
 
-pub use coin_health::merge_coin_findings;
 pub use config::{PanelConfig, PanelError};
 pub use document::openapi_json;
-pub(crate) use health::public_health;
-pub use health::{evaluate, findings, mark_recovery};
 
 /// Maximum number of open connections, in total and per IP address.
 const CONNECTIONS_MAX: usize = 256;

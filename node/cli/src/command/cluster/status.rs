@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use raftpool_alarms::AlarmKind;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::enums::{DrainPhase, Role};
-use raftpool_api::panel::types::Severity;
+use raftpool_api::health::types::Severity;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::host::disk::forecast_text;

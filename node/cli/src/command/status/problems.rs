@@ -2,7 +2,7 @@
 
 use raftpool_alarms::Alert;
 use raftpool_api::cluster::types::ClusterStatus;
-use raftpool_api::panel::types::{HealthFinding, Severity};
+use raftpool_api::health::types::{HealthFinding, Severity};
 use raftpool_client::pool_coin::PoolCoin;
 use serde::Serialize;
 

@@ -1,9 +1,9 @@
 //! Collects the node's reports into the result of `raftpool status`, which is also its JSON output.
 
-use raftpool_api::cluster::service::Service;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus};
 use raftpool_api::dto::Decimal;
-use raftpool_api::panel::types::{Gauges, Severity};
+use raftpool_api::health::service::Service;
+use raftpool_api::health::types::{Gauges, Severity};
 use raftpool_api::paths;
 use raftpool_api::pool::types::{PayoutState, Pool};
 use raftpool_client::admin_client::AdminClient;

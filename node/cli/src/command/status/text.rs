@@ -1,7 +1,7 @@
 //! Formats the result of `raftpool status` for one screen.
 
 use raftpool_api::dto::Decimal;
-use raftpool_api::panel::types::Severity;
+use raftpool_api::health::types::Severity;
 use raftpool_api::pool::types::PayoutState;
 use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 

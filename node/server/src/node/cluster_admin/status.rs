@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health, MemberChange};
 use raftpool_api::control::{Connections, ConnectionsQuery};
-use raftpool_api::panel::{evaluate, mark_recovery};
+use raftpool_api::health::{evaluate, mark_recovery};
 use raftpool_api::{ClusterControl, MemberChangeError, MemberChangeStatus};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::{BoxFuture, read};

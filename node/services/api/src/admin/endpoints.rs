@@ -41,6 +41,7 @@ use crate::gateways::types::{
     DestinationConfirmation, GatewayRequest, GatewayStatus, RefundSettlement, SaleDecision,
     SaleRecord, SaleResolution, SalesExport, SalesPage,
 };
+use crate::health::types::PoolHealth;
 use crate::http::endpoint::Endpoint;
 use crate::http::reading::At;
 use crate::incentives::types::PayeeConfirmation;
@@ -49,9 +50,8 @@ use crate::ledger::archive_types::{ArchiveStatus, VerifyProgress};
 use crate::ledger::types::BlockProof;
 use crate::miners::admin_types::{LargestMiners, MinerWorkers};
 use crate::panel::types::{
-    CreateUserRequest, MinersFound, Operator, PasswordRequest, PoolHealth, PoolOverview,
-    ResealRequest, ResealStep, RoleRequest, Runbook, SuspendRequest, UserDetail, UserRequest,
-    Users,
+    CreateUserRequest, MinersFound, Operator, PasswordRequest, PoolOverview, ResealRequest,
+    ResealStep, RoleRequest, Runbook, SuspendRequest, UserDetail, UserRequest, Users,
 };
 use crate::paths::{Get, Post};
 use crate::payouts::admin_types::{

@@ -4,12 +4,12 @@ use raftpool_alarms::AlarmKind;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::service::Service;
 use crate::dto::Decimal;
 use crate::dto::enums::{
     DrainPhase, DrainPhaseName, EncryptionName, ProtocolName, RoleName, SchemeName,
 };
-use crate::panel::types::{Fault, HealthFinding, NodeHealth};
+use crate::health::service::Service;
+use crate::health::types::{Fault, HealthFinding, NodeHealth};
 
 /// Health of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -294,7 +294,7 @@ impl From<ClusterStatus> for Nodes {
     fn from(status: ClusterStatus) -> Self {
         let Service { is_mining_stopped, are_payouts_delayed } = Service::of(&status);
         Self {
-            health: crate::panel::public_health(&status, is_mining_stopped),
+            health: crate::health::public_health(&status, is_mining_stopped),
             is_mining_stopped,
             are_payouts_delayed,
             leader_id: status.leader_id,

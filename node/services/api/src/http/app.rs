@@ -20,7 +20,7 @@ use crate::cluster::node_info::{NodeInfoSource, PoolMetadata};
 use crate::coins::Coins;
 use crate::compatibility::ActivityCache;
 use crate::events::Hub;
-use crate::health::Checks;
+use crate::health::probes::Checks;
 use crate::issuer::TokenIssuer;
 use crate::metrics::{HttpMetrics, MetricsScraper};
 use crate::miners::stats::MinerStatsCache;

@@ -27,8 +27,8 @@ pub(crate) fn router(coins: Arc<Coins>, apps: Vec<App>, miners: &Router) -> Rout
 fn coin_router(app: App, compatible: Router<App>, miners: Router) -> Router {
     Router::new()
         .route("/", get(site::show))
-        .route("/livez", get(health::livez))
-        .route("/readyz", get(health::readyz))
+        .route("/livez", get(health::probes::livez))
+        .route("/readyz", get(health::probes::readyz))
         .route("/metrics", get(metrics::show))
         .route(openapi::PATH, get(openapi::show))
         .merge(endpoints::router())

@@ -12,10 +12,10 @@ use raftpool_ledger::text::duration;
 use raftpool_ledger::view::{self, LedgerView};
 
 use super::admin_types::NextPayout;
-use crate::cluster::service::Service;
 use crate::cluster::types::ClusterStatus;
 use crate::dto::enums::NextPayoutState as State;
-use crate::panel::types::HealthFinding;
+use crate::health::service::Service;
+use crate::health::types::HealthFinding;
 
 /// What is known about one miner and the pool.
 pub(crate) struct PayoutOutlook<'a> {

@@ -15,8 +15,7 @@ use raftpool_ledger::sales::WHOLE_CURRENCIES;
 use raftpool_ledger::users::has_second_factor;
 use raftpool_ledger::view::LedgerView;
 
-use super::health::{evaluate, mark_recovery};
-use super::types::{Operator, PoolHealth, Runbook};
+use super::types::{Operator, Runbook};
 use super::{Runbooks, permissions};
 use crate::accounts::{self, Caller};
 use crate::admin::access::Effect;
@@ -24,6 +23,8 @@ use crate::admin::endpoints::ENDPOINTS;
 use crate::admin::{self, Admin};
 use crate::cluster::types::ClusterStatus;
 use crate::coins::split_page;
+use crate::health::types::PoolHealth;
+use crate::health::{evaluate, mark_recovery};
 use crate::http::endpoint;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};

@@ -6,7 +6,7 @@
 use raftpool_alarms::AlarmKind;
 use raftpool_api::cluster::types::{ClusterNode, Endpoint, PublicInfo};
 use raftpool_api::dto::open_enum::OpenEnum;
-use raftpool_api::panel::types::{Gauges, NodeHealth};
+use raftpool_api::health::types::{Gauges, NodeHealth};
 use raftpool_ledger::text::sanitize;
 use reqwest::Url;
 
@@ -107,8 +107,8 @@ fn clean(text: &mut String) {
 #[cfg(test)]
 mod tests {
     use raftpool_api::cluster::types::{ClusterStatus, Nodes};
-    use raftpool_api::panel::evaluate;
-    use raftpool_api::panel::types::Fault;
+    use raftpool_api::health::evaluate;
+    use raftpool_api::health::types::Fault;
     use raftpool_proto::node::{self, MinerEndpoint, NodeReport};
     use raftpool_raft::{Member, NodeStatus};
     use serde_json::json;

@@ -15,7 +15,7 @@ use super::{ApiConfig, ApiDeps, ApiError, CoinDeps};
 use crate::accounts::{ListenerKind, UserService};
 use crate::coins::Coins;
 use crate::events::Hub;
-use crate::health::Checks;
+use crate::health::probes::Checks;
 use crate::http::app::App;
 use crate::http::origins::Origins;
 use crate::http::rate_limit::IpRateLimiter;

@@ -3,8 +3,8 @@
 
 use raftpool_api::cluster::node_types::Daemon;
 use raftpool_api::cluster::types::{ClusterStatus, Health, Nodes};
-use raftpool_api::panel::types::{Gauges, NodeHealth};
-use raftpool_api::panel::{evaluate, merge_coin_findings};
+use raftpool_api::health::types::{Gauges, NodeHealth};
+use raftpool_api::health::{evaluate, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
 

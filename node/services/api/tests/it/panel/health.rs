@@ -4,8 +4,8 @@ use prometheus::{IntGauge, Registry};
 use raftpool_api::ClusterControl;
 use raftpool_api::cluster::node_types::Daemon;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health, Nodes};
-use raftpool_api::panel::types::{Fault, Gauges, NodeHealth, Severity};
-use raftpool_api::panel::{evaluate, findings, merge_coin_findings};
+use raftpool_api::health::types::{Fault, Gauges, NodeHealth, Severity};
+use raftpool_api::health::{evaluate, findings, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
 use raftpool_testkit::repository_file;
@@ -212,7 +212,7 @@ async fn an_unreachable_node_is_reported_with_its_address_and_cause_once() {
          refused (os error 111)"
             .into(),
     ];
-    let found = raftpool_api::panel::findings(&status, None, NOW_MS);
+    let found = raftpool_api::health::findings(&status, None, NOW_MS);
     let expected = "unreachable at 10.0.0.3:5078: Connection refused";
     assert_eq!(found[0].summary, expected);
 }

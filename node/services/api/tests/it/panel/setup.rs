@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use raftpool_api::PoolMetadata;
 use raftpool_api::cluster::connect_types::Connect;
 use raftpool_api::cluster::types::ClusterStatus;
-use raftpool_api::panel::types::NodeHealth;
+use raftpool_api::health::types::NodeHealth;
 use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::manage_user::Action;

@@ -4,8 +4,8 @@
 use raftpool_alarms::{AlarmKind, Effect};
 use serde::Serialize;
 
-use super::types::{ClusterNode, ClusterStatus, Health};
-use crate::panel::types::HealthFinding;
+use super::types::HealthFinding;
+use crate::cluster::types::{ClusterNode, ClusterStatus, Health};
 
 /// What a coin's miners experience.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]

@@ -3,7 +3,7 @@
 use raftpool_alarms::Scope;
 use raftpool_ledger::coin::{Coin, CoinId};
 
-use super::health::derive_health;
+use super::findings::derive_health;
 use super::types::HealthFinding;
 use crate::admin::Admin;
 use crate::cluster::types::ClusterStatus;
