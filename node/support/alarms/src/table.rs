@@ -62,17 +62,17 @@ alerts! {
                 "the network finds no blocks, and miners will be released unless it recovers");
         DaemonsDisagree: Warning, Coin, NoEffect,
             Generated("5m", "block settlement is waiting for the daemons to agree ({kind})");
-        OrphanRateHigh: Warning, Coin, NoEffect, PrometheusOnly;
+        OrphanRateHigh: Warning, Coin, NoEffect, Handwritten;
         StrayBlocks: Warning, Coin, NoEffect,
             Generated("5m", "blocks on the chain do not match the ledger");
         LuckImplausible: Warning, Coin, NoEffect,
             Generated("5m", "a miner or the pool finds implausibly few blocks");
     }
     "Miners" {
-        NoSharesAccepted: Critical, Coin, NoEffect, PrometheusOnly;
-        RejectRateHigh: Warning, Coin, NoEffect, PrometheusOnly;
-        VerificationSlow: Warning, Coin, NoEffect, PrometheusOnly;
-        HashrateDrop: Warning, Coin, NoEffect, PrometheusOnly;
+        NoSharesAccepted: Critical, Coin, NoEffect, Handwritten;
+        RejectRateHigh: Warning, Coin, NoEffect, Handwritten;
+        VerificationSlow: Warning, Coin, NoEffect, Handwritten;
+        HashrateDrop: Warning, Coin, NoEffect, Handwritten;
     }
     "Payouts and funds" {
         WalletBelowLiabilities: Critical, Coin, DelaysPayouts,
