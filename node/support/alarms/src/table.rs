@@ -207,6 +207,8 @@ kinds! {
         NetworkStalled "network_stalled" => NetworkStalled;
         /// A hard fork is scheduled that this release does not support.
         ForkAhead "fork_ahead" => ForkAhead;
+        /// One of the node's daemons lacks several blocks that another daemon already had.
+        DaemonBehind "daemon_behind" => DaemonsApart;
     }
     Gateway {
         /// The node cannot use a payment provider.
