@@ -6,10 +6,11 @@ use raftpool_ledger::text::pluralize;
 use serde::{Serialize, Serializer};
 
 /// Renamed subjects, each with the released name that the JSON output keeps for scripts.
-const RELEASED_SUBJECTS: [(&str, &str); 3] = [
+const RELEASED_SUBJECTS: [(&str, &str); 4] = [
     ("notifications", "notices"),
     ("api.additional_listen", "api.listen_also"),
     ("latency", "distances"),
+    ("status", "note"),
 ];
 
 /// Severity of a finding. The most severe sorts first.
@@ -20,7 +21,7 @@ pub enum Severity {
     Problem,
     /// The node works, but this may cause problems later.
     Warning,
-    /// The check passed.
+    /// The check passed, or the finding is a note.
     Fine,
 }
 
@@ -36,6 +37,10 @@ pub struct Finding {
     /// The suggested fix, or `None` if the check passed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub advice: Option<String>,
+    /// Whether this only informs, without a check that passed. Its severity is still `Fine`, because
+    /// scripts treat any other as a fault.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_note: bool,
 }
 
 impl Finding {
@@ -45,7 +50,13 @@ impl Finding {
             subject: subject.to_owned(),
             seen: seen.into(),
             advice: None,
+            is_note: false,
         }
+    }
+
+    /// States a fact that was not checked, or says that a check was impossible.
+    pub fn note(subject: &str, seen: impl Into<String>) -> Self {
+        Self { is_note: true, ..Self::fine(subject, seen) }
     }
 
     pub fn warning(subject: &str, seen: impl Into<String>, advice: &str) -> Self {
@@ -73,6 +84,7 @@ pub fn format_findings(findings: &[Finding]) -> String {
         let label = match finding.severity {
             Severity::Problem => "PROBLEM",
             Severity::Warning => "warning",
+            Severity::Fine if finding.is_note => "note",
             Severity::Fine => "fine",
         };
         // Writing to a string cannot fail.
@@ -99,6 +111,15 @@ pub fn error_chain(error: impl Into<anyhow::Error>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn note_is_not_labelled_fine_but_keeps_a_released_severity() {
+        let note = Finding::note("node", "text");
+        let json = serde_json::to_value(&note).unwrap();
+        assert_eq!(json["severity"], "fine");
+        assert_eq!(json["is_note"], true);
+        assert_eq!(format_findings(&[note]), "note     node: text\n0 problems, 0 warnings\n");
+    }
 
     #[test]
     fn json_keeps_the_released_name_of_a_subject() {
