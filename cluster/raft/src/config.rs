@@ -46,6 +46,9 @@ pub struct RaftNodeConfig {
     pub command_bytes_max: usize,
     pub log_policy: LogPolicy,
     pub timing: Timing,
+    /// How long a leader with an impediment must see a better voter before it gives way. It outlasts
+    /// the interval between pings, so that an outdated report moves nothing.
+    pub resign_after: Duration,
     /// A write or `fsync` that runs this long is treated as a disk failure.
     pub sync_stall_limit: Duration,
     /// How often this node compares its ledger's digests with those of its peers.
@@ -90,6 +93,7 @@ impl RaftNodeConfig {
             command_bytes_max: 8 << 20,
             log_policy: LogPolicy::default(),
             timing: Timing::default(),
+            resign_after: Duration::from_millis(1_500),
             sync_stall_limit: Duration::from_secs(30),
             digest_interval: Duration::from_secs(2),
             scrub_interval: SCRUB_INTERVAL,

@@ -17,10 +17,11 @@
 //! | `commit_check` | Checks that this node can commit and is current |
 //! | `peer_rpc` | Carries other crates' requests as opaque bytes |
 //! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
-//! | `peer_contact` | Keeps connections open, and logs when a peer goes and returns |
+//! | `fitness`, `resignation` | Compare the voters, and replace a running leader through which a majority cannot commit |
+//! | `peer_contact` | Keeps connections open, tests them, and logs when a peer goes and returns |
 //! | `links` | Reports which members reach each other, and checks that before a promotion |
 //! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
-//! | `stall` | Gives up leadership, and then stops the node, while a disk operation hangs |
+//! | `stall` | Stops the node if a disk operation hangs |
 //! | `scrub`, `repair` | Verify the stored data, and replace damaged data when that is safe |
 //! | `divergence` | Compares the nodes' ledger digests at every 64th entry |
 //!
@@ -74,6 +75,10 @@ mod mining_only;
 mod leader_contact;
 
 mod succession;
+
+mod fitness;
+
+mod resignation;
 
 mod peer_contact;
 

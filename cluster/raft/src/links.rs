@@ -35,8 +35,8 @@ impl RaftNode {
         let mut links = Links::default();
         for id in self.other_members() {
             match self.channels.as_ref().and_then(|channels| channels.latest_ping(id)) {
-                Some(true) => links.reachable_ids.push(id),
-                Some(false) => links.unreachable_ids.push(id),
+                Some(true) if !self.fitness.has_failed_probe(id) => links.reachable_ids.push(id),
+                Some(_) => links.unreachable_ids.push(id),
                 None => {}
             }
         }

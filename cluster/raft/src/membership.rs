@@ -33,6 +33,8 @@ pub struct Member {
 
 /// A learner with more lag is not promoted, because the cluster would have to wait for it.
 const PROMOTE_LAG_MAX: u64 = 1_000;
+/// Maximum lag of a transfer target, in entries. This many replicate almost immediately.
+const SUCCESSOR_LAG_MAX: u64 = 100;
 /// A member that has not responded for this long is considered unresponsive.
 const UNRESPONSIVE_AFTER_MS: u64 = 1_000;
 
@@ -52,6 +54,11 @@ impl Member {
     /// Returns whether the member's lag is small enough for promotion.
     pub fn has_caught_up(&self) -> bool {
         self.lag.is_some_and(|lag| lag <= PROMOTE_LAG_MAX)
+    }
+
+    /// Returns whether the member's lag is small enough for a leadership transfer.
+    pub(crate) fn can_take_over(&self) -> bool {
+        self.lag.is_some_and(|lag| lag <= SUCCESSOR_LAG_MAX)
     }
 }
 

@@ -26,6 +26,7 @@ use crate::divergence::{self, DivergenceStatus};
 use crate::dry_run::FailedDryRun;
 use crate::duplicate_node::DuplicateDetector;
 use crate::error::RaftNodeError;
+use crate::fitness::Fitness;
 use crate::leader_contact::LeaderContact;
 use crate::member_registry::MemberRegistry;
 use crate::monitor::{self, leadership_of};
@@ -35,6 +36,7 @@ use crate::peer_rpc::PeerService;
 use crate::renewal::{Renewal, run_renewal};
 use crate::repair::{Repairs, open_store, stop_for_repair, watch_damage};
 use crate::replicas::{Replicas, watch_replication};
+use crate::resignation::watch_fitness;
 use crate::scrub::scrub;
 use crate::stall::watch_disk;
 use crate::status::PeerStatus;
@@ -66,8 +68,7 @@ pub struct RaftNode {
     pub(crate) leader_contact: LeaderContact,
     pub(crate) replicas: Arc<Replicas>,
     pub(crate) vote_floor: Arc<VoteFloor>,
-    /// See [`Self::stand_for_election`].
-    pub(crate) is_willing_to_stand: Mutex<bool>,
+    pub(crate) fitness: Arc<Fitness>,
     /// Tracks whether another process has this node's identity.
     pub(crate) duplicate_detector: DuplicateDetector,
     /// The result of reporting this node's address to the cluster.
@@ -184,6 +185,7 @@ impl RaftNode {
             monitors.push(tokio::spawn(watch_leader(node())));
             monitors.push(tokio::spawn(keep_in_contact(node(), channels)));
             monitors.push(tokio::spawn(watch_replication(node())));
+            monitors.push(tokio::spawn(watch_fitness(node())));
         }
         if self.state.is_stateless() {
             return;
@@ -239,7 +241,7 @@ impl RaftNode {
             registry: network.registry,
             replicas: network.replicas,
             vote_floor: network.vote_floor,
-            is_willing_to_stand: Mutex::new(true),
+            fitness: Arc::default(),
             leader_contact: LeaderContact::new(),
             duplicate_detector: DuplicateDetector::default(),
             address_report: AddressReport::default(),

@@ -28,6 +28,8 @@ use crate::node::RaftNode;
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// A member that lacks entries and stores none for this long is stalled.
 const STALLED_AFTER: Duration = Duration::from_secs(5);
+/// A member that has stored an entry this recently is expected to store the others too.
+const ADVANCING_WITHIN: Duration = Duration::from_secs(1);
 
 /// The followers of this node's latest leadership, by ID.
 #[derive(Debug, Default)]
@@ -56,7 +58,6 @@ pub(crate) async fn watch_replication(node: Weak<RaftNode>) {
         };
         let metrics = node.raft.metrics().borrow_watched().clone();
         node.replicas.check(&metrics);
-        node.update_candidacy();
         node.lift_vote_floor(metrics.last_applied).await;
     }
 }
@@ -108,6 +109,11 @@ impl Replicas {
             replica.vote == vote
                 && (replica.reverted_at.is_some() || replica.advanced_at.elapsed() >= STALLED_AFTER)
         })
+    }
+
+    /// Returns whether a member has all entries or is storing them.
+    pub(crate) fn is_advancing(&self, node: u64) -> bool {
+        self.all.lock().get(&node).is_some_and(|it| it.advanced_at.elapsed() < ADVANCING_WITHIN)
     }
 
     /// Notes who is up to date, and starts the repairs that have become safe.

@@ -81,7 +81,8 @@ impl RaftNode {
             if metrics.borrow_watched().vote != vote {
                 return;
             }
-            if *voter == self.config.identity.node_id && self.may_campaign() {
+            let is_own_turn = *voter == self.config.identity.node_id;
+            if is_own_turn && self.may_campaign() && !self.fitness.own().is_faulty() {
                 // Fails only if Raft has stopped, which is reported elsewhere.
                 let _ = self.raft.trigger().elect(true).await;
             }

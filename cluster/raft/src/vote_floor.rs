@@ -86,12 +86,6 @@ impl RaftNode {
         self.vote_floor.check(last).is_ok() && !self.state.is_stateless()
     }
 
-    /// Enables the election timer if this node is willing and allowed to stand.
-    pub(crate) fn update_candidacy(&self) {
-        let is_willing = self.is_willing_to_stand.lock();
-        self.raft.runtime_config().elect(*is_willing && self.may_campaign());
-    }
-
     /// Records that the leader holds an acknowledgement for an entry that this node does not have.
     pub(crate) async fn raise_vote_floor(&self, acknowledged: LogId, committed: Option<LogId>) {
         let floor = self.vote_floor.clone();

@@ -4,15 +4,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_ledger::Cluster;
+use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_raft::RaftNodeConfig;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::common::cluster::{
     Nodes, default_timing, propose_with_retry, short_log, wait_credited, wait_purged,
 };
 use crate::common::log::Log;
 use crate::common::network::Network;
-use crate::common::{batch, credit, credit_up_to, credited};
+use crate::common::{assert_rejected, batch, command, credit, credit_up_to, credited};
 
 /// Allows for many elections.
 const LONG: Duration = Duration::from_secs(4);
@@ -72,12 +73,83 @@ async fn running_leader_that_is_replaced_within_its_lease_confirms_nothing() {
     network.reject(1, &[2, 3]);
     // The lease lasts longer than the election timeout.
     let in_lease = Duration::from_millis(nodes.config(1).timing.election_timeout_ms);
-    tokio::time::timeout(in_lease, propose_with_retry(&nodes.get(2), &batch(2))).await.unwrap();
+    timeout(in_lease, propose_with_retry(&nodes.get(2), &batch(2))).await.unwrap();
     assert!(old.leadership().is_leader());
     let (read, write) = tokio::join!(old.linearize(), credit(&old, 3));
     assert!(read.is_err() && write.is_err(), "{read:?} {write:?}");
     network.heal();
     wait_credited(&old, 2).await;
     assert_eq!([1, 2, 3].map(|sequence| credited(&old, sequence)), [1, 1, 0]);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn draining_leader_gives_way_only_to_a_voter_that_is_not_draining() {
+    let (mut nodes, network) = form(default_timing).await;
+    let before = nodes.get(1).leadership();
+    nodes.all().for_each(|node| node.set_draining(true));
+    sleep(LONG).await;
+    assert_eq!(nodes.get(1).leadership(), before);
+    nodes.get(3).set_draining(false);
+    sleep(LONG).await;
+    assert_eq!((nodes.leader().await, nodes.get(3).leadership().term), (3, before.term + 1));
+
+    // Draining voters stand if nobody else does.
+    network.cut(3, &[1, 2]);
+    propose_with_retry(&nodes.get(2), &batch(1)).await;
+    nodes.stop_all().await;
+}
+
+/// Gives node 1 an entry that its link cannot carry, and returns before the others elect anybody.
+async fn form_and_resign() -> (Nodes, Arc<Network>) {
+    let log = Log::default();
+    let _guard = tracing::subscriber::set_default(log.clone());
+    let (nodes, network) = form(default_timing).await;
+    sleep(Duration::from_secs(1)).await;
+    network.hold_large_writes(1);
+    let share = |miner: u8| sample_share(&blake3::hash(&[miner]).to_hex(), 10, 1_000_000);
+    let large = command(credit_shares(1, (0..100).map(share).collect()));
+    let leader = nodes.get(1);
+    let resigned = async {
+        while log.count("giving up leadership") == 0 {
+            sleep(Duration::from_millis(10)).await;
+        }
+    };
+    tokio::select! {
+        result = leader.propose(large) => panic!("the leader has not resigned: {result:?}"),
+        () = resigned => {}
+    }
+    (nodes, network)
+}
+
+#[tokio::test(start_paused = true)]
+async fn leader_that_cannot_replicate_leads_again_only_after_its_fault() {
+    let (mut nodes, network) = form_and_resign().await;
+    let healthy = nodes.get(2);
+    propose_with_retry(&healthy, &batch(2)).await;
+    let after = healthy.leadership();
+    sleep(LONG).await;
+    assert_rejected(healthy.transfer(1).await, "node 1 cannot lead");
+    assert_eq!(healthy.leadership(), after);
+    network.heal();
+    sleep(LONG).await;
+    healthy.transfer(1).await.unwrap();
+    nodes.assert_converged().await;
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn resigned_leader_with_the_longest_log_stands_again_if_a_follower_dies() {
+    let (mut nodes, network) = form_and_resign().await;
+    network.cut(3, &[1, 2]);
+    nodes.stop(3).await;
+    let old = nodes.get(1);
+    let term = old.leadership().term;
+    sleep(2 * LONG).await;
+    assert!(old.status().last_log_index > nodes.get(2).status().last_log_index);
+    assert!(old.leadership().is_leader() && old.leadership().term > term);
+    network.heal();
+    propose_with_retry(&nodes.get(2), &batch(2)).await;
+    nodes.assert_converged().await;
     nodes.stop_all().await;
 }

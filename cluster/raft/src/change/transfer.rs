@@ -11,14 +11,12 @@ use crate::node::RaftNode;
 
 /// Time allowed for the new leader to take over, in addition to an ordinary election.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
-/// Maximum lag of a transfer target, in entries. This many replicate almost immediately.
-const SUCCESSOR_LAG_MAX: u64 = 100;
-/// Time allowed for a target with more lag to catch up.
+/// Time allowed for a target to catch up, or to report that its fault has ended.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 const CATCH_UP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl RaftNode {
-    /// Transfers leadership to the most up-to-date responsive voter, if this node is the leader.
+    /// Transfers leadership to the most suitable voter, if this node is the leader.
     ///
     /// Returns `false` if there is no such voter or the transfer fails. The other nodes then elect
     /// a leader after their usual timeout.
@@ -32,13 +30,6 @@ impl RaftNode {
             }
             None => false,
         }
-    }
-
-    /// Sets whether this node starts an election when it loses contact with the leader. Either way,
-    /// it votes for others and accepts leadership transfers.
-    pub fn stand_for_election(&self, may_stand: bool) {
-        *self.is_willing_to_stand.lock() = may_stand;
-        self.update_candidacy();
     }
 
     /// If this node is the one leaving, transfers leadership and returns a retryable error, so that
@@ -97,29 +88,39 @@ impl RaftNode {
             if !member.is_responsive() {
                 return rejected(format!("node {to} is not responding"));
             }
-            match member.lag {
-                Some(lag) if lag <= SUCCESSOR_LAG_MAX => return Ok(()),
-                lag if Instant::now() >= deadline => {
-                    let lag = lag.map_or("an unknown number of".to_owned(), |lag| lag.to_string());
-                    return rejected(format!(
-                        "node {to} is {lag} entries behind, and the cluster would have no leader \
-                         until it catches up: wait and try again"
-                    ));
-                }
-                _ => tokio::time::sleep(CATCH_UP_POLL_INTERVAL).await,
+            let blocker = if !member.can_take_over() {
+                let lag = member.lag.map_or("an unknown number of".to_owned(), |it| it.to_string());
+                format!(
+                    "node {to} is {lag} entries behind, and the cluster would have no leader until \
+                     it catches up: wait and try again"
+                )
+            } else if self.fitness.of(to).is_some_and(|report| report.is_faulty())
+                && !self.fitness.own().is_faulty()
+            {
+                format!("node {to} cannot lead: check its disk and its links to the other voters")
+            } else {
+                return Ok(());
+            };
+            if Instant::now() >= deadline {
+                return rejected(blocker);
             }
+            tokio::time::sleep(CATCH_UP_POLL_INTERVAL).await;
         }
     }
 
-    /// Returns the responsive voter with the highest matched index, excluding this node and those
+    /// Returns the fittest and then most up-to-date responsive voter, excluding this node and those
     /// that store no entries.
     fn successor(&self) -> Option<u64> {
         let own_id = self.config.identity.node_id;
-        let members = self.members_here().into_iter();
-        members
+        self.members_here()
+            .into_iter()
             .filter(|member| member.is_voter && member.node_id != own_id && member.is_responsive())
             .filter(|member| !member.is_stalled)
-            .max_by_key(|member| member.matched_index)
+            .max_by_key(|member| {
+                let report = self.fitness.of(member.node_id).unwrap_or_default();
+                let is_ready = member.can_take_over() && !report.is_faulty();
+                (is_ready, !report.is_draining, !report.has_resigned, member.matched_index)
+            })
             .map(|member| member.node_id)
     }
 }

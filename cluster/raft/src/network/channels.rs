@@ -1,6 +1,6 @@
 //! Maintains one gRPC channel per peer and purpose, and makes calls with deadlines over them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +22,7 @@ use super::envelope::ANY_NODE;
 use super::peer::peer_client::PeerClient;
 use super::snapshot::CHUNK_TIMEOUT;
 use super::stream::PeerStream;
-use super::{MESSAGE_BYTES_MAX, compression, envelope, peer};
+use super::{MESSAGE_BYTES_MAX, compression, envelope};
 use crate::Identity;
 use crate::certificates::{CertificateStore, PeerCertificate, PeerName, extra_names};
 use crate::error::chain;
@@ -49,6 +49,8 @@ pub(crate) enum Purpose {
     Forward,
     /// Application requests from other crates.
     Service,
+    /// Padded pings. On a link that loses large packets, they block their connection.
+    Probe,
 }
 
 impl Purpose {
@@ -119,6 +121,7 @@ pub(crate) struct Channels {
     reconnecting: tokio::sync::Mutex<()>,
     /// Whether each member responded to its latest ping.
     pings: watch::Sender<BTreeMap<u64, bool>>,
+    broken: Mutex<BTreeSet<(u64, Purpose)>>,
 }
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -175,6 +178,7 @@ impl Channels {
             entries: Mutex::default(),
             reconnecting: tokio::sync::Mutex::default(),
             pings: watch::Sender::default(),
+            broken: Mutex::default(),
         }
     }
 
@@ -208,26 +212,18 @@ impl Channels {
         request
     }
 
-    /// Checks that a channel works, and connects it if necessary.
-    pub(crate) async fn ping(&self, to: (u64, &str), purpose: Purpose) -> Result<(), PeerRpcError> {
-        async fn method(
-            client: &mut PeerClient<Channel>,
-            request: Request<peer::PingRequest>,
-        ) -> RpcResult<()> {
-            match client.ping(request).await {
-                Err(status) if status.code() != Code::Unimplemented => Err(status),
-                _ => Ok(Response::new(())),
-            }
-        }
-        self.call(to, purpose, self.connect_timeout(), peer::PingRequest {}, method).await
+    pub(crate) fn close(&self, target: u64, purpose: Purpose) {
+        self.entries.lock().remove(&(target, purpose));
     }
 
     pub(crate) fn is_mining_only(&self, node_id: u64) -> bool {
         self.registry.is_mining_only(node_id)
     }
 
-    pub(crate) fn is_reachable(&self, node_id: u64) -> bool {
-        self.latest_ping(node_id) != Some(false)
+    /// Returns the channels for commands whose connection has failed since the last call. Pings can
+    /// miss that, because the next connection works until it carries a large message.
+    pub(crate) fn take_broken(&self) -> BTreeSet<(u64, Purpose)> {
+        std::mem::take(&mut self.broken.lock())
     }
 
     /// Returns whether a member responded to its latest ping, or `None` before the first has ended.
@@ -242,13 +238,13 @@ impl Channels {
         })
     }
 
-    pub(super) async fn wait_reachable(&self, node_id: u64) {
+    pub(crate) async fn wait_reachable(&self, node_id: u64) {
         // The sender lives as long as `self`.
         let _ = self.pings.subscribe().wait_for(|pings| pings.get(&node_id) != Some(&false)).await;
     }
 
     /// Returns the timeout for establishing a connection, including DNS, TCP and TLS.
-    fn connect_timeout(&self) -> Duration {
+    pub(crate) fn connect_timeout(&self) -> Duration {
         CONNECT_ALLOWANCE + 2 * self.dialer.handshake_timeout
     }
 
@@ -434,6 +430,9 @@ impl Channels {
     pub(crate) fn on_error(&self, link: &Link, status: &Status) -> PeerRpcError {
         let peer = (link.target, link.address.as_str());
         if let Some(source) = std::error::Error::source(status) {
+            if matches!(link.purpose, Purpose::Replication | Purpose::Forward) {
+                self.broken.lock().insert((link.target, link.purpose));
+            }
             self.discard(link, Duration::ZERO);
             return PeerRpcError::unresponsive(peer, &chain(source));
         }

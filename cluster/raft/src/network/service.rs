@@ -85,8 +85,8 @@ impl Peer for Service {
     }
 
     async fn ping(&self, request: Request<peer::PingRequest>) -> RpcResult<peer::PingResponse> {
-        self.gate.authorize_status(&request)?;
-        Ok(Response::new(peer::PingResponse {}))
+        let (node, caller) = self.gate.authorize_status(&request)?;
+        Ok(Response::new(node.respond_to_ping(caller.node_id, request.into_inner())))
     }
 
     async fn vote(&self, request: Request<peer::VoteRequest>) -> RpcResult<peer::VoteResponse> {

@@ -15,6 +15,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
 const BUFFER_BYTES: usize = 64 << 10;
+const SMALL_BYTES_MAX: usize = 1_400;
 const FSYNC: Duration = Duration::from_millis(2);
 
 type Backlog = mpsc::UnboundedSender<Box<dyn Connection>>;
@@ -27,6 +28,8 @@ pub struct Network {
     listeners: Mutex<BTreeMap<u16, (u64, Backlog)>>,
     /// Pairs of nodes between which nothing is delivered.
     cut: watch::Sender<BTreeSet<(u64, u64)>>,
+    /// The node whose large writes are not delivered.
+    narrow: watch::Sender<Option<u64>>,
     /// Callers and targets between which new connections are rejected.
     rejected: Mutex<BTreeSet<(u64, u64)>>,
     delivered_bytes: AtomicUsize,
@@ -39,6 +42,7 @@ impl Network {
             connect_delay: Mutex::default(),
             listeners: Mutex::default(),
             cut: watch::Sender::default(),
+            narrow: watch::Sender::default(),
             rejected: Mutex::default(),
             delivered_bytes: AtomicUsize::new(0),
         })
@@ -68,7 +72,13 @@ impl Network {
         self.cut(node, others);
     }
 
+    /// Holds each connection from `node` at its first write that needs a full packet.
+    pub fn hold_large_writes(&self, node: u64) {
+        self.narrow.send_replace(Some(node));
+    }
+
     pub fn heal(&self) {
+        self.narrow.send_replace(None);
         self.rejected.lock().unwrap().clear();
         self.cut.send_replace(BTreeSet::new());
     }
@@ -104,6 +114,9 @@ impl Network {
         let write = async move {
             while let Some((due, bytes)) = receiver.recv().await {
                 sleep_until(due).await;
+                if bytes.len() > SMALL_BYTES_MAX {
+                    self.narrow.subscribe().wait_for(|node| *node != Some(link.0)).await.unwrap();
+                }
                 self.wait_open(link).await;
                 self.delivered_bytes.fetch_add(bytes.len(), Ordering::Relaxed);
                 if to.write_all(&bytes).await.is_err() {

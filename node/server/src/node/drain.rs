@@ -10,9 +10,7 @@
 //! A drained node still replicates the log and votes, so stopping it costs the cluster nothing
 //! more.
 //!
-//! A draining node abstains from elections only while another node leads. Without a leader it must
-//! stand, because it may be the only node that has all entries. It transfers leadership again as
-//! soon as another node can take over.
+//! From step 3 on, the node leads only while no other voter can.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,13 +32,6 @@ use tokio::task::JoinHandle;
 
 use super::cluster_admin::ClusterAdmin;
 use crate::system::now_ms;
-
-/// Interval for checking leadership during a drain.
-const LEADER_POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Timeout for a majority to confirm that there is a leader.
-const LEADER_CONFIRM_TIMEOUT: Duration = Duration::from_secs(1);
-/// Number of consecutive checks without a leader after which the node stands for election again.
-const LEADERLESS_MAX: u32 = 2;
 
 /// Durations of the drain phases.
 #[derive(Debug, Clone, Copy)]
@@ -225,7 +216,6 @@ impl DrainControl for Drainer {
             let drainer = self.clone();
             let task = tokio::spawn(async move {
                 drainer.run_drain(drainer.times.wait, over).await;
-                avoid_leadership(&drainer.raft).await;
             });
             *self.task.lock() = Some(task);
             Ok(self.current_status())
@@ -234,7 +224,7 @@ impl DrainControl for Drainer {
 
     fn undrain(&self) -> DrainStatus {
         self.cancel();
-        self.raft.stand_for_election(true);
+        self.raft.set_draining(false);
         // Clear the phase first: while it is set, a coin that starts concurrently closes its
         // server.
         self.state.set(None);
@@ -251,35 +241,11 @@ impl DrainControl for Drainer {
 /// Stops accepting miners, transfers leadership, and disconnects the miners within `over`.
 pub async fn leave(raft: &RaftNode, exits: &[DrainHandle], over: Duration) {
     exits.iter().for_each(DrainHandle::close);
+    raft.set_draining(true);
     if !raft.hand_over().await {
         tracing::warn!("draining, but no other voter is ready to take over leadership");
     }
-    let disconnecting: Vec<_> = exits.iter().map(|exit| exit.disconnect_all(over)).collect();
-    tokio::select! {
-        _ = join_all(disconnecting) => {}
-        () = avoid_leadership(raft) => {}
-    }
-}
-
-/// Transfers leadership whenever this node gains it. Never returns.
-pub async fn avoid_leadership(raft: &RaftNode) {
-    let mut ticks = tokio::time::interval(LEADER_POLL_INTERVAL);
-    let mut leaderless = 0;
-    loop {
-        ticks.tick().await;
-        if raft.leadership().is_leader() {
-            if !raft.hand_over().await {
-                tracing::warn!(
-                    "draining, but still the leader because no other voter can take over"
-                );
-            }
-            continue;
-        }
-        let confirmed = tokio::time::timeout(LEADER_CONFIRM_TIMEOUT, raft.linearize()).await;
-        let has_leader = matches!(confirmed, Ok(Ok(_)));
-        leaderless = if has_leader { 0 } else { leaderless + 1 };
-        raft.stand_for_election(leaderless >= LEADERLESS_MAX);
-    }
+    join_all(exits.iter().map(|exit| exit.disconnect_all(over))).await;
 }
 
 /// Returns whether another node serves the miners of this status's coin.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raftpool_ledger::command::HoldAddress;
 use raftpool_ledger::command::command::Body;
-use raftpool_server::simulation::{avoid_leadership, leave};
+use raftpool_server::simulation::leave;
 
 use super::{Fault, Injection, PAYOUT_STEPS, any, interrupt_payout};
 use crate::checks;
@@ -25,13 +25,13 @@ impl Injection<'_> {
             Vec::from_iter(process.services.lock().as_ref().map(|it| it.stratum.drain_handle()));
         let draining = async {
             leave(&process.raft, &exits, DRAIN_OVER).await;
-            avoid_leadership(&process.raft).await;
+            std::future::pending::<()>().await;
         };
         tokio::select! {
             () = draining => {}
             () = self.duration => {}
         }
-        process.raft.stand_for_election(true);
+        process.raft.set_draining(false);
         exits.iter().for_each(|exit| exit.open());
     }
 

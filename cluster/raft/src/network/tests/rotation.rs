@@ -183,12 +183,12 @@ async fn old_ca_is_useless_after_a_rotation_even_on_open_connections() {
     let address = cluster.address(9);
     let outgoing = channels.link((9, &address), Purpose::Forward, Instant::now() + DEADLINE);
     let mut outgoing = outgoing.await.unwrap().client;
-    outgoing.ping(channels.request(9, peer::PingRequest {})).await.unwrap();
+    outgoing.ping(channels.request(9, peer::PingRequest::default())).await.unwrap();
 
     rotate(&cluster, 2, Some(cluster.authority.key_pem())).await.unwrap();
 
     assert!(incoming.status(&cluster.peer(1)).await.is_err());
-    assert!(outgoing.ping(channels.request(9, peer::PingRequest {})).await.is_err());
+    assert!(outgoing.ping(channels.request(9, peer::PingRequest::default())).await.is_err());
     assert_all_connect(&cluster, "rotated").await;
     assert_eq!(cluster.nodes[&1].status().leadership, leadership);
     assert_eq!(holders(&cluster), [false, true, true]);
