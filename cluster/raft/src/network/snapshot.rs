@@ -27,8 +27,14 @@ pub(super) const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a sender waits for the receiver to verify and install the files. If that takes longer, the
 /// receiver continues, and the next transfer has nothing to send.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-const CHUNK_BYTES_MAX: u64 = 1 << 20;
-const CHUNK_BYTES_MIN: u64 = 4 << 10;
+/// How long a sender waits for room. HTTP/2 grants it for many chunks at once, and the receiver and
+/// the keep-alive notice a dead link sooner.
+const WINDOW_TIMEOUT: Duration = Duration::from_secs(5 * 60);
+/// Only whole chunks are kept, so a link must carry one within [`CHUNK_TIMEOUT`]: 26 kbit/s.
+const CHUNK_BYTES_MAX: usize = 32 << 10;
+/// Files are read and paced in larger steps, because a timer for each chunk would limit the rate.
+const READ_BYTES_MAX: u64 = 1 << 20;
+const READ_BYTES_MIN: u64 = 4 << 10;
 
 /// A snapshot on its way out.
 pub(crate) struct Outgoing {
@@ -48,7 +54,7 @@ impl Outgoing {
         let Self { files, bytes_per_second, fail_stop } = self;
         let bytes_per_second = bytes_per_second.max(1);
         // Small enough that the receiver never waits long for the next chunk.
-        let chunk_bytes = (bytes_per_second / 4).clamp(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
+        let read_bytes = (bytes_per_second / 4).clamp(READ_BYTES_MIN, READ_BYTES_MAX);
         let header = files.manifest_bytes().map_err(status_of);
         let header =
             header.map(|it| Part::Header(peer::SnapshotHeader { vote, manifest: it.into() }));
@@ -57,28 +63,37 @@ impl Outgoing {
             sleep_until(due).await;
             let due = Instant::now();
             blocking(move || {
-                let chunk = sender.next_chunk(chunk_bytes);
+                let chunk = sender.next_chunk(read_bytes);
                 if let (Err(error), Some(fail_stop)) = (&chunk, &fail_stop) {
                     fail_stop.observe(error);
                 }
                 Ok(chunk?.map(|chunk| {
                     let pause_us = chunk.data.len() as u64 * 1_000_000 / bytes_per_second;
-                    let message = peer::SnapshotChunk {
-                        file: u32::try_from(chunk.position).unwrap_or(u32::MAX),
-                        offset: chunk.offset,
-                        checksum: crc32c::crc32c(&chunk.data),
-                        data: chunk.data.into(),
-                    };
+                    let parts = split(chunk.position, chunk.offset, chunk.data.into());
                     let due = due + Duration::from_micros(pause_us);
-                    (Part::Chunk(message), (sender, fail_stop, due))
+                    (stream::iter(parts).map(Ok), (sender, fail_stop, due))
                 }))
             })
             .await
         });
         let end = stream::iter([Ok(Part::End(peer::SnapshotEnd {}))]);
-        let parts = stream::iter([header]).chain(chunks).chain(end);
+        let parts = stream::iter([header]).chain(chunks.try_flatten()).chain(end);
         parts.map_ok(|part| peer::SnapshotPart { part: Some(part) })
     }
+}
+
+/// Splits a part of the file at `position` into chunks. An empty file has one.
+fn split(position: usize, mut offset: u64, mut rest: Bytes) -> Vec<Part> {
+    let file = u32::try_from(position).unwrap_or(u32::MAX);
+    let mut parts = Vec::new();
+    while parts.is_empty() || !rest.is_empty() {
+        let length = rest.len().min(CHUNK_BYTES_MAX);
+        let data = rest.split_to(length);
+        let checksum = crc32c::crc32c(&data);
+        parts.push(Part::Chunk(peer::SnapshotChunk { file, offset, checksum, data }));
+        offset += length as u64;
+    }
+    parts
 }
 
 /// Sends a snapshot, and returns the receiver's vote once the snapshot is installed.
@@ -104,11 +119,11 @@ pub(super) async fn send(
                 Ok(part) => part,
                 Err(status) => return PeerRpcError::NotSent(status.message().to_owned()),
             };
-            match timeout(CHUNK_TIMEOUT, sender.send(part)).await {
+            match timeout(WINDOW_TIMEOUT, sender.send(part)).await {
                 Ok(Ok(())) => {}
                 // The call reports why.
                 Ok(Err(_)) => break,
-                Err(_) => return channels.on_timeout(&link, CHUNK_TIMEOUT),
+                Err(_) => return channels.on_timeout(&link, WINDOW_TIMEOUT),
             }
         }
         drop(sender);

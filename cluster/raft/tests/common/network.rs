@@ -24,6 +24,8 @@ pub struct Network {
     round_trip: Duration,
     /// What a new connection takes beyond its round trips.
     connect_delay: Mutex<Duration>,
+    /// What each byte takes to enter a connection.
+    byte_time: Mutex<Duration>,
     /// The listening nodes by port.
     listeners: Mutex<BTreeMap<u16, (u64, Backlog)>>,
     /// Pairs of nodes between which nothing is delivered.
@@ -40,6 +42,7 @@ impl Network {
         Arc::new(Self {
             round_trip,
             connect_delay: Mutex::default(),
+            byte_time: Mutex::default(),
             listeners: Mutex::default(),
             cut: watch::Sender::default(),
             narrow: watch::Sender::default(),
@@ -58,6 +61,11 @@ impl Network {
     /// Makes new connections slow, as a name server or a busy host does.
     pub fn delay_connections(&self, delay: Duration) {
         *self.connect_delay.lock().unwrap() = delay;
+    }
+
+    /// Limits the rate of each new connection, as packet loss does.
+    pub fn limit_rate(&self, bytes_per_second: u32) {
+        *self.byte_time.lock().unwrap() = Duration::from_secs(1) / bytes_per_second;
     }
 
     /// Silently holds all traffic between `node` and each of `others`.
@@ -101,10 +109,14 @@ impl Network {
     ) {
         let (sender, mut receiver) = mpsc::unbounded_channel();
         let delay = self.round_trip / 2;
+        let byte_time = *self.byte_time.lock().unwrap();
         let read = async move {
             let mut buffer = vec![0; BUFFER_BYTES];
             loop {
                 let length = from.read(&mut buffer).await.unwrap_or(0);
+                if !byte_time.is_zero() {
+                    sleep(byte_time * length as u32).await;
+                }
                 let sent = sender.send((Instant::now() + delay, buffer[..length].to_vec()));
                 if length == 0 || sent.is_err() {
                     return;
