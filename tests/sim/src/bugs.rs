@@ -55,6 +55,8 @@ pub enum Bug {
     NoClockGuard,
     /// A node never releases its miners
     KeepsMiners,
+    /// A leader never gives way while its heartbeats pass
+    KeepsLeading,
     /// A node neither uses nor compares the daemons of other nodes
     NoPeerDaemons,
     /// A node that has just started admits miners before it has caught up

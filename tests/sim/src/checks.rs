@@ -73,6 +73,23 @@ pub fn watch_miners(world: &World) {
     }
 }
 
+/// Checks that at most `elections_max` terms begin during `phase`.
+pub async fn limit_elections<T>(
+    world: &World,
+    elections_max: u64,
+    phase: impl Future<Output = T>,
+) -> T {
+    let term = || world.processes().iter().map(|it| it.raft.leadership().term).max().unwrap_or(0);
+    let before = term();
+    let result = phase.await;
+    let elections = term().saturating_sub(before);
+    if elections > elections_max {
+        fail(format_args!("{elections} elections exceed {elections_max}{}", world.describe()));
+    }
+    note(format_args!("elections: {elections}"));
+    result
+}
+
 /// Allows a node to release its miners.
 pub fn mark_faulty(world: &World, node_id: u64) {
     if let Some(minority) = &mut world.observed.lock().minority {

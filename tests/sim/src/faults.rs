@@ -1,6 +1,7 @@
 //! The faults. Each one begins, lasts until a given future completes, and is then healed.
 
 mod chain;
+mod host_link;
 mod machines;
 mod operations;
 
@@ -14,6 +15,7 @@ use crate::node::Machine;
 use crate::runtime::note;
 use crate::world::World;
 
+pub use host_link::HostLink;
 pub use machines::{PAYOUT_STEPS, interrupt_payout};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -42,8 +44,8 @@ pub enum Fault {
     OneWayLink,
     /// One node cannot connect to another, but accepts its connections
     Firewall,
-    /// A node is 400 ms away
-    Latency,
+    /// A host's link drops, rejects or delays some or all of its traffic with other nodes
+    HostLink,
     /// Each `fsync` takes up to 400 ms
     SlowDisk,
     /// An `fsync` of the log, or a write to the state, does not return
@@ -154,8 +156,10 @@ pub async fn inject_on(
         | Fault::TotalPartition
         | Fault::BrokenLink
         | Fault::OneWayLink
-        | Fault::Firewall
-        | Fault::Latency => it.impair_network(fault).await,
+        | Fault::Firewall => it.impair_network(fault).await,
+        Fault::HostLink => {
+            HostLink::numbered(rand::random()).strike(world, &it.target, it.duration).await;
+        }
         Fault::SlowDisk | Fault::StalledDisk | Fault::FullDisk => it.impair_disk(fault).await?,
         Fault::ClockJump => it.jump_clock().await?,
         Fault::DeadDaemon | Fault::LaggingDaemon | Fault::ForkedDaemon => {
@@ -181,7 +185,8 @@ pub fn any<T: Clone>(choices: &[T]) -> T {
     choices.choose(&mut rand::rng()).expect("there is a choice").clone()
 }
 
-fn pick(world: &World, except: Option<&Machine>) -> Arc<Machine> {
+/// Returns a random machine, which differs from `except` unless it is the only one.
+pub fn pick(world: &World, except: Option<&Machine>) -> Arc<Machine> {
     let mut machines = world.machines();
     if machines.len() > 1 {
         machines.retain(|machine| except.is_none_or(|except| except.id != machine.id));

@@ -33,6 +33,7 @@ pub struct Route {
     pub to: Host,
     /// The host that opened the connection.
     pub dialer: Host,
+    pub opened_at: Instant,
 }
 
 impl Route {
@@ -49,7 +50,18 @@ impl Route {
     }
 }
 
-type Rule = dyn Fn(Route) -> bool + Send + Sync;
+/// What happens to a write or to an attempt to connect. Of several effects, the last one here applies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Effect {
+    Delay(Duration),
+    /// The connection is reset.
+    Reject,
+    /// It is held back, with everything that follows it.
+    Drop,
+}
+
+/// Decides by the route and the number of bytes, which is 0 for an attempt to connect.
+type Rule = dyn Fn(Route, usize) -> Option<Effect> + Send + Sync;
 
 /// Affects the routes that its rule matches, until it is dropped.
 pub struct Impairment {
@@ -60,8 +72,7 @@ pub struct Impairment {
 pub struct Network {
     /// One-way latency between nodes.
     latency_ms: u64,
-    cut: Mutex<Vec<Arc<Rule>>>,
-    slow: Mutex<Vec<Arc<Rule>>>,
+    rules: Mutex<Vec<Arc<Rule>>>,
     healed: Notify,
     listeners: Mutex<BTreeMap<(Host, u16), mpsc::UnboundedSender<Socket>>>,
     pipes: Mutex<Vec<(Route, Weak<Mutex<Pipe>>)>>,
@@ -71,8 +82,7 @@ impl Network {
     pub fn new(latency_ms: u64) -> Arc<Self> {
         Arc::new(Self {
             latency_ms,
-            cut: Mutex::default(),
-            slow: Mutex::default(),
+            rules: Mutex::default(),
             healed: Notify::new(),
             listeners: Mutex::default(),
             pipes: Mutex::default(),
@@ -84,15 +94,16 @@ impl Network {
         self: &Arc<Self>,
         rule: impl Fn(Route) -> bool + Send + Sync + 'static,
     ) -> Impairment {
-        self.impair(&self.cut, Arc::new(rule))
+        self.impair(move |route, _| rule(route).then_some(Effect::Drop))
     }
 
-    /// Gives the matching routes the highest latency.
-    pub fn slow(
+    pub fn impair(
         self: &Arc<Self>,
-        rule: impl Fn(Route) -> bool + Send + Sync + 'static,
+        rule: impl Fn(Route, usize) -> Option<Effect> + Send + Sync + 'static,
     ) -> Impairment {
-        self.impair(&self.slow, Arc::new(rule))
+        let rule: Arc<Rule> = Arc::new(rule);
+        self.rules.lock().push(rule.clone());
+        Impairment { network: self.clone(), rule }
     }
 
     pub fn listen(&self, host: Host, port: u16) -> mpsc::UnboundedReceiver<Socket> {
@@ -103,11 +114,15 @@ impl Network {
 
     /// Waits for as long as either direction is cut.
     pub async fn connect(self: &Arc<Self>, from: Host, to: Host, port: u16) -> io::Result<Socket> {
-        let route = Route { from, to, dialer: from };
-        while self.is_cut(route) || self.is_cut(route.reversed()) {
+        let route = Route { from, to, dialer: from, opened_at: Instant::now() };
+        let effect = || self.effect(route, 0).max(self.effect(route.reversed(), 0));
+        while effect() == Some(Effect::Drop) {
             self.healed.notified().await;
         }
-        sleep(self.latency(route) + self.latency(route.reversed())).await;
+        sleep(self.latency(route, 0) + self.latency(route.reversed(), 0)).await;
+        if effect() == Some(Effect::Reject) {
+            return Err(ErrorKind::ConnectionRefused.into());
+        }
         let listener = self.listeners.lock().get(&(to, port)).cloned();
         let listener = listener.ok_or(ErrorKind::ConnectionRefused)?;
         let (there, back) = (self.pipe(route), self.pipe(route.reversed()));
@@ -122,7 +137,7 @@ impl Network {
         for (route, pipe) in self.open_pipes() {
             let mut pipe = pipe.lock();
             if route.from == host {
-                pipe.close(self.latency(route));
+                pipe.close(self.latency(route, 0));
             } else if route.to == host {
                 // The sender may go on writing until the end of the other direction reaches it.
                 pipe.chunks.clear();
@@ -131,22 +146,15 @@ impl Network {
         }
     }
 
-    fn impair(self: &Arc<Self>, rules: &Mutex<Vec<Arc<Rule>>>, rule: Arc<Rule>) -> Impairment {
-        rules.lock().push(rule.clone());
-        Impairment { network: self.clone(), rule }
+    fn effect(&self, route: Route, bytes: usize) -> Option<Effect> {
+        self.rules.lock().iter().filter_map(|rule| rule(route, bytes)).max()
     }
 
-    fn is_cut(&self, route: Route) -> bool {
-        self.cut.lock().iter().any(|rule| rule(route))
-    }
-
-    fn latency(&self, route: Route) -> Duration {
-        let latency_ms = if self.slow.lock().iter().any(|rule| rule(route)) {
-            LATENCY_MAX_MS
-        } else if route.is_between_nodes() {
-            self.latency_ms
-        } else {
-            MINER_LATENCY_MS
+    fn latency(&self, route: Route, bytes: usize) -> Duration {
+        let latency_ms = match self.effect(route, bytes) {
+            Some(Effect::Delay(delay)) => delay.as_millis() as u64,
+            _ if route.is_between_nodes() => self.latency_ms,
+            _ => MINER_LATENCY_MS,
         };
         Duration::from_millis(latency_ms - rand::random_range(0..=latency_ms / 8))
     }
@@ -165,9 +173,7 @@ impl Network {
 
 impl Drop for Impairment {
     fn drop(&mut self) {
-        for rules in [&self.network.cut, &self.network.slow] {
-            rules.lock().retain(|rule| !Arc::ptr_eq(rule, &self.rule));
-        }
+        self.network.rules.lock().retain(|rule| !Arc::ptr_eq(rule, &self.rule));
         self.network.healed.notify_waiters();
         for (_, pipe) in self.network.open_pipes() {
             pipe.lock().wake();
@@ -228,7 +234,7 @@ impl Socket {
     }
 
     fn close(&self) {
-        self.outgoing.lock().close(self.network.latency(self.route));
+        self.outgoing.lock().close(self.network.latency(self.route, 0));
     }
 }
 
@@ -247,10 +253,12 @@ impl AsyncRead for Socket {
         let socket = self.get_mut();
         let mut pipe = socket.incoming.lock();
         pipe.reader = Some(context.waker().clone());
-        let is_cut = socket.network.is_cut(socket.route.reversed());
-        let Some((arrives_at, chunk)) = pipe.chunks.front_mut().filter(|_| !is_cut) else {
+        let Some((arrives_at, chunk)) = pipe.chunks.front_mut() else {
             return Poll::Pending;
         };
+        if socket.network.effect(socket.route.reversed(), chunk.len()) == Some(Effect::Drop) {
+            return Poll::Pending;
+        }
         if *arrives_at > Instant::now() {
             socket.arrival.as_mut().reset(*arrives_at);
             ready!(socket.arrival.as_mut().poll(context));
@@ -271,12 +279,15 @@ impl AsyncWrite for Socket {
         _: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
+        if self.network.effect(self.route, bytes.len()) == Some(Effect::Reject) {
+            self.close();
+        }
         let mut pipe = self.outgoing.lock();
         if pipe.is_closed {
             return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
         }
         if !bytes.is_empty() {
-            pipe.send(self.network.latency(self.route), bytes);
+            pipe.send(self.network.latency(self.route, bytes.len()), bytes);
         }
         Poll::Ready(Ok(bytes.len()))
     }

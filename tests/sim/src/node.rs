@@ -6,6 +6,7 @@
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
 
 use anyhow::Context;
 use bytes::Bytes;
@@ -231,6 +232,9 @@ impl Machine {
         config.fault = Some(Arc::new(Disk { state: self.disk.clone(), killed: killed.clone() }));
         // The audit compares the digests as well.
         config.digest_interval *= 5;
+        if self.world.has_bug(Bug::KeepsLeading) {
+            config.resign_after = Duration::MAX;
+        }
         config.clock = Some(clock.clone());
         config.certificate_clock = Some(clock.clone());
         Ok(RaftNode::start(config).await?)

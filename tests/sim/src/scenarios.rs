@@ -1,6 +1,8 @@
 //! The course of a run: random faults, or a script with checks of its own. Every run ends with the
 //! audit.
 
+mod leadership;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::Options;
 use crate::checks::{
-    self, LOST_WORK_MAX, RELEASE_SECONDS, payouts_continue, recover, watch_miners,
+    self, LOST_WORK_MAX, RELEASE_SECONDS, limit_elections, payouts_continue, recover, watch_miners,
 };
 use crate::faults::{Fault, PAYOUT_STEPS, any, inject, inject_on, interrupt_payout};
 use crate::network::LATENCY_MAX_MS;
@@ -26,6 +28,8 @@ use crate::world::{Setup, World};
 
 /// The timing that the manual advises for nodes that are 400 ms apart.
 const DISTANT: Timing = Timing { heartbeat_ms: 400, election_timeout_ms: 1_000 };
+/// The most elections that one lasting fault of a minority may cause, including failed ones.
+const ELECTIONS_MAX: u64 = 5;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Scenario {
@@ -40,6 +44,10 @@ pub enum Scenario {
     SideBlocks,
     /// The leader of a local cluster is killed
     Election,
+    /// The link of the leader or a follower fails; 108 consecutive seeds take each fault in turn
+    HostLink,
+    /// A busy pool's disks are healthy, then all slow, then all hang repeatedly
+    Overload,
     /// Two of three nodes are killed
     LostMajority,
     /// The leader is drained
@@ -61,10 +69,12 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
     checks::check_rates(world).await?;
     match options.scenario {
         Scenario::Random => random(world, options).await?,
-        Scenario::Earnings => earnings(world).await,
+        Scenario::Earnings => limit_elections(world, 0, earnings(world)).await,
         Scenario::Disasters => crate::disasters::run(world, options.seed).await?,
-        Scenario::SideBlocks => side_blocks(world).await?,
+        Scenario::SideBlocks => limit_elections(world, 0, side_blocks(world)).await?,
         Scenario::Election => election(world).await?,
+        Scenario::HostLink => leadership::host_link(world, options.seed).await?,
+        Scenario::Overload => limit_elections(world, 0, leadership::overload(world)).await,
         Scenario::LostMajority => lost_majority(world).await?,
         Scenario::Drain => drain(world).await?,
         Scenario::InterruptedAdd => interrupted_add(world).await?,
@@ -89,7 +99,8 @@ fn setup(options: &Options) -> Setup {
     };
     match options.scenario {
         Scenario::Random => random_setup(options, scripted),
-        Scenario::Election => Setup {
+        Scenario::HostLink => Setup { timing: Timing::default(), ..scripted },
+        Scenario::Election | Scenario::Overload => Setup {
             timing: Timing::default(),
             share_interval: Duration::from_millis(250),
             ..scripted
@@ -163,7 +174,8 @@ async fn random(world: &Arc<World>, options: &Options) -> anyhow::Result<()> {
             pause(0, 15_000).await;
             terms::change(world).await;
         };
-        join(inject(world, lasting, outlast_losses(world)), changing).await.0?;
+        let injecting = inject(world, lasting, outlast_losses(world));
+        join(limit_elections(world, ELECTIONS_MAX, injecting), changing).await.0?;
     } else {
         inject(world, lasting, pause(5_000, 20_000)).await?;
     }
@@ -214,7 +226,12 @@ async fn exhaust_reserve(world: &World) {
 async fn outlast_losses(world: &World) {
     let since = Instant::now() + LOST_WORK_MAX;
     tokio::join!(payouts_continue(world), sleep(LOST_WORK_MAX + 2 * world.setup.share_interval));
-    // A miner learns that a share is lost only when its response arrives.
+    all_are_served(world, since).await;
+}
+
+/// Waits until every miner has an accepted share that it sent at `since` or later. It learns that a
+/// share is lost only when the response arrives.
+async fn all_are_served(world: &World, since: Instant) {
     let is_served = async || {
         let mut latest = world.miners.iter().map(|miner| miner.state.lock().last_accepted);
         latest.all(|share| share.is_some_and(|(_, sent)| sent >= since)).then_some(())

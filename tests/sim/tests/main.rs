@@ -56,11 +56,23 @@ passes! {
     ledger_equals_the_wallet_after_disasters: "--scenario=disasters --seeds=6 --jobs=1",
     side_blocks_raise_no_alarm_and_start_no_rescan: "--scenario=side-blocks",
     killing_the_leader_delays_shares_by_less_than_a_second: "--scenario=election",
+    leader_with_a_closed_port_gives_way: "--scenario=host-link --seed=0",
+    leader_that_loses_large_packets_gives_way: "--scenario=host-link --seed=10",
+    guarantees_hold_for_dropped_host_links: "--scenario=host-link --seed=1 --seeds=9 --jobs=1",
+    overload_of_all_nodes_causes_no_election: "--scenario=overload",
     node_without_a_quorum_accepts_nothing_and_releases_its_miners: "--scenario=lost-majority",
     drained_leader_gives_up_its_miners_and_its_leadership: "--scenario=drain",
     add_through_a_partitioned_leader_is_completed_by_its_successor: "--scenario=interrupted-add",
     miners_are_paid_once_whenever_the_leader_fails: "--scenario=payout-crashes",
     pool_mines_credits_and_pays_for_400_days: "--scenario=calendar",
+}
+
+#[test]
+fn finds_leader_that_keeps_leading_with_a_closed_port_or_without_large_packets() {
+    for seed in [0, 10] {
+        let (_, log) = run(&format!("--scenario=host-link --seed={seed} --bug=keeps-leading"));
+        assert!(log.contains("FAILED: P6"), "{log}");
+    }
 }
 
 /// A change to any crate changes what a seed does, so each test searches for its bug. In some seeds,

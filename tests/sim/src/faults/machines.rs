@@ -160,10 +160,7 @@ impl Injection<'_> {
             Fault::OneWayLink => {
                 (network.cut(move |it| is_link(it) && it.from == a), self.other.id)
             }
-            Fault::Firewall => {
-                (network.cut(move |it| is_link(it) && it.dialer == a), self.other.id)
-            }
-            _ => (network.slow(move |it| it.is_between_nodes() && it.touches(id)), id),
+            _ => (network.cut(move |it| is_link(it) && it.dialer == a), self.other.id),
         };
         if also_faulty != id {
             note(format_args!(
