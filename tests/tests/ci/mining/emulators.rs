@@ -51,9 +51,9 @@ impl Transport {
         match self {
             Self::Plain(kind) => format!("{kind:?}-plain"),
             Self::Tls(kind) => format!("{kind:?}-tls"),
-            Self::Http(kind) => kind.worker(&format!("{kind:?}-http")),
-            Self::Getwork(kind) => kind.worker(&format!("{kind:?}-plain")),
-            Self::GetworkTls(kind) => kind.worker(&format!("{kind:?}-tls")),
+            Self::Http(kind) => format!("{kind:?}-http"),
+            Self::Getwork(kind) => format!("{kind:?}-plain"),
+            Self::GetworkTls(kind) => format!("{kind:?}-tls"),
             Self::Xatum => "xatum-plain".into(),
             Self::XatumTls => "xatum-tls".into(),
         }
@@ -99,9 +99,7 @@ impl Miner {
                 Ok(Self::Stratum(Box::new(login.await.map_err(closed)?)))
             }
             Transport::Http(kind) | Transport::Getwork(kind) | Transport::GetworkTls(kind) => {
-                // The proxy appends its version to the worker name.
-                let worker = worker.trim_end_matches("v1.1.0");
-                let login = GetworkEmulator::login(kind, connection, MINERS[0], worker);
+                let login = GetworkEmulator::login(kind, connection, MINERS[0], &worker);
                 Ok(Self::Getwork(Box::new(login.await.map_err(closed)?)))
             }
             Transport::Xatum | Transport::XatumTls => {

@@ -192,7 +192,7 @@ impl Session {
             GETWORK => {
                 let grant = context.authorize(address, None, None, client.info());
                 grant.expect("a good address").apply(client, GETWORK);
-                Transport::Getwork(getwork::Session::new(client.clone()))
+                Transport::Getwork(getwork::Session::new(client.clone(), "rig"))
             }
             XATUM => lines(Box::new(xatum::Session::new(client.clone()))),
             _ => lines(Box::new(stratum::Session::new(client.clone(), &context))),

@@ -8,7 +8,7 @@
 //! The official miner's threads stop after finding a share until the next job arrives, and all
 //! start a job at the same nonce. Every share response is therefore followed by a job, and every
 //! job sent has a unique extra nonce. No work is repeated, and the extra nonce identifies a share's
-//! job.
+//! job. The exception is xelis-mining-proxy with stratum rigs, which such jobs would harm.
 //!
 //! `http` and `routes` handle the HTTP request, `socket` reads and writes messages, and `session`
 //! holds the protocol logic.

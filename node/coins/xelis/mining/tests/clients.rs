@@ -87,7 +87,7 @@ async fn known_getwork_and_xatum_miners_mine() {
         for _ in 0..3 {
             assert_eq!(miner.share().await, Ok(ShareResponse::Accepted), "{name}");
         }
-        let worker = pool.ledger_worker(MINER, &kind.worker(&name));
+        let worker = pool.ledger_worker(MINER, &name);
         assert_eq!(worker.unwrap().shares, 3, "{name}");
     }
     for protection in BOTH {

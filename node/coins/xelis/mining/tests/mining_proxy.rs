@@ -1,50 +1,86 @@
-//! Stratum rigs behind xelis-mining-proxy 1.1.0, which connects to the pool over getwork.
-//!
-//! The proxy gives a rig the extra nonce of the job that is current when the rig subscribes, with
-//! random last four bytes, and keeps it for the rig's whole session. Everything else, including the
-//! timestamp and the difficulty, follows the newest job.
+//! Rigs behind xelis-mining-proxy, which connects to the pool over getwork.
+
+mod emulator;
 
 use raftpool_ledger::command::Scheme;
 use raftpool_ledger::testing::prefer_scheme;
+use raftpool_stratum::Verification;
 use raftpool_xelis_chain::MinerWork;
-use raftpool_xelis_testkit::getwork::GetworkClient;
 use raftpool_xelis_testkit::*;
 
-const WORKER: &str = "xelis-mining-proxy%20v1.1.0";
+use self::emulator::{Proxy, RigKind};
 
-struct Rig([u8; 32]);
-
-impl Rig {
-    fn subscribe(proxy: &GetworkClient, tail: u8) -> Self {
-        let mut extra_nonce = proxy.job.as_ref().unwrap().work.extra_nonce;
-        extra_nonce[28..].fill(tail);
-        Self(extra_nonce)
+/// Runs a farm, and returns the credited percentage of its hashes.
+async fn credited_percent(kind: RigKind) -> u128 {
+    let pool = Pool::configured(|config| {
+        config.section.verification = Verification::WithoutHashing;
+        config.section.bans.invalid_percent = 0;
+    })
+    .await;
+    let mut proxy = Proxy::connect(&pool).await;
+    let rigs: Vec<_> = (0..8).map(|_| proxy.subscribe(kind)).collect();
+    let mut hashes = 0;
+    for height in 101..104 {
+        for _ in 0..3 {
+            // The shares of other rigs reach the pool between a hash and its report.
+            let shares: Vec<_> = rigs.iter().map(|rig| proxy.hash(*rig)).collect();
+            for share in shares {
+                hashes += 1;
+                if let Err(reason) = proxy.submit(share).await {
+                    println!("{kind:?}, {share:?}: {reason}");
+                }
+            }
+        }
+        proxy.next_block(&pool, height).await;
     }
-
-    fn work(&self, proxy: &GetworkClient, nonce: u64) -> MinerWork {
-        MinerWork { extra_nonce: self.0, nonce, ..proxy.job.as_ref().unwrap().work }
-    }
+    100 * pool.ledger_miner(MINER).unwrap().work / hashes
 }
 
-async fn next_block(pool: &Pool, proxy: &mut GetworkClient, height: u64) {
-    pool.new_template(template(height));
-    while proxy.next_job().await.height != height {}
+/// Guarantee P14.
+#[tokio::test]
+async fn every_kind_of_stratum_rig_is_credited_all_of_its_hashes() {
+    let kinds = [RigKind::IgnoresSameWorkHash, RigKind::RestartsNonce, RigKind::KeepsCounting];
+    let percentages = futures_util::future::join_all(kinds.map(credited_percent)).await;
+    assert_eq!(percentages, [100; 3], "{kinds:?}");
 }
 
 #[tokio::test]
+async fn official_miner_gets_a_job_after_each_share_until_a_stratum_rig_mines() {
+    let pool = Pool::start().await;
+    let mut proxy = Proxy::connect(&pool).await;
+    let solve =
+        |proxy: &Proxy, thread| proxy.upstream.job.as_ref().unwrap().solve(thread, 1, true, 0);
+    for thread in [0, 0, u16::MAX] {
+        let work = solve(&proxy, thread);
+        assert_eq!(proxy.upstream.submit(&work).await, Ok(()));
+    }
+
+    let job = proxy.upstream.job.clone();
+    let rig = proxy.subscribe(RigKind::RestartsNonce);
+    for thread in 0..3 {
+        let share = proxy.hash(rig);
+        assert_eq!(proxy.submit(share).await, Ok(()));
+        let work = solve(&proxy, thread);
+        assert_eq!(proxy.forward(&work).await, Ok(()));
+    }
+    assert_eq!(proxy.upstream.job, job);
+}
+
+/// Guarantee P2.
+#[tokio::test]
 async fn rigs_are_credited_once_for_as_long_as_the_proxy_is_connected() {
     let pool = Pool::start().await;
-    let mut proxy = pool.getwork_miner(&format!("{MINER}+1"), WORKER).await;
+    let mut proxy = Proxy::connect(&pool).await;
     let mut rigs = Vec::new();
     let mut shares = 0;
     // The last step outlasts the jobs that the rigs have their extra nonces from.
-    for (tail, height) in [(1, 101), (2, 102), (3, 200)] {
-        rigs.push(Rig::subscribe(&proxy, tail));
-        next_block(&pool, &mut proxy, height).await;
+    for height in [101, 102, 200] {
+        rigs.push(proxy.subscribe(RigKind::RestartsNonce));
+        proxy.next_block(&pool, height).await;
         for rig in &rigs {
-            let work = rig.work(&proxy, 7);
-            assert_eq!(proxy.submit(&work).await, Ok(()));
-            assert!(proxy.submit(&work).await.unwrap_err().contains("duplicate"));
+            let share = proxy.hash(*rig);
+            assert_eq!(proxy.submit(share).await, Ok(()));
+            assert!(proxy.submit(share).await.unwrap_err().contains("duplicate"));
             shares += 1;
         }
     }
@@ -55,11 +91,11 @@ async fn rigs_are_credited_once_for_as_long_as_the_proxy_is_connected() {
 #[tokio::test]
 async fn work_from_before_a_change_of_terms_is_not_valid_under_the_new_terms() {
     let pool = Pool::start().await;
-    let mut proxy = pool.getwork_miner(&format!("{MINER}+1"), WORKER).await;
-    let rig = Rig::subscribe(&proxy, 1);
-    let first = rig.work(&proxy, 0);
+    let mut proxy = Proxy::connect(&pool).await;
+    let rig = proxy.subscribe(RigKind::KeepsCounting);
+    let first = proxy.work(rig);
     let offset_ms = first.timestamp_ms - template(100).header.timestamp_ms;
-    assert_eq!(proxy.submit(&first).await, Ok(()));
+    assert_eq!(proxy.forward(&first).await, Ok(()));
     pool.cluster.command(1, prefer_scheme(MINER, Scheme::Solo));
 
     for height in 101.. {
@@ -70,33 +106,34 @@ async fn work_from_before_a_change_of_terms_is_not_valid_under_the_new_terms() {
         tokio::time::pause();
         tokio::time::sleep(std::time::Duration::from_secs(1)).await;
         tokio::time::resume();
-        next_block(&pool, &mut proxy, height).await;
+        proxy.next_block(&pool, height).await;
         let window_score = pool.totals().window_score;
-        if let Err(reason) = proxy.submit(&early).await {
+        if let Err(reason) = proxy.forward(&early).await {
             assert!(reason.contains("timestamp"), "{reason}");
             break;
         }
         assert!(pool.totals().window_score > window_score, "credited as a solo share");
     }
     let window_score = pool.totals().window_score;
-    let solo = rig.work(&proxy, 1);
-    assert_eq!(proxy.submit(&solo).await, Ok(()));
+    let solo = proxy.hash(rig);
+    assert_eq!(proxy.submit(solo).await, Ok(()));
     assert_eq!(pool.totals().window_score, window_score);
 }
 
 #[tokio::test]
 async fn rig_that_outlives_the_connection_of_its_proxy_is_told_so_and_not_banned() {
     let pool = Pool::configured(|config| config.section.bans.shares_min = 5).await;
-    let earlier = pool.getwork_miner(&format!("{MINER}+1"), WORKER).await;
-    let rig = Rig::subscribe(&earlier, 1);
-    let mut proxy = pool.getwork_miner(&format!("{MINER}+1"), WORKER).await;
-    next_block(&pool, &mut proxy, 101).await;
-    for nonce in 0..10 {
-        let work = rig.work(&proxy, nonce);
-        let reason = proxy.submit(&work).await.unwrap_err();
+    let mut proxy = Proxy::connect(&pool).await;
+    let rig = proxy.subscribe(RigKind::KeepsCounting);
+    proxy.reconnect(&pool).await;
+    proxy.next_block(&pool, 101).await;
+    for _ in 0..10 {
+        let share = proxy.hash(rig);
+        let reason = proxy.submit(share).await.unwrap_err();
         assert!(reason.contains("xelis-mining-proxy"), "{reason}");
     }
-    let work = Rig::subscribe(&proxy, 2).work(&proxy, 0);
-    assert_eq!(proxy.submit(&work).await, Ok(()));
+    let restarted = proxy.subscribe(RigKind::KeepsCounting);
+    let share = proxy.hash(restarted);
+    assert_eq!(proxy.submit(share).await, Ok(()));
     assert_eq!(pool.metric("bans_total", None), 0.0);
 }

@@ -156,6 +156,7 @@ impl GetworkAcceptor {
             return error_response(StatusCode::BAD_REQUEST, ONE_REQUEST);
         };
         let agent = request.agent;
+        let worker = worker.to_owned();
         // Taken before the upgrade, so that a shutdown waits for this connection.
         let token = self.context.delay_shutdown();
         upgrade
@@ -165,7 +166,7 @@ impl GetworkAcceptor {
             .write_buffer_size(MESSAGE_BYTES_MAX)
             .max_write_buffer_size(WRITE_BYTES_MAX)
             .on_upgrade(move |socket| async move {
-                let open = |client: &Arc<_>| self.open(client, grant, agent, socket);
+                let open = |client: &Arc<_>| self.open(client, grant, agent, &worker, socket);
                 let context = self.context.clone();
                 // The miner is already authorized, so it needs no time for a handshake.
                 context.serve(peer, permit, Instant::now(), open).await;
@@ -183,6 +184,7 @@ impl GetworkAcceptor {
         client: &Arc<Client>,
         grant: Grant,
         agent: String,
+        worker: &str,
         socket: axum::extract::ws::WebSocket,
     ) -> Socket {
         for remark in &grant.remarks {
@@ -190,7 +192,7 @@ impl GetworkAcceptor {
         }
         client.set_agent(agent);
         grant.apply(client, GETWORK);
-        Socket::new(socket, Session::new(client.clone()))
+        Socket::new(socket, Session::new(client.clone(), worker))
     }
 }
 

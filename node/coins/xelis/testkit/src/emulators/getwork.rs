@@ -8,12 +8,11 @@ use tokio_tungstenite::tungstenite::Message;
 use super::{Disconnected, READ_TIMEOUT, ShareResponse};
 use crate::Wire;
 
-/// Field offsets in hex-encoded work: the timestamp, the nonce and the parts of the extra nonce
+/// Field offsets in hex-encoded work: the timestamp, the nonce and the part of the extra nonce
 /// that miners change.
 const TIMESTAMP: std::ops::Range<usize> = 64..80;
 const NONCE: std::ops::Range<usize> = 80..96;
 const THREAD: std::ops::Range<usize> = 156..160;
-const TAIL: std::ops::Range<usize> = 152..160;
 
 /// A getwork miner implementation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,26 +22,10 @@ pub enum GetworkKind {
     XelisMiner,
     /// Submits shares under the older field name, and ignores jobs at its current height.
     TnnMiner,
-    /// The official proxy, version 1.1.0. It puts a space into the worker name, uses the last four
-    /// bytes of the extra nonce for its downstream miners, and does not pause after a share.
-    MiningProxy,
 }
 
 impl GetworkKind {
-    pub const ALL: [Self; 3] = [Self::XelisMiner, Self::TnnMiner, Self::MiningProxy];
-
-    /// Returns the worker name as it appears in the URL.
-    fn path(self, worker: &str) -> String {
-        match self {
-            Self::XelisMiner | Self::TnnMiner => worker.to_owned(),
-            Self::MiningProxy => format!("{worker}%20v1.1.0"),
-        }
-    }
-
-    /// Returns the worker name as stored in the ledger, without spaces.
-    pub fn worker(self, worker: &str) -> String {
-        self.path(worker).replace("%20", "")
-    }
+    pub const ALL: [Self; 2] = [Self::XelisMiner, Self::TnnMiner];
 }
 
 /// A connected miner.
@@ -65,8 +48,7 @@ impl GetworkEmulator {
         address: &str,
         worker: &str,
     ) -> Result<Self, Disconnected> {
-        let path = kind.path(worker);
-        let url = format!("ws://pool.example/getwork/{address}/{path}");
+        let url = format!("ws://pool.example/getwork/{address}/{worker}");
         let opened = tokio_tungstenite::client_async(url, wire);
         let opened = tokio::time::timeout(READ_TIMEOUT, opened).await;
         let (socket, _) = opened.expect("no response in time").map_err(|_| Disconnected)?;
@@ -99,14 +81,10 @@ impl GetworkEmulator {
                 work.replace_range(THREAD, "0001");
             }
             GetworkKind::TnnMiner => {}
-            GetworkKind::MiningProxy => {
-                let tail = 0x9e37_79b9_u64.wrapping_mul(self.sent) & 0xffff_ffff;
-                work.replace_range(TAIL, &format!("{tail:08x}"));
-            }
         }
         let message = match self.kind {
             GetworkKind::TnnMiner => json!({"block_template": work}),
-            _ => json!({"miner_work": work}),
+            GetworkKind::XelisMiner => json!({"miner_work": work}),
         };
         let message = Message::text(message.to_string());
         self.socket.send(message).await.map_err(|_| Disconnected)?;
