@@ -22,6 +22,7 @@ import { When } from "@/ui/when";
 import { PoolTrouble, useTrouble } from "@/widgets/pool-trouble";
 import { WorkerStatus } from "@/widgets/worker-status";
 import { RejectedPanel } from "./rejected-panel";
+import { shareDifficulty } from "./share-difficulty";
 
 const route = getRouteApi("/miner/$address/$worker");
 
@@ -84,8 +85,7 @@ function Problem({ worker: { state, ban } }: { worker: WorkerDetail }) {
 
 function Numbers({ worker }: { worker: WorkerDetail }) {
   const { stats } = messages;
-  // The ledger has only adjusted difficulties; a connection to this node also has a fixed one.
-  const difficulty = worker.difficulty ?? worker.sessions[0]?.difficulty ?? null;
+  const difficulty = shareDifficulty(worker);
   const rejected = rejectedOf(worker.shares, worker.rejects);
   const rate = hashrate(worker.hashrates.ten_minutes);
   return (

@@ -89,8 +89,25 @@ impl<C: Coin> Context<C> {
         password: Option<&str>,
         info: &ConnectionInfo,
     ) -> Result<Grant, RequestRejection> {
-        let authorizer = &self.shared.authorizer;
-        authorizer.authorize(user, worker, password, info)
+        let mut grant = self.shared.authorizer.authorize(user, worker, password, info)?;
+        let remark = self.difficulty_remark(&grant);
+        grant.remarks.extend(remark);
+        Ok(grant)
+    }
+
+    /// Returns a remark if the miner does not get the fixed difficulty that it requested.
+    fn difficulty_remark(&self, grant: &Grant) -> Option<String> {
+        let requested = grant.requested_difficulty?;
+        let bounded = grant.vardiff.difficulty();
+        let problem = format!("difficulty {requested} is outside this pool's current range");
+        // The limit follows the network's difficulty, so it is unknown without a job.
+        let Some(job) = self.coin.subscribe().borrow().clone() else {
+            return (requested != bounded).then_some(problem);
+        };
+        let limit = self.shared.share_limit.at(job.share_difficulty_max(), grant.window_milli);
+        let granted = bounded.min(limit);
+        let sent = C::round_difficulty(granted).min(job.share_difficulty_max());
+        (requested != granted).then(|| format!("{problem}; yours is the nearest value, {sent}"))
     }
 
     /// Checks a further login of an authorized client, as proxies send for each of their workers. Returns

@@ -86,6 +86,61 @@ async fn requested_difficulty_is_clamped() {
     assert_eq!(pool.miner(MINER, "sd=70").await.difficulty, 70);
 }
 
+/// A network difficulty, and 1/1024 of a window of two such blocks.
+const NETWORK_DIFFICULTY: u64 = 81_300_000;
+const CAP: u64 = 158_789;
+
+async fn capped_pool() -> Pool {
+    let mut config = config();
+    config.section.verification = Verification::WithoutHashing;
+    config.section.minimum_difficulty = 1_000;
+    config.section.starting_difficulty = 1_000;
+    let pool = Pool::without_template(config, GatedCluster::new(), 1).await;
+    pool.new_template(template_of(100, NETWORK_DIFFICULTY));
+    // Waits for the first job.
+    pool.miner(OTHER_MINER, "x").await;
+    pool
+}
+
+/// The API and the site show the stored difficulty, and a reconnect keeps it (guarantee P7).
+#[tokio::test]
+async fn stored_difficulty_follows_the_cap_and_survives_a_reconnect() {
+    let pool = capped_pool().await;
+    let mut client = pool.miner(&worker("rig"), "sd=5000000").await;
+    for (height, network_difficulty, cap) in [
+        (101, NETWORK_DIFFICULTY, CAP),
+        (102, NETWORK_DIFFICULTY / 2, CAP / 2),
+        (103, NETWORK_DIFFICULTY * 2, CAP * 2),
+    ] {
+        pool.new_template(template_of(height, network_difficulty));
+        let job = client.next_job().await;
+        assert_eq!(job.difficulty, cap);
+        // The second share's batch carries the report of the first.
+        for nonce in 0..2 {
+            assert!(is_accepted(&client.submit(&job.id, nonce).await));
+        }
+        assert_eq!(pool.ledger_worker(MINER, "rig").unwrap().difficulty, cap);
+        for password in ["x", "sd=2000"] {
+            assert_eq!(pool.miner(&worker("rig"), password).await.difficulty, cap, "{password}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn remark_names_the_difficulty_of_the_job_unless_it_is_the_requested_one() {
+    let pool = capped_pool().await;
+    for requested in [999, 1_000, CAP, CAP + 1, 1_000_000, 2_000_000_000_000] {
+        let granted = requested.clamp(1_000, CAP);
+        let mut client = pool.miner(MINER, &format!("d={requested}")).await;
+        assert_eq!(client.difficulty, granted);
+        client.send(PING).await;
+        let line = client.line().await;
+        let named = line["params"][1].as_str().and_then(|remark| remark.rsplit(' ').next());
+        let expected = (granted != requested).then(|| granted.to_string());
+        assert_eq!(named, expected.as_deref(), "d={requested}: {line}");
+    }
+}
+
 fn overloaded() -> StratumConfig {
     let mut config = config_with_interval(100);
     config.section.verification = Verification::CostOnly;

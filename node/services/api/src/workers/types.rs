@@ -42,7 +42,8 @@ pub struct Worker {
     pub scheme: Option<SchemeName>,
     /// The scheme that PPLNS replaces for that share, because the reserve is exhausted; otherwise null.
     pub fallback_from: Option<SchemeName>,
-    /// Starting difficulty of the worker's next session; null if none has been reported yet.
+    /// The worker's last adjusted difficulty, within the pool's limit on shares. Its next session
+    /// starts with it. Null if none has been reported yet.
     pub difficulty: Option<Decimal>,
     /// Total accepted shares.
     pub shares: u64,

@@ -186,10 +186,12 @@ impl Vardiff {
         self.fixed
     }
 
-    /// Returns the difficulty to store for the worker's next session. Anyone can use a worker's
-    /// name, so a session without a valid share must not determine it.
+    /// Returns the difficulty to store, which is shown to the miner and starts its next session. It
+    /// is within the newest job's limit, unlike the estimate. Anyone can use a worker's name, so a
+    /// session without a valid share must not determine it.
     pub(crate) fn to_store(&self) -> Option<u64> {
-        (self.fixed.is_none() && self.has_share).then_some(self.difficulty)
+        let limit = self.job?.limit;
+        (self.fixed.is_none() && self.has_share).then_some(self.difficulty.min(limit))
     }
 
     /// Records that a job with the current difficulty was sent.

@@ -42,6 +42,8 @@ const NEARLY_FULL: &str = "the node is nearly full and reserves its remaining co
 pub struct Grant {
     pub(crate) account: Account,
     pub(crate) vardiff: Vardiff,
+    /// The fixed difficulty that the login names, before any limit applies.
+    pub(crate) requested_difficulty: Option<u64>,
     pub(crate) payment: PaymentTerms,
     pub(crate) window_milli: u32,
     rental_minimum_difficulty: u64,
@@ -151,7 +153,6 @@ impl Authorizer {
         let last_difficulty = stored_difficulty.or(former.map(|worker| worker.difficulty));
         let vardiff = self.start_vardiff(login, last_difficulty, &info.port_options);
         let mut remarks = login.remarks.clone();
-        remarks.extend(out_of_bounds_remark(login, &vardiff));
         let referral_code = match stored.referral {
             Referral::Absent => None,
             Referral::Pending(code) => Some(code),
@@ -168,6 +169,7 @@ impl Authorizer {
                 referral_code,
             },
             vardiff,
+            requested_difficulty: login.fixed_difficulty,
             payment,
             window_milli: limiting_window_milli(&stored.offer.settings),
             rental_minimum_difficulty: self.rental_minimum_difficulty,
@@ -348,18 +350,6 @@ impl Authorizer {
 
 fn is_rental_service(agent: &str) -> bool {
     agent.to_ascii_lowercase().contains("nicehash")
-}
-
-/// Returns a remark if the requested difficulty is outside the pool's range.
-fn out_of_bounds_remark(login: &Login, vardiff: &Vardiff) -> Option<String> {
-    let requested = login.fixed_difficulty?;
-    let granted = vardiff.difficulty();
-    (requested != granted).then(|| {
-        format!(
-            "difficulty {requested} is outside this pool's range; yours is fixed at the nearest \
-            value, {granted}"
-        )
-    })
 }
 
 /// Returns the remark for a miner that uses several workers on one connection.
