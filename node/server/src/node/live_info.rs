@@ -1,5 +1,6 @@
 //! Provides the API with this process's live state.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -14,7 +15,7 @@ use raftpool_api::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo};
 use raftpool_coin_traits::Condition;
 use raftpool_payout::ServiceStatus;
 use raftpool_raft::RaftNode;
-use raftpool_stratum::{SessionSnapshot, WorkerRejections};
+use raftpool_stratum::{SessionSnapshot, SourceRejections, WorkerRejections};
 
 use super::coin::{NodeCoin, NodeCoins};
 use super::drain::DrainState;
@@ -214,6 +215,16 @@ impl NodeInfoSource for LiveInfo {
         let found = self.coin.serving.inspect_mining(workers).unwrap_or_default();
         found.into_iter().map(rejected_worker).collect()
     }
+
+    fn ip_rejections(&self, ip: IpAddr) -> Vec<rejection_types::IpRejection> {
+        let rejections = |mining: &Mining| mining.stratum.source_rejections(ip);
+        self.coins
+            .iter()
+            .filter_map(|coin| coin.serving.inspect_mining(rejections))
+            .flatten()
+            .map(ip_rejection)
+            .collect()
+    }
 }
 
 /// Converts a session to its public form, which omits the remote address.
@@ -239,6 +250,11 @@ fn rejected_worker(worker: WorkerRejections) -> rejection_types::RejectedWorker 
         logins: worker.logins,
         last_words: worker.last_message,
     }
+}
+
+fn ip_rejection(rejections: SourceRejections) -> rejection_types::IpRejection {
+    let SourceRejections { reason, count, last_at_ms, last_message } = rejections;
+    rejection_types::IpRejection { reason, count, last_at_ms, last_message }
 }
 
 fn build_info() -> BuildInfo {

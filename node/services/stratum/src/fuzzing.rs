@@ -11,12 +11,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{self, Poll};
 
-use futures_util::FutureExt;
+use futures_util::{FutureExt, StreamExt};
 use tokio::io::{AsyncRead, Empty, ReadBuf, empty};
 use tokio::sync::mpsc;
 
 use crate::abuse::eviction::Ticket;
-use crate::protocol::lines::{Lines, ReadError, poll_line, reader};
+use crate::protocol::lines::{Lines, ReadError, decode_frame, reader};
 use crate::server::proxy_header;
 use crate::{Client, Coin, ConnectionInfo, Context, LineSession, Next, ShareResponse};
 
@@ -49,14 +49,13 @@ fn read_lines(pieces: VecDeque<Vec<u8>>) -> (Vec<String>, &'static str) {
     let mut reader = reader(ChunkedReader(pieces), LINE_BYTES_MAX, 16);
     let mut lines = Vec::new();
     loop {
-        let next = std::future::poll_fn(|cx| poll_line(&mut reader, cx)).now_or_never();
-        match next.expect("the reader is ready") {
+        match decode_frame(reader.next().now_or_never().expect("the reader is ready")) {
             Ok(line) => {
                 assert!(line.chars().count() <= LINE_BYTES_MAX && !line.contains('\n'));
                 lines.push(line);
             }
             Err(ReadError::TooLong) => return (lines, "oversized"),
-            Err(ReadError::Binary) => return (lines, "binary"),
+            Err(ReadError::Binary | ReadError::Tls) => return (lines, "binary"),
             Err(ReadError::Ended) => return (lines, "end"),
         }
     }

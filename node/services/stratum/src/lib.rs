@@ -105,7 +105,7 @@ mod testing;
 pub use abuse::connection_limits::{ConnectionPermit, TOO_MANY_REQUESTS};
 pub use abuse::local_bans::{LocalBan, LocalBanTarget};
 pub use abuse::malformed::MalformedLines;
-pub use abuse::new_workers::WorkerRejections;
+pub use abuse::new_workers::{SourceRejections, WorkerRejections};
 pub use availability::{Availability, Unavailable};
 pub use client::{Client, ConnectionInfo, SessionSnapshot, ShareResponse};
 pub use coin::{Coin, Handler, IncomingConnection};
@@ -121,7 +121,7 @@ pub use protocol::rejection::{RejectionKind, RequestRejection};
 pub use protocol::{Next, ProtocolSocket};
 pub use raftpool_net::tls::ServerCertificate;
 pub use server::disconnect::DisconnectReason;
-pub use server::handshake::{Duplex, Stream, check_no_proxy_header};
+pub use server::handshake::{Duplex, Stream, check_first_bytes};
 pub use server::listener::{
     Encryption, Listener, ListenerSection, Protocol, ProtocolName, TlsSection,
 };

@@ -25,10 +25,11 @@ pub use drain::DrainHandle;
 pub use start::{NodeIdentity, StratumDeps};
 
 use std::any::Any;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_net::limit::source_of;
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
@@ -36,7 +37,7 @@ use tokio_util::task::TaskTracker;
 use self::accept::Acceptor;
 use self::handshake::{Duplex, Stream};
 use crate::abuse::local_bans::{LocalBan, LocalBanTarget};
-use crate::abuse::new_workers::WorkerRejections;
+use crate::abuse::new_workers::{SourceRejections, WorkerRejections};
 use crate::client::SessionSnapshot;
 use crate::coin::Coin;
 use crate::context::{AnyContext, Context};
@@ -117,6 +118,12 @@ impl StratumServer {
     /// of workers without an accepted share, and the logins of any worker.
     pub fn worker_rejections(&self, address: &str) -> Vec<WorkerRejections> {
         self.shared.new_workers.of(address)
+    }
+
+    /// Returns the mistakes for which this node rejected connections, logins and requests from an IP
+    /// address, or from its /64.
+    pub fn source_rejections(&self, ip: IpAddr) -> Vec<SourceRejections> {
+        self.shared.new_workers.of_source(source_of(ip))
     }
 
     /// Stops accepting connections and shares, responds to pending shares for up to `drain_ms`, and

@@ -36,12 +36,12 @@ async fn line_at_size_limit_is_accepted() {
 }
 
 #[tokio::test]
-async fn binary_data_is_rejected_with_tls_hint() {
+async fn tls_on_a_plain_port_is_rejected_with_a_hint() {
     let pool = Pool::start().await;
     let mut client = pool.connect().await;
     client.send_bytes(b"\x16\x03\x01\x02\x00\x01\xfc\xff\xfe\n").await;
     client.assert_closed_with("TLS").await;
-    pool.until_disconnects("binary", 1.0).await;
+    pool.until_disconnects("tls_on_plain", 1.0).await;
     assert_alive(&pool).await;
 }
 

@@ -9,6 +9,7 @@ mod fakes;
 mod feed;
 mod fuzz;
 mod harness;
+mod mistakes;
 mod protocol;
 mod randomx;
 mod rentals;

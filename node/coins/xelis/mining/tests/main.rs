@@ -11,5 +11,6 @@ mod fuzz;
 mod getwork;
 mod getwork_port;
 mod mining_proxy;
+mod mistakes;
 mod sessions;
 mod xatum;

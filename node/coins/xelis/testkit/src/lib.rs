@@ -14,6 +14,7 @@ pub mod attack;
 mod client;
 pub mod emulators;
 pub mod getwork;
+pub mod mistakes;
 mod pool;
 pub mod tls;
 pub mod xatum;

@@ -1,10 +1,12 @@
 //! Runtime state of the node process, which the node provides to the API.
 
+use std::net::IpAddr;
+
 use raftpool_alarms::Alarm;
 use raftpool_coin_traits::{Condition, TemplateInfo};
 
 use super::node_types::Daemon;
-use crate::miners::rejection_types::RejectedWorker;
+use crate::miners::rejection_types::{IpRejection, RejectedWorker};
 use crate::workers::types::Session;
 
 /// Provides information about this node that is not in the ledger.
@@ -32,6 +34,10 @@ pub trait NodeInfoSource: Send + Sync + 'static {
     /// rejected logins, and rejected shares of workers with no accepted share. The worker names are
     /// untrusted.
     fn rejected_workers(&self, address: &str) -> Vec<RejectedWorker>;
+
+    /// Returns this node's rejections of an IP address. They cover every coin, because a rig may use
+    /// another coin's port.
+    fn ip_rejections(&self, ip: IpAddr) -> Vec<IpRejection>;
 }
 
 /// Operator-configured pool details and chain constants. Fixed for the lifetime of the process.

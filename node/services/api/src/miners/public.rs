@@ -1,8 +1,10 @@
 //! Endpoints for miners, their workers and their payouts.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
-use axum::extract::State;
+use axum::extract::{ConnectInfo, State};
+use axum::http::request::Parts;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, LedgerView};
 
@@ -227,11 +229,14 @@ pub(crate) async fn top_miners(
 pub(crate) async fn refusals(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
+    parts: Parts,
     _: QueryParams,
 ) -> Result<SanitizedJson<Rejections>, Problem> {
     let node_id = app.cluster.leadership().node_id;
     let workers = app.live.rejected_workers(&address);
-    Ok(SanitizedJson(Rejections::new(node_id, workers)))
+    let peer = parts.extensions.get::<ConnectInfo<SocketAddr>>();
+    let from_ip = peer.map(|peer| app.live.ip_rejections(peer.ip())).unwrap_or_default();
+    Ok(SanitizedJson(Rejections::new(node_id, workers, from_ip)))
 }
 
 pub(crate) async fn miner_payouts(

@@ -1,5 +1,6 @@
 //! Rejected logins and shares that only the responding node knows about.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde::Serialize;
@@ -23,6 +24,24 @@ pub struct Rejections {
     pub is_complete: bool,
     /// The workers, most recently rejected first.
     pub items: Vec<RejectedWorker>,
+    /// Rejections of the IP address that sent this request, on the ports of every coin and whatever
+    /// the miner's address, most recent first. Only these show mistakes that precede a valid address,
+    /// such as a wrong port or TLS setting.
+    pub from_your_ip: Vec<IpRejection>,
+}
+
+/// The connections, logins and requests from one IP address that one coin's ports rejected for one
+/// reason.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+pub struct IpRejection {
+    /// The reason, as in the node's log, such as `tls_on_plain` or `address`.
+    pub reason: &'static str,
+    /// Number of rejections.
+    pub count: u64,
+    /// Time of the last rejection.
+    pub last_at_ms: u64,
+    /// Description of the last mistake.
+    pub last_message: String,
 }
 
 /// The rejections of one worker.
@@ -45,10 +64,15 @@ pub struct RejectedWorker {
 }
 
 impl Rejections {
-    pub(crate) fn new(node_id: u64, mut workers: Vec<RejectedWorker>) -> Self {
+    pub(crate) fn new(
+        node_id: u64,
+        mut workers: Vec<RejectedWorker>,
+        mut from_your_ip: Vec<IpRejection>,
+    ) -> Self {
+        from_your_ip.sort_by_key(|rejection| Reverse(rejection.last_at_ms));
         workers.sort_by(|a, b| (b.last_at_ms, &a.name).cmp(&(a.last_at_ms, &b.name)));
         let is_complete = workers.len() <= WORKERS_MAX;
         workers.truncate(WORKERS_MAX);
-        Self { node_id, is_complete, items: workers }
+        Self { node_id, is_complete, items: workers, from_your_ip }
     }
 }

@@ -12,7 +12,7 @@ use raftpool_api::cluster::node_types::Daemon;
 use raftpool_api::cluster::types::{ClusterStatus, MemberChange};
 use raftpool_api::control::{Connections, ConnectionsQuery};
 use raftpool_api::finance::import::PastPayments;
-use raftpool_api::miners::rejection_types::RejectedWorker;
+use raftpool_api::miners::rejection_types::{IpRejection, RejectedWorker};
 use raftpool_api::payouts::admin_types::{NonceStatus, Simulation};
 use raftpool_api::workers::types::Session;
 use raftpool_api::{
@@ -398,6 +398,16 @@ impl NodeInfoSource for TestNodeInfo {
             last_share_at_ms: Some(NOW_MS - 500),
             accepted: 5,
             rejects: [("low_difficulty", 2)].into(),
+        }]
+    }
+
+    fn ip_rejections(&self, ip: IpAddr) -> Vec<IpRejection> {
+        let last_message = format!("a mistake at {ip}");
+        vec![IpRejection {
+            reason: "tls_on_plain",
+            count: 4,
+            last_at_ms: NOW_MS - 2_000,
+            last_message,
         }]
     }
 

@@ -279,7 +279,9 @@ async fn miner_unknown_to_ledger_sees_its_rejections() -> anyhow::Result<()> {
     assert_eq!(worker["last_words"], "low difficulty share");
     assert!(worker["first_at_ms"].as_u64() < worker["last_at_ms"].as_u64());
 
-    assert_eq!(rejections_of("xet:other").await?["items"], json!([]));
+    let other = rejections_of("xet:other").await?;
+    assert_eq!(other["items"], json!([]));
+    assert_eq!(other["from_your_ip"][0]["last_message"], "a mistake at 127.0.0.1");
     pool.problem("/api/v1/miners/xet:other/refusals?x=1", 400).await?;
     Ok(())
 }

@@ -6,6 +6,9 @@
 //! workers, and both workers and addresses are evicted least recently used first. A client that
 //! invents names therefore evicts only its own entries. When a worker's first share is accepted,
 //! its earlier rejections are reported to the ledger (see `share::reports`).
+//!
+//! Many mistakes, such as a wrong port, end a connection before it names a worker. Each IP address
+//! therefore also has its rejections by reason, of which there is a fixed number.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -21,7 +24,9 @@ use crate::protocol::rejection::RequestRejection;
 const SOURCES_MAX: usize = 1_024;
 /// Maximum number of workers per IP address.
 const WORKERS_MAX: usize = 32;
-/// How long a worker is kept after its last rejection.
+/// Maximum size of a message that is kept for an IP address.
+const MESSAGE_BYTES_MAX: usize = 256;
+/// How long an entry is kept after its last rejection.
 const RETENTION_MS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Identifies a worker at one IP address.
@@ -50,6 +55,17 @@ pub struct WorkerRejections {
     pub last_message: String,
 }
 
+/// The connections, logins and requests from one IP address that were rejected for one reason.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct SourceRejections {
+    /// The reason's label, as in the log.
+    pub reason: &'static str,
+    pub count: u64,
+    /// Time of the last rejection, in milliseconds since the Unix epoch.
+    pub last_at_ms: u64,
+    pub last_message: String,
+}
+
 struct NewWorker {
     address: String,
     rejections: WorkerRejections,
@@ -60,6 +76,7 @@ struct NewWorker {
 struct Source {
     used: u64,
     workers: Vec<NewWorker>,
+    by_reason: BTreeMap<&'static str, SourceRejections>,
 }
 
 #[derive(Default)]
@@ -101,6 +118,26 @@ impl NewWorkers {
         self.note(key, &rejection.message, now_ms, |rejections| {
             *rejections.logins.entry(rejection.kind.label()).or_default() += 1;
         });
+    }
+
+    /// Records a rejection for its IP address, whether or not the worker is known.
+    pub(crate) fn note_source(
+        &self,
+        source: IpAddr,
+        reason: &'static str,
+        message: &str,
+        now_ms: u64,
+    ) {
+        let mut table = self.table.lock();
+        let entry = table.source(source).by_reason.entry(reason).or_default();
+        *entry = SourceRejections {
+            reason,
+            count: entry.count + 1,
+            last_at_ms: now_ms,
+            last_message: message[..message.floor_char_boundary(MESSAGE_BYTES_MAX)].to_owned(),
+        };
+        // A new address may have evicted the workers of another.
+        self.gauge.set(gauge_value(table.workers));
     }
 
     fn note(
@@ -162,17 +199,25 @@ impl NewWorkers {
         found.into_values().collect()
     }
 
-    /// Removes workers without a recent rejection. Call it periodically.
+    /// Returns the rejections of an IP address, sorted by reason.
+    pub(crate) fn of_source(&self, source: IpAddr) -> Vec<SourceRejections> {
+        let table = self.table.lock();
+        table
+            .sources
+            .get(&source)
+            .map_or_else(Vec::new, |source| source.by_reason.values().cloned().collect())
+    }
+
+    /// Removes entries without a recent rejection. Call it periodically.
     pub(crate) fn prune(&self, now_ms: u64) {
         let mut table = self.table.lock();
         let sources: Vec<_> = table.sources.keys().copied().collect();
         for ip in sources {
             if let Some(source) = table.sources.get_mut(&ip) {
-                let is_recent = |one: &NewWorker| {
-                    now_ms.saturating_sub(one.rejections.last_at_ms) < RETENTION_MS
-                };
+                let is_recent = |at_ms| now_ms.saturating_sub(at_ms) < RETENTION_MS;
+                source.by_reason.retain(|_, one| is_recent(one.last_at_ms));
                 let before = source.workers.len();
-                source.workers.retain(is_recent);
+                source.workers.retain(|one| is_recent(one.rejections.last_at_ms));
                 let removed = before - source.workers.len();
                 table.workers -= removed;
             }
@@ -203,6 +248,7 @@ impl Table {
     fn drop_empty(&mut self, ip: IpAddr) {
         if let Some(source) = self.sources.get(&ip)
             && source.workers.is_empty()
+            && source.by_reason.is_empty()
         {
             self.by_use.remove(&source.used);
             self.sources.remove(&ip);
@@ -285,6 +331,21 @@ mod tests {
         workers.prune(40 + RETENTION_MS);
         let table = workers.table.lock();
         assert!(table.sources.is_empty() && table.by_use.is_empty());
+    }
+
+    #[test]
+    fn rejections_of_an_ip_address_are_counted_shortened_and_expire() {
+        let workers = tracker();
+        let source = IpAddr::from([203, 0, 113, 7]);
+        workers.note_source(source, "http", "first", 10);
+        workers.note_source(source, "address", "other", 10);
+        workers.note_source(source, "http", &"€".repeat(1_000), 20);
+        workers.prune(10 + RETENTION_MS);
+        let last_message = "€".repeat(85);
+        let expected = SourceRejections { reason: "http", count: 2, last_at_ms: 20, last_message };
+        assert_eq!(workers.of_source(source), [expected]);
+        workers.prune(20 + RETENTION_MS);
+        assert!(workers.table.lock().sources.is_empty());
     }
 
     #[test]

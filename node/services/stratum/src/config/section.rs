@@ -206,8 +206,8 @@ pub struct BanConfig {
     pub duration_ms: u64,
     /// Number of banned workers at which their IP address is blocked. 0 disables this check.
     pub workers_per_ip: usize,
-    /// Number of connections sending malformed data at which their IP address is blocked. 0
-    /// disables this check.
+    /// Number of connections sending malformed data at which their IP address is blocked. A wrong
+    /// port, protocol or TLS setting does not count. 0 disables this check.
     pub malformed_per_ip: usize,
     /// Duration of an IP address block, which applies only on this node.
     pub ip_duration_ms: u64,

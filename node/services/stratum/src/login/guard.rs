@@ -15,9 +15,11 @@ use raftpool_ledger::Clock;
 use raftpool_ledger::view::{Admission, TokenError, TokenPolicy};
 use raftpool_net::limit::source_of;
 
+use crate::abuse::new_workers::NewWorkers;
 use crate::login::username::Login;
 use crate::metrics::Metrics;
 use crate::protocol::rejection::{RejectionKind, RequestRejection};
+use crate::server::disconnect::DisconnectReason;
 use crate::server::proxy_header::ProxyProblem;
 
 /// Rate per minute, and burst size, of the rejections that are tolerated from one IP address.
@@ -42,6 +44,7 @@ pub(crate) struct Credentials {
 pub(crate) struct LoginGuard {
     clock: Arc<dyn Clock>,
     metrics: Metrics,
+    new_workers: Arc<NewWorkers>,
     rejections: DefaultKeyedRateLimiter<IpAddr>,
     /// Limits the log lines about other rejected requests.
     requests: DefaultKeyedRateLimiter<IpAddr>,
@@ -49,10 +52,15 @@ pub(crate) struct LoginGuard {
 }
 
 impl LoginGuard {
-    pub(crate) fn new(clock: Arc<dyn Clock>, metrics: Metrics) -> Self {
+    pub(crate) fn new(
+        clock: Arc<dyn Clock>,
+        metrics: Metrics,
+        new_workers: Arc<NewWorkers>,
+    ) -> Self {
         Self {
             clock,
             metrics,
+            new_workers,
             rejections: RateLimiter::keyed(Quota::per_minute(REJECTIONS_PER_MINUTE_MAX)),
             requests: RateLimiter::keyed(Quota::per_minute(REJECTIONS_PER_MINUTE_MAX)),
             proxies: RateLimiter::keyed(Quota::per_minute(PROXY_LINES_PER_MINUTE_MAX)),
@@ -103,6 +111,7 @@ impl LoginGuard {
         let reason = rejection.kind.label();
         let detail = &*rejection.message;
         self.metrics.abuse.rejections.of(reason).inc();
+        self.record(remote, reason, detail);
         let is_within_limit = self.rejections.check_key(&source_of(remote.ip())).is_ok();
         if is_within_limit {
             tracing::info!(%remote, reason, detail, "authorization rejected");
@@ -121,12 +130,30 @@ impl LoginGuard {
     ) {
         let reason = kind.label();
         self.metrics.abuse.rejections.of(reason).inc();
+        self.record(remote, reason, detail);
         let is_within_limit = self.requests.check_key(&source_of(remote.ip())).is_ok();
         if is_within_limit {
             tracing::info!(%remote, reason, detail, "request rejected");
         } else {
             tracing::debug!(%remote, reason, detail, "request rejected again");
         }
+    }
+
+    /// Logs the mistake, if any, for which a connection was closed before its login.
+    pub(crate) fn note_closed(&self, remote: SocketAddr, reason: DisconnectReason) {
+        let Some(detail) = reason.mistake() else {
+            return;
+        };
+        let reason = reason.label();
+        self.record(remote, reason, detail);
+        if self.requests.check_key(&source_of(remote.ip())).is_ok() {
+            tracing::info!(%remote, reason, detail, "connection closed before its login");
+        }
+    }
+
+    /// Keeps a rejection for the rig's owner, who cannot read the log.
+    fn record(&self, remote: SocketAddr, reason: &'static str, detail: &str) {
+        self.new_workers.note_source(source_of(remote.ip()), reason, detail, self.clock.now_ms());
     }
 
     /// Logs a configuration mismatch between a proxy and a listener.
@@ -161,7 +188,8 @@ mod tests {
     #[test]
     fn ipv6_addresses_of_one_host_share_the_rejection_limit() {
         let started = std::time::Instant::now();
-        let guard = LoginGuard::new(clock(), metrics());
+        let new_workers = Arc::new(NewWorkers::new(metrics().abuse.new_workers.clone()));
+        let guard = LoginGuard::new(clock(), metrics(), new_workers);
         let rejection = RequestRejection::unauthorized("test");
         let is_over_limit = |number: u16, subnet: u16| {
             let ip = IpAddr::from([0x2001, 0xdb8, 0, subnet, 0, 0, 0, number]);

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{self, Poll, ready};
 
-use bytes::{Buf, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 use futures_util::StreamExt;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::time::Instant;
@@ -21,7 +21,8 @@ use crate::coin::Coin;
 use crate::context::Context;
 use crate::protocol::paced_lines::{LinePacing, PacedLines};
 use crate::protocol::{Next, ProtocolSocket};
-use crate::server::disconnect::DisconnectReason;
+use crate::server::disconnect::{DisconnectReason, NOT_HTTP, NOT_TEXT, TLS_NOT_OFFERED, TOO_LONG};
+use crate::server::handshake::TLS_HANDSHAKE;
 use crate::server::proxy_header::{UNLISTED, is_header};
 
 /// Initial size of a read buffer, enough for one request. It grows up to the line limit.
@@ -103,6 +104,8 @@ pub(crate) enum ReadError {
     TooLong,
     /// The line is not text.
     Binary,
+    /// The connection begins with a TLS handshake.
+    Tls,
     /// The connection is closed.
     Ended,
 }
@@ -114,16 +117,19 @@ pub(crate) fn reader<S: AsyncRead>(stream: S, line_bytes_max: usize, capacity: u
     FramedRead::with_capacity(stream, codec, capacity)
 }
 
-/// Polls for the next line, without its terminator.
-pub(crate) fn poll_line<S: AsyncRead + Unpin>(
-    lines: &mut Reader<S>,
-    cx: &mut task::Context<'_>,
-) -> Poll<Result<String, ReadError>> {
-    lines.poll_next_unpin(cx).map(|line| match line {
+/// Converts the reader's next item to a line without its terminator.
+pub(crate) fn decode_frame(
+    frame: Option<Result<Bytes, AnyDelimiterCodecError>>,
+) -> Result<String, ReadError> {
+    match frame {
         Some(Ok(line)) => decode_line(line.strip_suffix(b"\r").unwrap_or(&line)),
         Some(Err(AnyDelimiterCodecError::MaxChunkLengthExceeded)) => Err(ReadError::TooLong),
         Some(Err(AnyDelimiterCodecError::Io(_))) | None => Err(ReadError::Ended),
-    })
+    }
+}
+
+fn is_http_request(line: &str) -> bool {
+    matches!(line.rsplit_once(' '), Some((_, "HTTP/1.0" | "HTTP/1.1" | "HTTP/2.0")))
 }
 
 fn decode_line(line: &[u8]) -> Result<String, ReadError> {
@@ -170,6 +176,10 @@ impl<C: Coin, S: AsyncRead> Lines<C, S> {
                 self.session.close_message(UNLISTED.to_miner, &mut self.out);
                 return Next::Close(UNLISTED.reason);
             }
+            if is_http_request(line) {
+                self.session.close_message(NOT_HTTP, &mut self.out);
+                return Next::Close(DisconnectReason::Http);
+            }
             if let Some(session) = self.session.detect(line) {
                 self.session = session;
             }
@@ -210,7 +220,18 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send + 'static> ProtocolSocket
     }
 
     fn poll_read(&mut self, cx: &mut task::Context<'_>) -> Poll<Self::Input> {
-        poll_line(&mut self.lines, cx)
+        let frame = self.lines.poll_next_unpin(cx);
+        if self.is_first {
+            // A TLS handshake contains a line feed only by chance.
+            let first_byte = match &frame {
+                Poll::Ready(Some(Ok(line))) => line.first(),
+                _ => self.lines.read_buffer().first(),
+            };
+            if first_byte == Some(&TLS_HANDSHAKE) {
+                return Poll::Ready(Err(ReadError::Tls));
+            }
+        }
+        frame.map(decode_frame)
     }
 
     fn handle_input(&mut self, line: Self::Input, context: &Context<C>) -> Next {
@@ -224,11 +245,9 @@ impl<C: Coin, S: AsyncRead + AsyncWrite + Unpin + Send + 'static> ProtocolSocket
                 }
                 return next;
             }
-            Err(ReadError::TooLong) => ("the line is too long", DisconnectReason::Oversized),
-            Err(ReadError::Binary) => (
-                "the line is not text; is the miner using TLS on a non-TLS port?",
-                DisconnectReason::Binary,
-            ),
+            Err(ReadError::TooLong) => (TOO_LONG, DisconnectReason::Oversized),
+            Err(ReadError::Binary) => (NOT_TEXT, DisconnectReason::Binary),
+            Err(ReadError::Tls) => (TLS_NOT_OFFERED, DisconnectReason::TlsOnPlain),
             Err(ReadError::Ended) => return Next::Close(DisconnectReason::Client),
         };
         self.close_message(message);

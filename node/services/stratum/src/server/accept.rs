@@ -120,11 +120,11 @@ impl Acceptor {
         let mut established = match received {
             Ok(established) => established,
             Err(rejected) => {
-                // Behind a proxy, the client's address is not known yet.
+                // Blocking a proxy would lock out all of its miners.
                 if !self.port.listener.is_proxy(socket.ip()) {
                     self.shared.bans.record_malformed(socket.ip(), rejected.reason);
                 }
-                self.shared.count_disconnect(socket, rejected.reason);
+                self.shared.count_disconnect(rejected.remote, rejected.reason);
                 return self.port.send_rejection(rejected).await;
             }
         };
@@ -168,6 +168,7 @@ impl Shared {
         if let Some(problem) = proxy_header::problem_of(reason) {
             self.guard.note_proxy(remote, problem);
         }
+        self.guard.note_closed(remote, reason);
         let reason = reason.label();
         self.metrics.disconnects.of(reason).inc();
         tracing::debug!(%remote, reason, "connection closed before its first message");

@@ -4,6 +4,13 @@ use std::sync::OnceLock;
 
 use tokio::sync::Notify;
 
+// Error messages for the miner.
+pub(crate) const TOO_LONG: &str = "the line is too long";
+pub(crate) const NOT_TEXT: &str = "the line is not text";
+pub(crate) const NOT_HTTP: &str = "this mining port does not serve HTTP or WebSockets";
+pub(crate) const TLS_REQUIRED: &str = "this port requires TLS";
+pub(crate) const TLS_NOT_OFFERED: &str = "this port does not offer TLS; turn it off in the miner";
+
 /// The reason why a connection is closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DisconnectReason {
@@ -22,6 +29,8 @@ pub enum DisconnectReason {
     /// The address exceeded its rate limit on requests.
     TooFast,
     NoHandshake,
+    /// An HTTP request arrived on a port for a line protocol.
+    Http,
     /// An HTTP request did not upgrade to a WebSocket.
     NoWebSocket,
     Unauthorized,
@@ -40,7 +49,10 @@ pub enum DisconnectReason {
     InvalidTls,
     /// The miner aborted the handshake, usually because it distrusts the certificate.
     TlsAlert,
+    /// The miner supports none of the offered TLS versions or ciphers.
+    TlsIncompatible,
     PlainOnTls,
+    TlsOnPlain,
     NoProxyHeader,
     ProxyHeaderV1,
     InvalidProxyHeader,
@@ -61,6 +73,7 @@ impl DisconnectReason {
             Self::Chatty => "chatty",
             Self::TooFast => "too_fast",
             Self::NoHandshake => "no_handshake",
+            Self::Http => "http",
             Self::NoWebSocket => "no_websocket",
             Self::Unauthorized => "unauthorized",
             Self::Token => "token",
@@ -72,7 +85,9 @@ impl DisconnectReason {
             Self::Panic => "panic",
             Self::InvalidTls => "tls",
             Self::TlsAlert => "tls_alert",
+            Self::TlsIncompatible => "tls_incompatible",
             Self::PlainOnTls => "plain_on_tls",
+            Self::TlsOnPlain => "tls_on_plain",
             Self::NoProxyHeader => "no_proxy_header",
             Self::ProxyHeaderV1 => "proxy_header_v1",
             Self::InvalidProxyHeader => "proxy_header",
@@ -80,8 +95,26 @@ impl DisconnectReason {
         }
     }
 
-    /// Returns whether the client sent data that no working miner sends, which counts towards
-    /// blocking its address.
+    /// Describes the client's mistake, if only the reason for closing reveals it.
+    pub(crate) fn mistake(self) -> Option<&'static str> {
+        Some(match self {
+            Self::LoginTimeout => "the miner did not log in within the time limit",
+            Self::Oversized => TOO_LONG,
+            Self::Binary => NOT_TEXT,
+            Self::Http => NOT_HTTP,
+            Self::InvalidTls => "the TLS handshake is invalid",
+            Self::TlsAlert => "the miner aborted the TLS handshake; does it trust the certificate?",
+            Self::TlsIncompatible => "the miner has no TLS version or cipher that this port offers",
+            Self::PlainOnTls => TLS_REQUIRED,
+            Self::TlsOnPlain => TLS_NOT_OFFERED,
+            _ => return None,
+        })
+    }
+
+    /// Returns whether the client sent data that counts towards blocking its address.
+    ///
+    /// A misconfigured rig retries for hours, and must not lock out its farm (guarantee P9). Nothing
+    /// that such a rig sends is garbage, so only the limits on connections apply to it.
     pub(crate) fn is_garbage(self) -> bool {
         matches!(
             self,

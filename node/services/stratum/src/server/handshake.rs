@@ -17,7 +17,7 @@ use tokio_rustls::rustls::{self, ServerConfig};
 use tokio_util::either::Either;
 
 use crate::coin::Handler;
-use crate::server::disconnect::DisconnectReason;
+use crate::server::disconnect::{DisconnectReason, TLS_REQUIRED};
 use crate::server::listener::{Encryption, Listener, PortOptions};
 use crate::server::proxy_header::{self, UNLISTED};
 
@@ -33,7 +33,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin + 'static> Duplex for T {}
 /// Number of leading bytes that suffice to detect a PROXY header.
 const PEEK_BYTES: usize = 12;
 /// First byte of a TLS handshake record (RFC 8446, 5.1). No line of text begins with it.
-const TLS_HANDSHAKE: u8 = 0x16;
+pub(crate) const TLS_HANDSHAKE: u8 = 0x16;
 
 /// A record with the fatal alert "access denied" (RFC 8446, 6.2), for rejecting a client without a
 /// handshake.
@@ -46,7 +46,6 @@ const FIRST_BYTE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Error message for miners when the node shuts down.
 pub(crate) const STOPPING: &str = "this node is shutting down, use another node";
-const TLS_REQUIRED: &str = "this port requires TLS";
 
 /// A listener with the handler and TLS configuration for its connections.
 pub(crate) struct Port {
@@ -89,14 +88,10 @@ impl HandshakeError {
 /// A connection that must be closed before it is served.
 pub(crate) struct RejectedConnection {
     pub(crate) reason: DisconnectReason,
+    /// The miner's own address, or its proxy's if no valid header has arrived.
+    pub(crate) remote: SocketAddr,
     /// The stream and its error message; `None` if no message can be sent.
     response: Option<(TcpStream, String)>,
-}
-
-impl RejectedConnection {
-    fn without_message(reason: DisconnectReason) -> Self {
-        Self { reason, response: None }
-    }
 }
 
 impl Port {
@@ -108,15 +103,17 @@ impl Port {
         interrupt: impl Future<Output = HandshakeError>,
     ) -> Result<Established, RejectedConnection> {
         let mut interrupt = std::pin::pin!(interrupt);
+        let mut remote = socket;
         let inspected = tokio::select! {
-            inspected = self.inspect(&mut stream, socket) => inspected,
+            inspected = self.inspect(&mut stream, &mut remote) => inspected,
             error = &mut interrupt => Err(error),
         };
-        let (remote, is_encrypted) = match inspected {
-            Ok(inspected) => inspected,
+        let is_encrypted = match inspected {
+            Ok(is_encrypted) => is_encrypted,
             Err(HandshakeError { reason, message }) => {
                 return Err(RejectedConnection {
                     reason,
+                    remote,
                     response: message.map(|message| (stream, message)),
                 });
             }
@@ -126,28 +123,29 @@ impl Port {
             Some(config) => {
                 let accept = TlsAcceptor::from(config.clone()).accept(stream);
                 // No message can be sent in the middle of a handshake.
+                let failed = |reason| RejectedConnection { reason, remote, response: None };
                 let accepted = tokio::select! {
                     accepted = accept => accepted,
-                    error = &mut interrupt => return Err(RejectedConnection::without_message(error.reason)),
+                    error = &mut interrupt => return Err(failed(error.reason)),
                 };
-                let failed = |error| RejectedConnection::without_message(tls_failure(&error));
-                Stream::Right(Box::new(accepted.map_err(failed)?))
+                Stream::Right(Box::new(accepted.map_err(|error| failed(tls_failure(&error)))?))
             }
         };
         Ok(Established { stream, remote, is_encrypted })
     }
 
-    /// Returns the client's address and whether the connection begins with TLS.
+    /// Replaces a proxy's address in `remote` with its client's, and returns whether the connection
+    /// begins with TLS.
     async fn inspect(
         &self,
         stream: &mut TcpStream,
-        socket: SocketAddr,
-    ) -> Result<(SocketAddr, bool), HandshakeError> {
-        let remote = if self.listener.is_proxy(socket.ip()) {
-            proxy_header::read(stream).await.map_err(proxy_failure)?
-        } else {
-            None
-        };
+        remote: &mut SocketAddr,
+    ) -> Result<bool, HandshakeError> {
+        if self.listener.is_proxy(remote.ip())
+            && let Some(client) = proxy_header::read(stream).await.map_err(proxy_failure)?
+        {
+            *remote = client;
+        }
         let is_encrypted = match self.listener.encryption {
             Encryption::Plain => false,
             Encryption::Tls | Encryption::Both => {
@@ -161,7 +159,7 @@ impl Port {
                 HandshakeError::new(DisconnectReason::PlainOnTls, TLS_REQUIRED)
             });
         }
-        Ok((remote.unwrap_or(socket), is_encrypted))
+        Ok(is_encrypted)
     }
 
     /// Sends the error message, if any, to a rejected connection.
@@ -233,12 +231,13 @@ fn proxy_failure(reason: DisconnectReason) -> HandshakeError {
     }
 }
 
-/// Classifies a failed handshake. A client that distrusts the certificate sends an alert, which
-/// does not count as garbage.
+/// Classifies a failed handshake. A client that distrusts the certificate or is too old does not
+/// send garbage.
 fn tls_failure(error: &io::Error) -> DisconnectReason {
     let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
     match cause {
         Some(rustls::Error::AlertReceived(_)) => DisconnectReason::TlsAlert,
+        Some(rustls::Error::PeerIncompatible(_)) => DisconnectReason::TlsIncompatible,
         Some(_) => DisconnectReason::InvalidTls,
         None => DisconnectReason::Client,
     }
@@ -252,16 +251,18 @@ async fn begins_with_tls(stream: &TcpStream) -> Result<bool, DisconnectReason> {
     }
 }
 
-/// Detects the PROXY header of a proxy that the listener does not list, for protocols without
-/// lines. Waits for the first bytes.
+/// Detects TLS on a plain port, and the PROXY header of a proxy that the listener does not list, for
+/// protocols without lines. Waits for the first bytes.
 ///
 /// # Errors
 ///
-/// Returns the reason for [`Context::note_closed`](crate::Context::note_closed) if there is such a
-/// header.
-pub async fn check_no_proxy_header(stream: &Stream) -> Result<(), DisconnectReason> {
+/// Returns the reason for [`Context::note_closed`](crate::Context::note_closed) in either case.
+pub async fn check_first_bytes(stream: &Stream) -> Result<(), DisconnectReason> {
     match stream {
         Stream::Left(stream) if begins_with_proxy_header(stream).await => Err(UNLISTED.reason),
+        Stream::Left(stream) if begins_with_tls(stream).await == Ok(true) => {
+            Err(DisconnectReason::TlsOnPlain)
+        }
         _ => Ok(()),
     }
 }

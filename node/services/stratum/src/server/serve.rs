@@ -71,6 +71,7 @@ impl<C: Coin> Context<C> {
             Box::new(Connection::new(open(&client), self.clone(), client, responses, hello_until));
         guard.reason = cell.serve(connection, shared).await;
         if guard.client.account.get().is_none() {
+            shared.guard.note_closed(remote, guard.reason);
             shared.bans.record_malformed(remote.ip(), guard.reason);
         }
     }

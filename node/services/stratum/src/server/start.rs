@@ -199,7 +199,7 @@ fn build<C: Coin>(
         proposer.clone(),
     );
     let new_workers = Arc::new(NewWorkers::new(metrics.abuse.new_workers.clone()));
-    let guard = Arc::new(LoginGuard::new(deps.clock.clone(), metrics.clone()));
+    let guard = Arc::new(LoginGuard::new(deps.clock.clone(), metrics.clone(), new_workers.clone()));
 
     let reports = Arc::new(Reports::new(new_workers.clone()));
     let responder = Arc::new(Responder {

@@ -19,12 +19,12 @@ use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use parking_lot::Mutex;
 use raftpool_stratum::{
-    ConnectionInfo, ConnectionPermit, DisconnectReason, Handler, IncomingConnection,
-    check_no_proxy_header,
+    ConnectionInfo, ConnectionPermit, DisconnectReason, Handler, IncomingConnection, RejectionKind,
+    check_first_bytes,
 };
 use tokio_util::sync::CancellationToken;
 
-use super::routes::{GetworkAcceptor, getwork_router};
+use super::routes::{GetworkAcceptor, NOT_GETWORK, getwork_router};
 use crate::coin::Context;
 
 /// Size of a connection's buffer. The request head must fit into it.
@@ -102,12 +102,21 @@ impl HttpPort {
         let pending = PendingConnection { permit: Arc::new(Mutex::new(Some(permit))), peer };
         let router = TowerToHyperService::new(self.router.clone());
         let shared_pending = pending.clone();
+        let note_wrong_protocol = move || {
+            self.context.note_rejected_request(remote, RejectionKind::Handshake, NOT_GETWORK);
+        };
         let service = service_fn(move |mut request: Request<Incoming>| {
             request.extensions_mut().insert(ConnectInfo(remote));
             request.extensions_mut().insert(shared_pending.clone());
             let response_future = router.call(request);
             async move {
                 let mut response = response_future.await?;
+                if matches!(
+                    response.status(),
+                    StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED
+                ) {
+                    note_wrong_protocol();
+                }
                 if response.status() != StatusCode::SWITCHING_PROTOCOLS {
                     let close = HeaderValue::from_static("close");
                     response.headers_mut().insert(header::CONNECTION, close);
@@ -116,13 +125,15 @@ impl HttpPort {
             }
         });
         let connection = async {
-            check_no_proxy_header(&stream).await?;
+            check_first_bytes(&stream).await?;
             let connection = http1::Builder::new()
                 .max_buf_size(HEAD_BYTES_MAX)
                 .serve_connection(TokioIo::new(stream), service)
                 .with_upgrades();
             // An aborted or invalid request is detected below, by the untaken permit.
-            let _ = connection.await;
+            if connection.await.is_err_and(|error| error.is_parse()) {
+                note_wrong_protocol();
+            }
             Ok::<_, DisconnectReason>(())
         };
         tokio::select! {

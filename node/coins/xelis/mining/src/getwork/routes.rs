@@ -37,6 +37,8 @@ const MESSAGE_BYTES_MAX: usize = 4 * 1024;
 const WRITE_BYTES_MAX: usize = 64 * 1024;
 /// Maximum length of a worker name in characters, the same as the daemon's.
 const WORKER_CHARS_MAX: usize = 32;
+pub(super) const NOT_GETWORK: &str =
+    "this port serves getwork miners, which open a WebSocket at /getwork/ADDRESS/WORKER";
 const ONE_REQUEST: &str = "only one request per connection is allowed";
 
 /// Accepts getwork connections for a running server.
@@ -149,7 +151,10 @@ impl GetworkAcceptor {
         };
         let upgrade = match upgrade {
             Ok(upgrade) => upgrade,
-            Err(rejection) => return rejection.into_response(),
+            Err(rejection) => {
+                self.context.note_rejected_request(remote, RejectionKind::Handshake, NOT_GETWORK);
+                return rejection.into_response();
+            }
         };
         let Some(permit) = permit.or_else(|| request.pending.and_then(|pending| pending.take()))
         else {

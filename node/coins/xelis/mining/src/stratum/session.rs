@@ -203,10 +203,15 @@ impl Session {
             Call::Ignored => {}
             Call::NoOp if id.is_null() => {}
             Call::NoOp => messages::write_result(out, &id, &true, self.wants_error_null),
-            Call::Unknown(_) if id.is_null() => {}
             Call::Unknown(method) => {
-                let rejection = RequestRejection::other(format!("unknown method `{method}`"));
-                messages::write_error(out, &id, &rejection);
+                let message = format!("unknown method `{method}`: this port is for XELIS miners");
+                if !self.is_subscribed && !self.client.is_authorized() {
+                    let remote = self.client.remote();
+                    context.note_rejected_request(remote, RejectionKind::Handshake, &message);
+                }
+                if !id.is_null() {
+                    messages::write_error(out, &id, &RequestRejection::other(message));
+                }
             }
         }
         Next::Continue

@@ -19,7 +19,7 @@ use crate::work_tracker::{SubmittedWork, WorkTracker};
 /// Pacing for tnn-miner, which sleeps after each read and matches pings byte for byte.
 const PACING: LinePacing = LinePacing { gap: Duration::from_millis(300), read_bytes: None };
 
-const NO_HANDSHAKE: &str = "the handshake must be sent first";
+const NO_HANDSHAKE: &str = "this port is for Xatum miners: the handshake must be sent first";
 
 pub(crate) struct Session {
     client: Arc<Client>,
@@ -40,11 +40,10 @@ impl LineSession<Xelis> for Session {
         if line.trim().is_empty() {
             return Next::Continue;
         }
-        let message = messages::parse(line);
         if !self.is_ready() {
-            return self.handle_first_message(message, context, out);
+            return self.handle_first_message(line, context, out);
         }
-        match message {
+        match messages::parse(line) {
             Ok(Message::Submit(submission)) => {
                 let submitted = SubmittedWork {
                     work: submission.work(),
@@ -113,14 +112,9 @@ impl Session {
     }
 
     /// Handles the first message, which must be a valid handshake. There is no second attempt.
-    fn handle_first_message(
-        &mut self,
-        message: Result<Message, &'static str>,
-        context: &Context,
-        out: &mut BytesMut,
-    ) -> Next {
+    fn handle_first_message(&mut self, line: &str, context: &Context, out: &mut BytesMut) -> Next {
         let is_allowed = context.allows_request(self.client.remote());
-        let (kind, error, reason) = match message {
+        let (kind, error, reason) = match messages::parse(line) {
             _ if !is_allowed => {
                 (RejectionKind::TooMany, TOO_MANY_REQUESTS, DisconnectReason::TooFast)
             }
@@ -132,8 +126,11 @@ impl Session {
                 messages::write_close_message(out, &rejection.message);
                 return Next::Close(rejection.closes.unwrap_or(DisconnectReason::Unauthorized));
             }
-            Ok(_) => (RejectionKind::Handshake, NO_HANDSHAKE, DisconnectReason::NoHandshake),
-            Err(error) => (RejectionKind::Malformed, error, DisconnectReason::Malformed),
+            // JSON comes from a stratum miner on the wrong port, and is not garbage.
+            Err(error) if !line.trim_start().starts_with('{') => {
+                (RejectionKind::Malformed, error, DisconnectReason::Malformed)
+            }
+            _ => (RejectionKind::Handshake, NO_HANDSHAKE, DisconnectReason::NoHandshake),
         };
         context.note_rejected_request(self.client.remote(), kind, error);
         messages::write_close_message(out, error);
