@@ -125,7 +125,6 @@ mod tests {
             addresses: vec![IpAddr::from([192, 0, 2, id])],
             is_known: true,
             is_ready: true,
-            connections: 0,
         };
         Members::new((1..=hosts).map(host).collect())
     }

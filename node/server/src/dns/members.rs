@@ -1,17 +1,10 @@
-//! The nodes that the pool's domain resolves to, and their order in a response.
-//!
-//! Most resolvers and miners use the first address, so the order is randomized for each response. A
-//! node comes first with a probability proportional to `1 / (connections + 10)`. The constant keeps
-//! an empty node from receiving all miners at once.
+//! The nodes that the pool's domain resolves to.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::SystemTime;
 
-use rand::Rng;
-
-/// Added to each node's connection count when it is weighted.
-const BASE_CONNECTIONS: u64 = 10;
+use rand::seq::SliceRandom;
 
 /// A cluster member.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,8 +17,6 @@ pub(crate) struct Host {
     pub(crate) is_known: bool,
     /// Whether miners should be directed to the node.
     pub(crate) is_ready: bool,
-    /// Number of miner connections.
-    pub(crate) connections: u64,
 }
 
 /// A snapshot of all members.
@@ -71,19 +62,16 @@ impl Members {
         self.coins.get(name).or(is_pending.then_some(self))
     }
 
-    /// Returns the ready nodes' addresses of one family, in response order. If no node is ready,
+    /// Returns the ready nodes' addresses of one family, in random order. If no node is ready,
     /// returns all of them: some statuses may be wrong, and an empty response is no better.
     pub(super) fn addresses(&self, is_family: fn(&IpAddr) -> bool) -> Vec<IpAddr> {
         let has_ready = self.hosts.iter().any(|host| host.is_ready && !host.addresses.is_empty());
-        let mut ranked: Vec<(f64, &Host)> = self
-            .hosts
-            .iter()
-            .filter(|host| host.is_ready || !has_ready)
-            .map(|host| (random_delay(host.connections), host))
-            .collect();
-        ranked.sort_by(|(a, _), (b, _)| a.total_cmp(b));
-        let addresses = ranked.iter().flat_map(|(_, host)| &host.addresses);
-        addresses.copied().filter(is_family).collect()
+        let listed = self.hosts.iter().filter(|host| host.is_ready || !has_ready);
+        let mut addresses = distinct_addresses(listed);
+        addresses.retain(is_family);
+        // Some resolvers keep the order, and many miners use the first address.
+        addresses.shuffle(&mut rand::rng());
+        addresses
     }
 
     pub(super) fn has_no_addresses(&self) -> bool {
@@ -104,24 +92,21 @@ impl Members {
     }
 }
 
-/// Samples an exponentially distributed sort key. Among several samples, each is the smallest with
-/// a probability proportional to its rate.
-fn random_delay(connections: u64) -> f64 {
-    let uniform: f64 = rand::rng().random();
-    -(1.0 - uniform).ln() * connections.saturating_add(BASE_CONNECTIONS) as f64
+fn distinct_addresses<'a>(hosts: impl Iterator<Item = &'a Host>) -> Vec<IpAddr> {
+    let addresses: BTreeSet<_> = hosts.flat_map(|host| &host.addresses).copied().collect();
+    addresses.into_iter().collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn host(id: u8, is_ready: bool, connections: u64) -> Host {
+    fn host(id: u8, is_ready: bool) -> Host {
         Host {
             id: id.into(),
             addresses: vec![IpAddr::from([192, 0, 2, id])],
             is_known: true,
             is_ready,
-            connections,
         }
     }
 
@@ -136,9 +121,9 @@ mod tests {
 
     #[test]
     fn returns_ready_nodes_or_all_if_none_is_ready() {
-        let members = Members::new(vec![host(1, false, 0), host(2, true, 0)]);
+        let members = Members::new(vec![host(1, false), host(2, true)]);
         assert_eq!(last_bytes(&members), [2]);
-        let members = Members::new(vec![host(1, false, 0), host(2, false, 0)]);
+        let members = Members::new(vec![host(1, false), host(2, false)]);
         let mut returned = last_bytes(&members);
         returned.sort_unstable();
         assert_eq!(returned, [1, 2]);
@@ -148,10 +133,9 @@ mod tests {
     }
 
     #[test]
-    fn a_node_with_fewer_connections_comes_first_more_often() {
-        // With rates 1/10 and 1/90, node 1 comes first 90 % of the time.
-        let members = Members::new(vec![host(1, true, 0), host(2, true, 80)]);
-        let firsts = (0..4_000).filter(|_| last_bytes(&members)[0] == 1).count();
-        assert!((3_450..3_750).contains(&firsts), "{firsts} of 4000");
+    fn every_ready_node_comes_first_in_some_responses() {
+        let members = Members::new(vec![host(1, true), host(2, true)]);
+        let firsts: BTreeSet<_> = (0..100).map(|_| last_bytes(&members)[0]).collect();
+        assert_eq!(firsts, [1, 2].into());
     }
 }

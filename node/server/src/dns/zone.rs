@@ -346,7 +346,6 @@ mod tests {
             ],
             is_known: true,
             is_ready,
-            connections: 0,
         };
         Members::new(vec![host(1, true), host(2, false), host(3, true)])
     }
@@ -367,7 +366,6 @@ mod tests {
             addresses: vec![IpAddr::from([192, 0, 2, id])],
             is_known: true,
             is_ready: id == 2,
-            connections: 0,
         };
         let reply = |text: &str, members: &Members| {
             let name = Name::from_ascii(text).unwrap();
@@ -469,8 +467,7 @@ mod tests {
             assert_eq!(code, ResponseCode::ServFail, "{kind}");
         }
         // A member that has not reported yet does have an address, whereas a non-member has none.
-        let unreported =
-            Host { id: 2, addresses: Vec::new(), is_known: false, is_ready: false, connections: 0 };
+        let unreported = Host { id: 2, addresses: Vec::new(), is_known: false, is_ready: false };
         let some = Members::new(vec![unreported]);
         let answers = [
             ("node-2.pool.example.", ResponseCode::ServFail),

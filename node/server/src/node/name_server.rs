@@ -105,7 +105,6 @@ fn hosts_of(section: &DnsSection, status: &ClusterStatus, known: &[Host]) -> Vec
             addresses,
             is_known: was_known || configured.is_some() || node.public.is_some(),
             is_ready: has_quorum && is_ready(node),
-            connections: node.connections.unwrap_or(0),
         }
     };
     status.trusted_nodes().map(host).collect()
@@ -181,7 +180,6 @@ mod tests {
             hosts.iter().map(|host| (host.id, host.addresses.len(), host.is_ready)).collect();
         assert_eq!(summary, [(1, 1, true), (2, 2, true), (3, 0, true), (4, 1, false)]);
         assert_eq!(hosts[1].addresses[0], IpAddr::from([192, 0, 2, 2]));
-        assert_eq!(hosts[0].connections, 5);
 
         let mut with_mining_node = nodes.clone();
         with_mining_node[1]["is_mining_only"] = json!(true);
