@@ -15,4 +15,5 @@ mod zone;
 
 pub(crate) use members::{Host, Members};
 pub(crate) use server::DnsServer;
+pub use sockets::check_listen;
 pub(crate) use zone::Zone;

@@ -1,5 +1,6 @@
-//! The node's host: its files, disk space, limits, Unix user and systemd service.
+//! The node's host: its addresses, files, disk space, limits, Unix user and systemd service.
 
+pub mod addresses;
 pub mod disk;
 pub mod files;
 pub mod key_file;

@@ -56,7 +56,7 @@ pub mod backup;
 mod clock;
 pub mod coins;
 pub mod config;
-mod dns;
+pub mod dns;
 pub mod embedded;
 pub mod hasher;
 pub mod host;

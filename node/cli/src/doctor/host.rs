@@ -12,7 +12,7 @@ use raftpool_server::host::disk::{Level, Space};
 use raftpool_server::host::open_files::OpenFiles;
 use raftpool_server::host::unix_user::Place;
 use raftpool_server::terminal::formatting::{pluralize, size};
-use tokio::net::{TcpListener, UdpSocket};
+use tokio::net::TcpListener;
 
 /// Number and size of the benchmark's writes. Each is about the size of a share batch.
 const SYNCS: usize = 50;
@@ -144,10 +144,11 @@ fn measure(mut file: File) -> std::io::Result<Vec<Duration>> {
 async fn check_ports(config: &Config) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (key, address) in config.raw.listeners() {
-        let mut bound = TcpListener::bind(address).await.map(drop);
-        if key == "dns.listen" && bound.is_ok() {
-            bound = UdpSocket::bind(address).await.map(drop);
-        }
+        let bound = if key == "dns.listen" {
+            raftpool_server::dns::check_listen(address)
+        } else {
+            TcpListener::bind(address).await.map(drop)
+        };
         findings.push(match bound {
             Ok(()) => Finding::fine(&key, format!("{address} is available")),
             Err(error) => Finding::problem(

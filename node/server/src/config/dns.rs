@@ -22,6 +22,8 @@ const TEXT_BYTES_MAX: usize = 255;
 pub struct DnsSection {
     /// Address to listen on, for both UDP and TCP. Either 0.0.0.0 or \[::\] binds all IPv4 and IPv6
     /// addresses of the host. Each response is sent from the address that received the query.
+    /// Beside a local resolver such as systemd-resolved, only the IPv4 addresses that exist at
+    /// startup are bound.
     #[serde(default = "DnsSection::default_listen", deserialize_with = "forms::address")]
     #[schemars(with = "String")]
     pub listen: SocketAddr,

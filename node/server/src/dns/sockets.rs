@@ -12,6 +12,8 @@ use socket2::{Domain, Socket, Type};
 use tokio::io::Interest;
 use tokio::net::{TcpListener, UdpSocket};
 
+use crate::host::addresses::own_ipv4;
+
 /// Maximum number of retries to find an ephemeral port that is free for all sockets.
 const PORT_RETRIES_MAX: usize = 16;
 /// TCP listen backlog.
@@ -23,6 +25,11 @@ pub(super) const RECEIVED_BYTES_MAX: usize = 1 << 16;
 pub(super) struct SocketPair {
     pub(super) udp: DnsUdpSocket,
     pub(super) tcp: TcpListener,
+}
+
+/// Briefly binds `listen` as the name server would, and returns the error that it would get.
+pub fn check_listen(listen: SocketAddr) -> io::Result<()> {
+    open(listen).map(drop)
 }
 
 /// Binds `listen`. A wildcard address also binds the wildcard of the other family. If only that
@@ -42,23 +49,47 @@ pub(super) fn open(listen: SocketAddr) -> io::Result<Vec<SocketPair>> {
 }
 
 fn open_all(listen: SocketAddr) -> io::Result<Vec<SocketPair>> {
-    let first = SocketPair::open(listen)?;
-    let port = first.tcp.local_addr()?.port();
+    let mut sockets = open_family(listen)?;
+    let port = sockets[0].tcp.local_addr()?.port();
     let other = match listen.ip() {
         IpAddr::V4(Ipv4Addr::UNSPECIFIED) => IpAddr::from(Ipv6Addr::UNSPECIFIED),
         IpAddr::V6(Ipv6Addr::UNSPECIFIED) => IpAddr::from(Ipv4Addr::UNSPECIFIED),
-        _ => return Ok(vec![first]),
+        _ => return Ok(sockets),
     };
     let address = SocketAddr::new(other, port);
-    match SocketPair::open(address) {
-        Ok(second) => Ok(vec![first, second]),
-        Err(error) if is_address_in_use(&error) && listen.port() == 0 => Err(error),
+    match open_family(address) {
+        Ok(second) => sockets.extend(second),
+        Err(error) if is_address_in_use(&error) && listen.port() == 0 => return Err(error),
         Err(error) => {
             tracing::warn!(%error, %address, "the name server is listening on only one address \
                                               family");
-            Ok(vec![first])
         }
     }
+    Ok(sockets)
+}
+
+/// Returns at least one pair of sockets for `address`.
+fn open_family(address: SocketAddr) -> io::Result<Vec<SocketPair>> {
+    let is_wildcard = address.ip() == Ipv4Addr::UNSPECIFIED && address.port() != 0;
+    match SocketPair::open(address) {
+        Err(error) if is_wildcard && is_address_in_use(&error) => open_each(address.port()),
+        opened => Ok(vec![opened?]),
+    }
+}
+
+/// Binds each of the host's IPv4 addresses. The wildcard is unavailable while a local resolver,
+/// such as systemd-resolved, has the port on a loopback address.
+fn open_each(port: u16) -> io::Result<Vec<SocketPair>> {
+    let mut addresses = own_ipv4().unwrap_or_default();
+    addresses.retain(|ip| !ip.is_loopback());
+    if addresses.is_empty() {
+        return Err(ErrorKind::AddrInUse.into());
+    }
+    let open = |ip: &Ipv4Addr| SocketPair::open((*ip, port).into());
+    let mut sockets = addresses.iter().map(open).collect::<io::Result<Vec<_>>>()?;
+    sockets.extend(open(&Ipv4Addr::LOCALHOST).ok());
+    tracing::info!(?addresses, "sharing the DNS port with a local resolver");
+    Ok(sockets)
 }
 
 fn is_address_in_use(error: &io::Error) -> bool {
