@@ -97,6 +97,21 @@ impl Hosts {
         }
     }
 
+    /// Returns a host's second address, which is not a private one; see [`Hosts::add_public_ips`].
+    pub fn public_ip(number: u8) -> IpAddr {
+        IpAddr::from([203, 0, 113, number])
+    }
+
+    /// Gives every host its [`Hosts::public_ip`], and the test a route to it.
+    pub fn add_public_ips(&self) -> Result<()> {
+        let network = |number| format!("{}/24", Self::public_ip(number));
+        for number in 1..=self.count {
+            let namespace = self.host(number.into()).namespace;
+            ip(&["-n", &namespace, "addr", "add", &network(number), "dev", "eth0"])?;
+        }
+        ip(&["addr", "add", &network(254), "dev", "bridge"]).map(drop)
+    }
+
     /// Returns the test's own address on the bridge.
     pub fn own_ip(&self) -> IpAddr {
         Ipv4Addr::new(10, 77, 0, 254).into()

@@ -2,9 +2,10 @@
 //! service. Enabled by `[dns]`.
 //!
 //! It responds from memory, using the configured zone and the node statuses of the last second. It
-//! never queries another server and serves only its own zone. It uses hickory's message types but
+//! never forwards a query, and serves only its own zone. It uses hickory's message types but
 //! not its server, which accepts unlimited TCP connections and could exhaust the node's sockets.
 
+mod announcement;
 mod answer;
 mod limit;
 mod members;
@@ -13,6 +14,7 @@ mod server;
 mod sockets;
 mod zone;
 
+pub(crate) use announcement::own_addresses;
 pub(crate) use members::{Host, Members};
 pub(crate) use server::DnsServer;
 pub use sockets::check_listen;

@@ -359,7 +359,8 @@ async fn start_name_server(
     let Some(section) = &config.raw.dns else {
         return Ok(None);
     };
-    let started = NameServer::start(section, cluster_admin.clone(), registry).await;
+    let started =
+        NameServer::start(section, config.raw.node.id, cluster_admin.clone(), registry).await;
     Ok(Some(started?))
 }
 

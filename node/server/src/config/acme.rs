@@ -98,7 +98,7 @@ impl AcmeSection {
     }
 }
 
-fn is_within(name: &str, zone: &str) -> bool {
+pub(super) fn is_within(name: &str, zone: &str) -> bool {
     let (name, zone) = (name.to_lowercase(), zone.to_lowercase());
     let zone = zone.trim_end_matches('.');
     let prefix = name.strip_suffix(zone);

@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::ConfigError;
+use super::acme::is_within;
 use crate::dns::Zone;
 
 /// Maximum TTL in seconds: one day.
@@ -48,9 +49,10 @@ pub struct DnsSection {
         rename = "responses_per_second_max"
     )]
     pub answers_per_second_max: NonZeroU32,
-    /// IP addresses at which miners reach each node, keyed by node ID. An unlisted node uses the
-    /// address that it advertises: its `public.miner_host` or its listen address, if that is a
-    /// specific IP address.
+    /// IP addresses at which miners reach each node, keyed by node ID; an empty list omits the node.
+    /// A node announces its own entry to the others. Without one, it uses the first of: the IP
+    /// address in `public.miner_host`, another ID's entry that has an address of its host, the
+    /// public addresses of a `public.miner_host` outside the zone, and a specific listen address.
     #[serde(default, deserialize_with = "forms::ips_by_name")]
     pub nodes: BTreeMap<String, Vec<IpAddr>>,
     /// TXT records, keyed by name within the zone. Use "@" for the zone apex.
@@ -74,6 +76,11 @@ impl DnsSection {
     /// Returns the addresses configured for a node.
     pub(crate) fn addresses_of(&self, id: u64) -> Option<&[IpAddr]> {
         self.nodes.get(&id.to_string()).map(Vec::as_slice)
+    }
+
+    /// Returns whether `name` is the zone's name or lies below it.
+    pub(crate) fn contains(&self, name: &str) -> bool {
+        is_within(name.trim_end_matches('.'), &self.zone)
     }
 
     pub(super) fn check(&self) -> Result<(), ConfigError> {

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use prometheus::Registry;
 use raftpool_alarms::Alarm;
 use raftpool_api::PoolMetadata;
-use raftpool_api::health::types::Gauges;
+use raftpool_api::health::types::{DnsReport, Gauges};
 use raftpool_coin_traits::Addresses;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;
@@ -41,6 +41,8 @@ pub(super) struct NodeCoin {
     pub(super) serving: ServingCell,
     /// The latest reading of the metrics that the health model uses.
     pub(super) gauges: Mutex<Gauges>,
+    /// Updated by the name server, if the node runs one.
+    pub(super) dns: Mutex<Option<DnsReport>>,
     /// Price alarms that need an operator.
     pub(super) price_alarms: Mutex<Vec<Alarm>>,
     /// Gateway alarms that need an operator. Empty unless this node leads.
@@ -112,6 +114,7 @@ impl NodeCoin {
             registry: if id.is_default() { registry.clone() } else { Registry::new() },
             serving: ServingCell::default(),
             gauges: Mutex::default(),
+            dns: Mutex::default(),
             price_alarms: Mutex::default(),
             gateway_alarms: Mutex::default(),
             share_interval: Mutex::default(),

@@ -1,6 +1,6 @@
-//! Runs the name server, and updates it from the members' statuses once per second.
+//! Runs the name server, updates it from the members' statuses, and announces this node's addresses.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,25 +10,30 @@ use prometheus::Registry;
 use raftpool_alarms::LAG_ENTRIES_MAX;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
 
 use super::cluster_admin::ClusterAdmin;
+use super::coin::NodeCoins;
 use crate::config::DnsSection;
-use crate::dns::{DnsServer, Host, Members, Zone};
+use crate::dns::{DnsServer, Host, Members, Zone, own_addresses};
 
 /// Interval between status polls. A poll takes up to 1.5 seconds if a node does not respond.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Interval between lookups of this node's public name.
+const ANNOUNCE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// A running name server and its update task. Both stop when it is dropped.
+/// A running name server and its update tasks, which stop when it is dropped.
 pub(super) struct NameServer {
     pub(super) server: DnsServer,
-    updater: tokio::task::JoinHandle<()>,
+    _tasks: JoinSet<()>,
 }
 
 impl NameServer {
     /// Starts the name server, which also serves pending ACME challenges.
     pub(super) async fn start(
         section: &DnsSection,
+        node_id: u64,
         cluster_admin: Arc<ClusterAdmin>,
         registry: &Registry,
     ) -> anyhow::Result<Self> {
@@ -42,16 +47,30 @@ impl NameServer {
         let server = DnsServer::start(section.listen, zone, rate, members, registry).await;
         let server =
             server.with_context(|| format!("cannot listen on {} for DNS", section.listen))?;
-        Ok(Self {
-            server,
-            updater: tokio::spawn(update_members(section.clone(), cluster_admin, sender)),
-        })
+        // This precedes serving, so that the node is not reported as unlisted while it starts.
+        announce(section, node_id, &cluster_admin.coins).await;
+        let mut tasks = JoinSet::new();
+        tasks.spawn(keep_announcing(section.clone(), node_id, cluster_admin.coins.clone()));
+        tasks.spawn(update_members(section.clone(), cluster_admin, sender));
+        Ok(Self { server, _tasks: tasks })
     }
 }
 
-impl Drop for NameServer {
-    fn drop(&mut self) {
-        self.updater.abort();
+async fn keep_announcing(section: DnsSection, node_id: u64, coins: NodeCoins) {
+    loop {
+        tokio::time::sleep(ANNOUNCE_INTERVAL).await;
+        announce(&section, node_id, &coins).await;
+    }
+}
+
+/// Puts this node's addresses into its reports. A failed lookup leaves the previous ones.
+async fn announce(section: &DnsSection, node_id: u64, coins: &NodeCoins) {
+    for coin in coins.iter() {
+        let Some(config) = &coin.config else { continue };
+        let miner_host = config.sections.public.miner_host.as_deref();
+        if let Some(addresses) = own_addresses(section, node_id, miner_host).await {
+            coin.dns.lock().get_or_insert_default().addresses = Some(addresses);
+        }
     }
 }
 
@@ -67,11 +86,16 @@ async fn update_members(
         ticks.tick().await;
         let statuses = cluster_admin.statuses().await;
         let mut current = BTreeMap::new();
+        let mut unlisted = BTreeSet::new();
         for coin in cluster_admin.coins.iter().filter(|coin| coin.is_added()) {
             let before = known.get(coin.name()).map(Vec::as_slice);
             let hosts = hosts_of(&section, &statuses[&coin.id], before.unwrap_or_default());
             current.insert(coin.name().to_owned(), hosts);
+            unlisted.extend(unlisted_ids(&section, &statuses[&coin.id]));
         }
+        // Findings about nodes come from the default coin's reports.
+        cluster_admin.coins[0].dns.lock().get_or_insert_default().unlisted_ids =
+            Vec::from_iter(unlisted);
         if current != known {
             known.clone_from(&current);
             let default = current.get(cluster_admin.coins[0].name()).cloned();
@@ -92,18 +116,12 @@ fn hosts_of(section: &DnsSection, status: &ClusterStatus, known: &[Host]) -> Vec
     let has_quorum = status.health != Health::NoQuorum;
     let host = |node: &ClusterNode| {
         let before = known.iter().find(|host| host.id == node.id);
-        let configured = section.addresses_of(node.id);
-        let announced = announced_by(node);
-        let addresses = match (configured, before) {
-            (Some(configured), _) => configured.to_vec(),
-            (None, Some(before)) if announced.is_empty() => before.addresses.clone(),
-            (None, _) => announced,
-        };
+        let addresses = addresses_of(section, node);
         let was_known = before.is_some_and(|before| before.is_known);
         Host {
             id: node.id,
-            addresses,
-            is_known: was_known || configured.is_some() || node.public.is_some(),
+            is_known: was_known || addresses.is_some() || node.public.is_some(),
+            addresses: addresses.or_else(|| Some(before?.addresses.clone())).unwrap_or_default(),
             is_ready: has_quorum && is_ready(node),
         }
     };
@@ -116,30 +134,42 @@ fn is_ready(node: &ClusterNode) -> bool {
     node.reachable && node.serving && node.drain_phase.is_none() && is_up_to_date
 }
 
-/// Returns the distinct IP addresses among the hosts of a node's endpoints.
-fn announced_by(node: &ClusterNode) -> Vec<IpAddr> {
-    let mut addresses = Vec::new();
-    let endpoints = node.public.iter().flat_map(|public| &public.endpoints);
-    for endpoint in endpoints {
-        let address = endpoint.host.as_ref().and_then(|host| host.parse().ok());
-        if let Some(address) = address
-            && !addresses.contains(&address)
-        {
-            addresses.push(address);
-        }
+/// Returns the serving members that have no address. Those of another release are skipped: they may
+/// be unable to announce one, and a warning would halt the rolling upgrade that corrects this.
+fn unlisted_ids(section: &DnsSection, status: &ClusterStatus) -> Vec<u64> {
+    status
+        .trusted_nodes()
+        .filter(|node| node.serving && node.version.as_deref() == Some(env!("CARGO_PKG_VERSION")))
+        .filter(|node| addresses_of(section, node).is_none())
+        .map(|node| node.id)
+        .collect()
+}
+
+/// Returns a member's configured addresses, or else those that it announces or that its endpoints
+/// have.
+fn addresses_of(section: &DnsSection, node: &ClusterNode) -> Option<Vec<IpAddr>> {
+    let announced = || node.vitals.as_ref()?.dns.as_ref()?.addresses.as_deref();
+    if let Some(addresses) = section.addresses_of(node.id).or_else(announced) {
+        return Some(addresses.to_vec());
     }
-    addresses
+    let endpoints = &node.public.as_ref()?.endpoints;
+    let addresses: BTreeSet<IpAddr> =
+        endpoints.iter().filter_map(|endpoint| endpoint.host.as_ref()?.parse().ok()).collect();
+    (!addresses.is_empty()).then(|| Vec::from_iter(addresses))
 }
 
 #[cfg(test)]
 mod tests {
+    use raftpool_api::health::evaluate;
+    use raftpool_api::health::types::{DnsReport, NodeHealth};
     use serde_json::{Value, json};
 
     use super::*;
 
     fn node(id: u64, host: &str) -> Value {
         json!({
-            "id": id, "address": "a:1", "reachable": true, "serving": true, "version": null,
+            "id": id, "address": "a:1", "reachable": true, "serving": true,
+            "version": env!("CARGO_PKG_VERSION"),
             "role": "follower", "is_voter": true, "term": 1, "applied_index": 1, "lag": 0,
             "digest": null, "digest_index": null, "database_bytes": null, "daemon_height": null,
             "connections": 5, "shares_per_second": null, "hashrate": null,
@@ -197,5 +227,37 @@ mod tests {
         assert!(later[0].is_known);
         let partitioned = hosts_of(&section(), &status("no_quorum", &nodes), &hosts);
         assert!(partitioned.iter().all(|host| !host.is_ready));
+    }
+
+    fn announcing(id: u64, addresses: &[&str]) -> Value {
+        let mut node = node(id, "eu.example");
+        node["vitals"] = json!(NodeHealth::default());
+        node["vitals"]["dns"] = json!({"addresses": addresses, "unlisted_ids": []});
+        node
+    }
+
+    #[test]
+    fn announcement_lists_a_trusted_node_that_has_no_entry() {
+        let mut nodes = [2, 4, 5].map(|id| announcing(id, &["192.0.2.9"]));
+        nodes[2]["is_mining_only"] = json!(true);
+        let hosts = hosts_of(&section(), &status("healthy", &nodes), &[]);
+        let listed = Vec::from_iter(hosts.iter().map(|host| (host.id, host.addresses[0])));
+        assert_eq!(listed, [(2, [192, 0, 2, 2].into()), (4, [192, 0, 2, 9].into())]);
+    }
+
+    #[test]
+    fn only_a_serving_member_that_should_have_an_address_is_a_warning() {
+        let mut nodes = Vec::from_iter((1..=5).map(|id| node(id, "eu.example")));
+        nodes[2]["serving"] = json!(false);
+        nodes[3]["is_mining_only"] = json!(true);
+        nodes[4]["version"] = json!("0.6.0");
+        nodes.extend([announcing(6, &[]), announcing(7, &["192.0.2.7"]), node(8, "192.0.2.8")]);
+        let mut status = status("healthy", &nodes);
+        let dns = DnsReport { addresses: None, unlisted_ids: unlisted_ids(&section(), &status) };
+        status.nodes[1].vitals = Some(NodeHealth { dns: Some(dns), ..NodeHealth::default() });
+        evaluate(&mut status, None, 1);
+        status.findings.retain(|finding| finding.key.ends_with("/dns"));
+        assert_eq!(Vec::from_iter(status.findings.iter().map(|it| it.node_id)), [Some(1)]);
+        assert!(status.problems.contains(&status.findings[0].line()));
     }
 }

@@ -167,7 +167,8 @@ impl Reporter {
             }
         }
         let faults = alarms.into_iter().map(wire_fault).collect();
-        let health = NodeHealth { daemons, faults, gauges: coin.gauges.lock().clone() };
+        let dns = coin.dns.lock().clone();
+        let health = NodeHealth { daemons, dns, faults, gauges: coin.gauges.lock().clone() };
         report.vitals_json = serde_json::to_string(&health).unwrap_or_default();
         report
     }

@@ -70,8 +70,9 @@ impl Walkthrough {
         }
         let network = SimulatedNetwork::start(home, &options).await?;
         network.control("auto_mine", json!({"every_ms": 1_000})).await?;
-        let names: String = (1..=u64::from(NODES))
-            .map(|id| format!("{} node-{id}.pool.example\n", hosts.host(id).ip))
+        hosts.add_public_ips()?;
+        let names: String = (1..=NODES)
+            .map(|id| format!("{} node-{id}.pool.example\n", Hosts::public_ip(id)))
             .collect();
         std::fs::write(home.join("hosts"), format!("127.0.0.1 localhost\n{names}"))?;
         std::fs::copy(
@@ -91,9 +92,6 @@ impl Walkthrough {
             ("http://127.0.0.1:8080", self.network.addresses.daemon.clone()),
             ("http://127.0.0.1:8081", self.network.addresses.wallet.clone()),
             ("INVITATION", self.invitations.front().cloned().unwrap_or_default()),
-            ("192.0.2.1", self.hosts.host(1).ip.to_string()),
-            ("192.0.2.2", self.hosts.host(2).ip.to_string()),
-            ("192.0.2.3", self.hosts.host(3).ip.to_string()),
         ];
         let mut text = script.to_owned();
         for (shown, own) in replaced {

@@ -8,6 +8,7 @@ use std::net::IpAddr;
 use anyhow::bail;
 use raftpool_api::input::trimmed;
 use raftpool_server::config::Config;
+use raftpool_server::host::addresses::is_private;
 
 const NAME_BYTES_MAX: usize = 253;
 /// Top-level names that public DNS never resolves.
@@ -67,14 +68,8 @@ pub(super) fn warn_if_unreachable(config: &Config, option: Option<&str>) {
 }
 
 fn is_local(host: &str) -> bool {
-    match host.parse::<IpAddr>().map(|ip| ip.to_canonical()) {
-        Ok(IpAddr::V4(ip)) => {
-            let is_carrier_nat = matches!(ip.octets(), [100, 64..=127, ..]);
-            ip.is_loopback() || ip.is_private() || ip.is_link_local() || is_carrier_nat
-        }
-        Ok(IpAddr::V6(ip)) => {
-            ip.is_loopback() || ip.is_unique_local() || ip.is_unicast_link_local()
-        }
+    match host.parse() {
+        Ok(ip) => is_private(ip),
         Err(_) => !host.contains('.') || LOCAL_SUFFIXES.iter().any(|it| host.ends_with(it)),
     }
 }

@@ -90,6 +90,7 @@ pub fn findings(
     for node in &cluster.nodes {
         found.node_id = Some(node.id);
         found.check_node(node, now_ms);
+        found.check_dns(cluster, node.id);
     }
     found.all.sort_by_key(|finding| finding.severity);
     found.all
@@ -278,6 +279,18 @@ impl FindingCollector {
                     format!("at its current growth, the {disk} disk will be full within {days}");
                 self.add(Alert::DiskFillingUp, summary);
             }
+        }
+    }
+
+    fn check_dns(&mut self, cluster: &ClusterStatus, id: u64) {
+        let is_unlisted = cluster
+            .trusted_nodes()
+            .filter_map(|node| node.vitals.as_ref()?.dns.as_ref())
+            .any(|dns| dns.unlisted_ids.contains(&id));
+        if is_unlisted {
+            let summary = "missing from the pool's DNS name: in its configuration, set \
+                           public.miner_host or its entry in [dns.nodes] to its public IP address";
+            self.add_keyed("dns", None, summary.into());
         }
     }
 

@@ -1,5 +1,7 @@
 //! What each node reports about its health, and the findings that follow from the reports.
 
+use std::net::IpAddr;
+
 use raftpool_alarms::{Alarm, AlarmKind, Alert, Effect};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -125,6 +127,9 @@ impl HealthFinding {
 pub struct NodeHealth {
     /// The node's own daemons.
     pub daemons: Vec<Daemon>,
+    /// The node's part in the pool's DNS zone; null if it runs no name server.
+    #[serde(default)]
+    pub dns: Option<DnsReport>,
     /// The node's errors and alarms.
     pub faults: Vec<Fault>,
     /// The node's health metrics.
@@ -144,6 +149,16 @@ impl From<Alarm> for Fault {
     fn from(alarm: Alarm) -> Self {
         Self { kind: alarm.kind.as_str().into(), detail: alarm.detail }
     }
+}
+
+/// The report of a node that runs a name server.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DnsReport {
+    /// IP addresses at which miners reach the node; null if it does not know them.
+    #[schema(value_type = Option<Vec<String>>)]
+    pub addresses: Option<Vec<IpAddr>>,
+    /// IDs of the serving members for which this name server has no address.
+    pub unlisted_ids: Vec<u64>,
 }
 
 /// The metrics used to assess a node's health. A value is null if it does not apply to the node.

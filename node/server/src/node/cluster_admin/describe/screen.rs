@@ -70,7 +70,8 @@ fn is_plain(endpoint: &Endpoint) -> bool {
         && endpoint.default_scheme.as_ref().is_none_or(is_known)
 }
 
-fn screen_health(NodeHealth { daemons, faults, gauges }: &mut NodeHealth) {
+fn screen_health(NodeHealth { daemons, dns, faults, gauges }: &mut NodeHealth) {
+    *dns = None;
     daemons.truncate(ITEMS_MAX);
     for daemon in daemons {
         daemon.problem.iter_mut().chain([&mut daemon.name]).for_each(clean);
@@ -108,7 +109,7 @@ fn clean(text: &mut String) {
 mod tests {
     use raftpool_api::cluster::types::{ClusterStatus, Nodes};
     use raftpool_api::health::evaluate;
-    use raftpool_api::health::types::Fault;
+    use raftpool_api::health::types::{DnsReport, Fault};
     use raftpool_proto::node::{self, MinerEndpoint, NodeReport};
     use raftpool_raft::{Member, NodeStatus};
     use serde_json::json;
@@ -129,6 +130,7 @@ mod tests {
             |kind: &AlarmKind| Fault { kind: kind.as_str().into(), detail: "\x1b[2J".into() };
         let health = NodeHealth {
             daemons: Vec::new(),
+            dns: Some(DnsReport::default()),
             faults: AlarmKind::ALL.iter().map(fault).collect(),
             gauges: Gauges { wallet_atomic: Some(7_u64.into()), ..Gauges::default() },
         };
@@ -173,6 +175,7 @@ mod tests {
         for is_trusted in [true, false] {
             let node = liar(!is_trusted);
             let text = serde_json::to_string(&node).unwrap();
+            assert_eq!(node.vitals.as_ref().unwrap().dns.is_some(), is_trusted);
             assert_eq!(text.contains("curl"), is_trusted);
             assert_eq!(text.contains("u001b"), is_trusted);
             assert_eq!(node.vitals.as_ref().unwrap().gauges.wallet_atomic.is_some(), is_trusted);
