@@ -32,7 +32,8 @@ pub struct DnsSection {
     /// node.
     pub zone: String,
     /// Name servers of the zone, matching the delegation in the parent zone. `node-N.ZONE` resolves
-    /// to the node with ID N.
+    /// to the node with ID N or, if it is listed here and that node is gone, to the members that
+    /// are not listed.
     #[serde(deserialize_with = "forms::texts")]
     pub name_servers: Vec<String>,
     /// Email address of the zone's administrator, written with an @ or in DNS notation with a dot.

@@ -90,6 +90,14 @@ impl Members {
         let host = self.hosts.iter().find(|host| host.id == id)?;
         Some(&host.addresses)
     }
+
+    /// Returns the addresses for a name server's name whose node is not a member: those of the
+    /// members outside `delegated_ids`, which have taken its place, or else those of all members.
+    pub(super) fn substitutes(&self, delegated_ids: &[u64]) -> Vec<IpAddr> {
+        let successors =
+            distinct_addresses(self.hosts.iter().filter(|host| !delegated_ids.contains(&host.id)));
+        if successors.is_empty() { distinct_addresses(self.hosts.iter()) } else { successors }
+    }
 }
 
 fn distinct_addresses<'a>(hosts: impl Iterator<Item = &'a Host>) -> Vec<IpAddr> {

@@ -170,7 +170,7 @@ impl Zone {
     fn records(&self, name: &Name, kind: RecordType, member_list: &Members) -> Option<Vec<Record>> {
         let is_apex = *name == self.apex;
         let texts = self.texts_at(name);
-        let node = self.node_id_of(name).and_then(|id| member_list.addresses_of(id));
+        let node = self.node_records(name, member_list);
         let pool = self.members_at(name, member_list);
         if pool.is_none() && texts.is_none() && node.is_none() && !self.has_names_below(name) {
             return None;
@@ -182,9 +182,10 @@ impl Zone {
                 _ => {}
             }
         }
-        Some(match (kind, node) {
-            (RecordType::A, Some(addresses)) => stable_records(name, addresses, IpAddr::is_ipv4),
-            (RecordType::AAAA, Some(addresses)) => stable_records(name, addresses, IpAddr::is_ipv6),
+        Some(match (kind, &node) {
+            (RecordType::A | RecordType::AAAA, Some(records)) => {
+                records.iter().filter(|record| record.record_type() == kind).cloned().collect()
+            }
             (RecordType::NS, _) if is_apex => {
                 let servers = self.name_servers.iter().cloned();
                 let record = |server| record(name, STABLE_TTL_S, RData::NS(NS(server)));
@@ -220,11 +221,26 @@ impl Zone {
 
     /// Returns address records for the name servers that are nodes.
     fn glue(&self, member_list: &Members) -> Vec<Record> {
-        let glue = self.name_servers.iter().filter_map(|server| {
-            let addresses = member_list.addresses_of(self.node_id_of(server)?)?;
-            Some(stable_records(server, addresses, |_| true))
-        });
-        glue.flatten().collect()
+        self.name_servers
+            .iter()
+            .filter_map(|server| self.node_records(server, member_list))
+            .flatten()
+            .collect()
+    }
+
+    /// Returns the address records of a `node-N` name. A name in the delegation outlives its node,
+    /// because resolvers prefer this zone's response to the parent's glue.
+    fn node_records(&self, name: &Name, member_list: &Members) -> Option<Vec<Record>> {
+        let id = self.node_id_of(name)?;
+        let records = |addresses: &[IpAddr], ttl_s| {
+            addresses.iter().map(|address| record(name, ttl_s, address_rdata(*address))).collect()
+        };
+        if let Some(addresses) = member_list.addresses_of(id) {
+            return Some(records(addresses, STABLE_TTL_S));
+        }
+        let delegated: Vec<_> =
+            self.name_servers.iter().filter_map(|server| self.node_id_of(server)).collect();
+        delegated.contains(&id).then(|| records(&member_list.substitutes(&delegated), self.ttl_s))
     }
 
     fn soa(&self, member_list: &Members) -> Record {
@@ -272,15 +288,6 @@ impl Reply {
     fn failed(code: ResponseCode) -> Self {
         Self { code, answers: Vec::new(), authority: None, additionals: Vec::new() }
     }
-}
-
-fn stable_records(
-    name: &Name,
-    addresses: &[IpAddr],
-    is_family: fn(&IpAddr) -> bool,
-) -> Vec<Record> {
-    let addresses = addresses.iter().copied().filter(is_family);
-    addresses.map(|address| record(name, STABLE_TTL_S, address_rdata(address))).collect()
 }
 
 fn record(name: &Name, ttl_s: u32, data: RData) -> Record {
@@ -497,5 +504,25 @@ mod tests {
         assert_eq!(glue, ["192.0.2.1", "2001:db8::1"]);
         let chaos = zone().reply(&apex, RecordType::A, DNSClass::CH, &member_list());
         assert_eq!(chaos.code, ResponseCode::Refused);
+    }
+
+    #[test]
+    fn name_in_the_delegation_outlives_its_node() {
+        let section =
+            "zone = 'pool.example'\nname_servers = 'node-1.pool.example, node-2.pool.example'";
+        let zone = Zone::new(&toml::from_str(section).unwrap()).unwrap();
+        let name = Name::from_ascii("node-2.pool.example.").unwrap();
+        let host = |id: &u8| Host {
+            id: (*id).into(),
+            addresses: vec![IpAddr::from([192, 0, 2, *id])],
+            is_known: true,
+            is_ready: true,
+        };
+        for (ids, expected) in [(&[1, 2, 3][..], 2), (&[1, 3], 3), (&[1], 1), (&[5], 5)] {
+            let members = Members::new(ids.iter().map(host).collect());
+            let reply = zone.reply(&name, RecordType::A, DNSClass::IN, &members);
+            let addresses = Vec::from_iter(reply.answers.iter().map(|it| it.data.to_string()));
+            assert_eq!(addresses, [format!("192.0.2.{expected}")], "{ids:?}");
+        }
     }
 }
