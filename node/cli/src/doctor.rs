@@ -48,7 +48,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     }
     findings.extend(accounts::examine(&config.raw));
     findings.extend(gateways::examine(&config.raw).await);
-    findings.extend(names::examine(config).await);
+    findings.extend(names::examine(config, &client).await);
     findings.extend(storage::examine(config).await);
     findings.extend(chains);
     findings.extend(identity::examine(config, &client, node.is_running).await);

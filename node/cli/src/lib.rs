@@ -25,4 +25,5 @@ mod causes;
 pub mod command;
 mod confirmation;
 mod doctor;
+mod own_address;
 mod wording;

@@ -7,6 +7,7 @@
 
 mod announcement;
 mod answer;
+mod delegation;
 mod limit;
 mod members;
 mod metrics;
@@ -15,6 +16,7 @@ mod sockets;
 mod zone;
 
 pub(crate) use announcement::own_addresses;
+pub use delegation::delegation_advice;
 pub(crate) use members::{Host, Members};
 pub(crate) use server::DnsServer;
 pub use sockets::check_listen;

@@ -33,6 +33,7 @@ use raftpool_store::{
 use self::source::{Location, Source};
 use super::examples;
 use crate::arguments::ConfigArgs;
+use crate::own_address;
 
 /// Create, list, verify and restore ledger backups
 ///
@@ -276,7 +277,10 @@ async fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     };
     let origin = location.origin(&config).await?;
     restore_as_owner(&mut config, &origin).await?;
-    restore_from(&config, &location.fetch(&config.file, true).await?)
+    restore_from(&config, &location.fetch(&config.file, true).await?)?;
+    own_address::advise_for_peers(&config).await;
+    own_address::advise_for_miners(&config).await;
+    Ok(())
 }
 
 fn restore_from(config: &Config, source: &Source) -> anyhow::Result<()> {

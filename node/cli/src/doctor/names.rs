@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
+use raftpool_api::paths;
 use raftpool_base::time::DAY_MS;
+use raftpool_client::admin_client::AdminClient;
 use raftpool_raft::certificates::CertificateStore;
 use raftpool_raft::{CertificateError, Identity, certified_name, resolve_peer};
 use raftpool_server::config::{Config, certificate_check};
@@ -11,13 +13,15 @@ use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::duration;
 use raftpool_stratum::ServerCertificate;
 
+use crate::own_address;
+
 /// Matches the threshold of the `CertificateExpiring` alert.
 const EXPIRY_NEAR_MS: u64 = 14 * DAY_MS;
 
-pub(super) async fn examine(config: &Config) -> Vec<Finding> {
+pub(super) async fn examine(config: &Config, client: &AdminClient) -> Vec<Finding> {
     let mut findings = Vec::new();
     if let Some(cluster) = &config.raw.cluster {
-        findings.push(name("cluster.address", &cluster.address).await);
+        findings.push(check_own_address(&cluster.address, client).await);
         for peer in &cluster.peers {
             findings.push(name("cluster.peers", peer).await);
         }
@@ -52,6 +56,17 @@ fn check_api_certificate(config: &Config) -> Vec<Finding> {
     findings
         .extend(faults.map(|fault| Finding::warning("api.tls", fault.description, fault.advice)));
     findings
+}
+
+/// Other members report a node that they cannot reach, but a restored node has none.
+async fn check_own_address(address: &str, client: &AdminClient) -> Finding {
+    let key = "cluster.address";
+    if let Some(mismatch) = own_address::mismatch(address).await
+        && !client.get(paths::CLUSTER).await.is_ok_and(|status| status.nodes.len() > 1)
+    {
+        return Finding::warning(key, format!("{address} {mismatch}"), own_address::ADVICE);
+    }
+    name(key, address).await
 }
 
 async fn name(key: &str, address: &str) -> Finding {

@@ -82,6 +82,7 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
     for secret in secrets {
         println!("{}", Invitation { inviter: inviter.clone(), secret });
     }
+    eprintln!("New nodes will connect to this node at {}.", inviter.address);
     eprintln!(
         "Each invitation admits one node within {}. Keep it secret, and run this on the new host:\n  \
          raftpool cluster join INVITATION --miner-host ITS_PUBLIC_NAME",

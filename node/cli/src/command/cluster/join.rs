@@ -27,6 +27,7 @@ use super::miner_host;
 use crate::arguments::peer_address;
 use crate::command::{TestHooksLoader, run};
 use crate::doctor::examine_chain;
+use crate::own_address;
 
 /// How long to retry while the inviting node is unreachable, which covers its restart.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(10);
@@ -207,6 +208,9 @@ async fn enroll(args: &JoinArgs, invitation: &Invitation) -> anyhow::Result<Conf
     let created = if args.keep_config { &certificates } else { &args.config };
     println!("created {} for node {node_id} at {address}", created.display());
     miner_host::warn_if_unreachable(&config, None);
+    if config.raw.dns.is_some() {
+        own_address::advise_for_miners(&config).await;
+    }
     Ok(config)
 }
 
@@ -284,7 +288,8 @@ async fn connect(inviter: &Inviter) -> anyhow::Result<Enrollment> {
         match inviter.connect().await {
             Err(EnrollmentError::Unreachable(_)) if Instant::now() < deadline => {}
             Err(EnrollmentError::Unreachable(reason)) => bail!(
-                "{reason}; check the firewall, and restart the inviting node if it was standalone"
+                "{reason}; check the firewall and the inviting node's cluster.address, and \
+                 restart that node if it was standalone"
             ),
             connected => return Ok(connected?),
         }
