@@ -66,6 +66,8 @@ full() {
   program jq
   program curl
   program dig bind9-dnsutils
+  # Resolves the pool's name as a miner's provider would.
+  program unbound
   # An ACME server.
   program pebble
   # Creates the network namespaces that act as hosts.

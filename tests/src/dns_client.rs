@@ -18,6 +18,7 @@ const RESOLVER_TIMEOUT: Duration = Duration::from_secs(1);
 /// Encodes a DNS query.
 pub fn encode_query(name: &str, kind: RecordType) -> Result<Vec<u8>> {
     let mut message = Message::query();
+    message.metadata.recursion_desired = true;
     message.add_query(Query::query(Name::from_ascii(name)?, kind));
     Ok(message.to_vec()?)
 }

@@ -4,3 +4,4 @@ mod certificates;
 mod clocks;
 mod damaged_ca;
 mod failover_by_dns;
+mod pool_name;
