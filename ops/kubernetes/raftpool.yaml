@@ -96,13 +96,15 @@ spec:
   ports:
     - { name: stratum, port: 5077, targetPort: stratum }
 ---
-# The site and the API, behind the ingress.
+# The site and the API, behind the ingress. Readiness means that a pod accepts miners, and the site
+# must also say when none does. Let your ingress controller retry failed connections on another pod.
 apiVersion: v1
 kind: Service
 metadata:
   name: raftpool-api
   labels: { app.kubernetes.io/name: raftpool }
 spec:
+  publishNotReadyAddresses: true
   selector: { app.kubernetes.io/name: raftpool }
   ports:
     - { name: api, port: 8000, targetPort: api }
