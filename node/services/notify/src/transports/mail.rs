@@ -36,8 +36,8 @@ pub(super) struct Relay {
     from: Mailbox,
     tls: TlsParameters,
     /// TLS parameters that accept any certificate, and the pinned certificates that it must then
-    /// match. A self-signed certificate is usually marked as a CA, so verifiers reject it as a
-    /// server certificate.
+    /// match. A self-signed certificate is usually marked as a CA and has no alternative name, so
+    /// verifiers reject it as a server certificate.
     pinned: Option<(TlsParameters, Vec<CertificateDer<'static>>)>,
 }
 
@@ -65,7 +65,10 @@ impl Relay {
         let mut tls = TlsParameters::builder(config.host.clone());
         let mut pinned = None;
         if let Some(pem) = ca_certs_pem {
-            let lax = tls.clone().dangerous_accept_invalid_certs(true);
+            let lax = tls
+                .clone()
+                .dangerous_accept_invalid_certs(true)
+                .dangerous_accept_invalid_hostnames(true);
             let pins = CertificateDer::pem_slice_iter(pem).filter_map(Result::ok);
             pinned = Some((lax.build_rustls().map_err(tls_setup_error)?, pins.collect()));
             tls = tls.add_root_certificate(Certificate::from_pem(pem).map_err(tls_setup_error)?);

@@ -39,9 +39,9 @@ async fn mail_arrives_over_starttls_and_over_tls() {
     }
 }
 
-/// Creates a certificate like that of `openssl req -x509`.
+/// Creates a certificate like that of `openssl req -x509`: a CA without an alternative name.
 fn self_signed() -> (String, String) {
-    let mut parameters = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
+    let mut parameters = rcgen::CertificateParams::new([]).unwrap();
     parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
     let key = rcgen::KeyPair::generate().unwrap();
     (parameters.self_signed(&key).unwrap().pem(), key.serialize_pem())
