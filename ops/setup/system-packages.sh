@@ -66,6 +66,7 @@ full() {
   program jq
   program curl
   program dig bind9-dnsutils
+  program amtool prometheus-alertmanager
   # Resolves the pool's name as a miner's provider would.
   program unbound
   # An ACME server.
