@@ -20,7 +20,8 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    # Without a cache, the full suite also builds every earlier release, and a failed run saves none.
+    timeout-minutes: ${{ (inputs.full || github.event_name == 'schedule') && 300 || 120 }}
     # The tests create network namespaces and mount file systems. An overlay cannot store its changes
     # on the container's own overlay, so /tmp is a volume.
     container:
