@@ -145,11 +145,16 @@ balancers() {
   haproxy -c -q -f "$config"
   passed "HAProxy"
   need keepalived
+  # The interface must exist, and keepalived rejects the loopback interface.
+  local interface
+  interface=$(awk -F '[ :]+' 'NR > 2 { sub(/^ +/, ""); if ($1 != "lo") { print $1; exit } }' /proc/net/dev)
+  [ -n "$interface" ] || fail "keepalived needs a network interface other than lo"
+  sed "s/interface eth0/interface $interface/" ops/keepalived/keepalived.conf >"$temporary/keepalived.conf"
   # keepalived's test always ends with a signal that also kills its process group, so its errors are
   # read from the file.
   {
     setsid --wait keepalived --config-test="$temporary/complaints" \
-      --use-file "$PWD/ops/keepalived/keepalived.conf" </dev/null >/dev/null || true
+      --use-file "$temporary/keepalived.conf" </dev/null >/dev/null || true
   } 2>/dev/null
   if grep -v 'WARNING - default user' "$temporary/complaints" 2>/dev/null; then fail "keepalived refuses its configuration"; fi
   passed "keepalived"
