@@ -24,6 +24,8 @@ pub struct ForkWatch {
     /// The latest block version that this release supports.
     pub version_max: u8,
     pub block_time_ms: u64,
+    /// Whether the pool parses blocks and transactions itself, and so cannot pay after a fork.
+    pub stops_payouts: bool,
 }
 
 impl ForkWatch {
@@ -61,9 +63,14 @@ impl ForkWatch {
         let (version, height) = forks
             .filter(|(version, height)| **version > self.version_max && **height > tip)
             .min_by_key(|(_, height)| **height)?;
+        let payouts = if self.stops_payouts {
+            ", or pay every miner beforehand, because payouts will stop along with mining"
+        } else {
+            ""
+        };
         Some(format!(
             "the network forks to block version {version} at height {height}, in about {}, but \
-             this release supports only versions up to {}: upgrade Raftpool before then",
+             this release supports only versions up to {}: upgrade Raftpool before then{payouts}",
             duration((height - tip).saturating_mul(self.block_time_ms)),
             self.version_max
         ))
@@ -83,7 +90,7 @@ mod tests {
         type Daemon = Arc<Mutex<Option<ForkSchedule>>>;
         let daemons = vec![Daemon::default(), Daemon::default()];
         let mut tasks = JoinSet::new();
-        let watch = ForkWatch { version_max: 16, block_time_ms: 120_000 };
+        let watch = ForkWatch { version_max: 16, block_time_ms: 120_000, stops_payouts: true };
         let mut warning =
             watch.spawn(&mut tasks, daemons.clone(), |daemon| async move { daemon.lock().take() });
         let mut report = async |daemon: usize, height, forks: &[(u8, u64)]| {
@@ -95,6 +102,7 @@ mod tests {
         assert_eq!(report(0, 100, &[(16, 200)]).await, None);
         let text = report(1, 100, &[(16, 200), (17, 2_260), (18, 2_980)]).await.unwrap();
         assert!(text.contains("version 17 at height 2260, in about 3 days"), "{text}");
+        assert!(text.contains("pay every miner beforehand"), "{text}");
         let text = report(0, 820, &[(16, 200)]).await.unwrap();
         assert!(text.contains("in about 2 days"), "the upgraded daemon is down: {text}");
         assert_eq!(report(0, 2_980, &[(16, 200)]).await, None);

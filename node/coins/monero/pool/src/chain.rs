@@ -30,8 +30,11 @@ use super::peers::{CALL_WALLET, DaemonServer, PeerWallets, borrow_daemons, is_mi
 const SAMPLE_BLOCKS: u64 = 30;
 /// A transaction can wait many minutes for the next block.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-const FORK_WATCH: ForkWatch =
-    ForkWatch { version_max: *SUPPORTED.end(), block_time_ms: TARGET_BLOCK_TIME.as_secs() * 1_000 };
+const FORK_WATCH: ForkWatch = ForkWatch {
+    version_max: *SUPPORTED.end(),
+    block_time_ms: TARGET_BLOCK_TIME.as_secs() * 1_000,
+    stops_payouts: true,
+};
 
 pub(super) struct MoneroChain {
     network: Network,

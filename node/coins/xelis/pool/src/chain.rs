@@ -33,7 +33,8 @@ use super::{daemon_clients_through, network_of, peers_needed};
 
 /// How long a template may be overdue before the jobs are out of date: about two blocks.
 const TEMPLATE_OVERDUE_MAX_MS: u64 = 10_000;
-const FORK_WATCH: ForkWatch = ForkWatch { version_max: 7, block_time_ms: BLOCK_TIME_MS };
+const FORK_WATCH: ForkWatch =
+    ForkWatch { version_max: 7, block_time_ms: BLOCK_TIME_MS, stops_payouts: false };
 
 /// A node's access to a XELIS network.
 pub struct XelisChain {
