@@ -36,11 +36,13 @@ async fn doctor_checks_running_and_stopped_nodes() -> Result<()> {
     pool.control("produce_blocks", serde_json::json!({"count": 2})).await?;
     let healthy = wait::until("the doctor finds all well", DEADLINE, || async {
         let (findings, _) = run_doctor(&pool, &[])?;
-        let parts = ["cluster", "daemon", "clock", "wallet"].map(|part| severity(&findings, part));
+        let parts = ["cluster", "daemon", "wallet"].map(|part| severity(&findings, part));
         let is_healthy = parts.into_iter().all(|found| found.is_ok_and(|level| level == "fine"));
         Ok(is_healthy.then_some(findings))
     });
     let findings = healthy.await?;
+    let clock = findings.iter().find(|finding| finding["subject"] == "clock");
+    ensure!(clock.is_some_and(|clock| clock["is_note"] == true), "no block arrives: {clock:?}");
     ensure!(severity(&findings, "api.listen").is_err(), "its own port is not taken by others");
     ensure!(severity(&findings, "settings").is_err(), "{findings:?}");
     let (findings, _) = run_doctor(&pool, &[("RAFTPOOL__SETTINGS__PPLNS_FEE_BPS", "250")])?;

@@ -38,6 +38,8 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
             findings.extend(TESTED_DAEMONS.check(&format!("{:?}", member.daemon), &info.version));
         }
     }
+    let clock = "not measured: Monero's blocks are too rare for that; check `timedatectl`";
+    findings.push(Finding::note("clock", clock));
     let tip = daemons.healthy().first().map(|(_, info)| info.tip_height);
     let password = config.read_wallet_password();
     match password.and_then(|password| config::wallet(config, password)) {

@@ -6,7 +6,7 @@ mod clock;
 use std::time::Duration;
 
 use raftpool_adapter::config::{ChainConfig, WalletSection};
-use raftpool_adapter::finding::{Finding, Severity, error_chain};
+use raftpool_adapter::finding::{Finding, error_chain};
 use raftpool_adapter::versions::TestedVersions;
 use raftpool_ledger::text::{duration, pluralize};
 use raftpool_xelis_chain::{
@@ -155,9 +155,11 @@ async fn check_daemon(
 
 /// Checks the host's clock against a daemon's blocks.
 async fn check_clock(tip: &Tip, pool: &Address, now_ms: fn() -> u64) -> Finding {
-    let finding = clock::check_newest(tip.block_ms, now_ms());
-    if finding.severity != Severity::Fine || !(tip.follows_network || tip.block_ms > now_ms()) {
+    if let Some(finding) = clock::check_newest(tip.block_ms, now_ms()) {
         return finding;
+    }
+    if !tip.follows_network && tip.block_ms <= now_ms() {
+        return clock::unmeasured();
     }
     let newest_ms = || async {
         let hash = tip.daemon.info().await.ok()?.top_block_hash;
@@ -165,7 +167,7 @@ async fn check_clock(tip: &Tip, pool: &Address, now_ms: fn() -> u64) -> Finding 
         // The pool's own blocks may be stamped with this clock.
         (block.miner != pool.to_string()).then_some(block.timestamp_ms)
     };
-    clock::watch(tip.block_ms, newest_ms, now_ms).await.unwrap_or(finding)
+    clock::watch(tip.block_ms, newest_ms, now_ms).await
 }
 
 async fn check_wallet(

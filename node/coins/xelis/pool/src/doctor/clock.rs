@@ -1,7 +1,10 @@
 //! Checks the host's clock against the timestamps of blocks.
 //!
-//! A daemon holds a block back until its timestamp is at most 2 s ahead. One that shares a slow clock
-//! therefore never has a block from further in the future, but gets every block that far ahead.
+//! A block is stamped after its parent was found, and before it arrives. Some miners keep their job's
+//! timestamp and others update it, so only a timestamp outside that interval is evidence of an error.
+//!
+//! A daemon rejects a block that is more than 2 s ahead, and requests it again once a second. One that
+//! shares a slow clock therefore gets every block 1 to 2 s early, however slow the clock is.
 
 use std::time::Duration;
 
@@ -11,61 +14,92 @@ use tokio::time::{sleep, timeout};
 
 /// XELIS rejects blocks from the future, and templates are stamped with this host's time.
 const AHEAD_MAX_MS: u64 = 2_000;
-/// A block that arrives this far ahead of the clock was probably held back.
-const EARLY_MS: u64 = AHEAD_MAX_MS / 2;
+/// A block that arrives more than this long before its timestamp is early.
+const EARLY_MS: u64 = 500;
 /// Blocks arrive every few seconds, so the newest one approximates the current time.
 const BLOCK_AGE_MAX_MS: u64 = 120_000;
-/// Number of early blocks in a row that show a slow clock. One alone may have a miner's fast clock.
-const EARLY_BLOCKS: u32 = 3;
+/// Number of blocks that a verdict needs. One alone may have a miner's wrong clock.
+const BLOCKS_MIN: usize = 3;
 const WATCH_TIMEOUT: Duration = Duration::from_secs(45);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const ADVICE: &str = "synchronize the system clock (systemd-timesyncd or chrony)";
 
-/// Checks the clock against the timestamp of the newest block.
-pub(super) fn check_newest(block_ms: u64, now_ms: u64) -> Finding {
+/// Checks the clock against the timestamp of the newest block, which reveals only a large error.
+pub(super) fn check_newest(block_ms: u64, now_ms: u64) -> Option<Finding> {
     let (ahead_ms, age_ms) = (block_ms.saturating_sub(now_ms), now_ms.saturating_sub(block_ms));
     if ahead_ms > AHEAD_MAX_MS {
         let ahead = duration(ahead_ms);
         let summary = format!("the latest block's timestamp is {ahead} ahead of this host's clock");
-        return Finding::problem("clock", summary, ADVICE);
+        return Some(Finding::problem("clock", summary, ADVICE));
     }
     let summary = format!("the latest block is {} old", duration(age_ms));
-    if age_ms > BLOCK_AGE_MAX_MS {
-        let advice = "either the system clock is ahead or the chain has stalled; check the clock \
-                      with `date`";
-        return Finding::warning("clock", summary, advice);
-    }
-    Finding::fine("clock", summary)
+    let advice =
+        "either the system clock is ahead or the chain has stalled; check the clock with `date`";
+    (age_ms > BLOCK_AGE_MAX_MS).then(|| Finding::warning("clock", summary, advice))
 }
 
-/// Watches the blocks after the one stamped `block_ms`, and returns a warning if they keep arriving
-/// early. Ends at the first that does not.
+pub(super) fn unmeasured() -> Finding {
+    Finding::note("clock", "not measured: too few blocks of other miners; check `timedatectl`")
+}
+
+/// Watches the blocks after the one stamped `block_ms`, until they allow a verdict.
 ///
 /// `newest_ms` returns the newest block's timestamp, or `None` if it is no evidence.
 pub(super) async fn watch<F: Future<Output = Option<u64>>>(
     mut block_ms: u64,
     newest_ms: impl Fn() -> F,
     now_ms: impl Fn() -> u64,
-) -> Option<Finding> {
-    let keep_arriving_early = async move {
-        let mut early_blocks = 0;
-        while early_blocks < EARLY_BLOCKS {
+) -> Finding {
+    let measure = async move {
+        let mut blocks = Vec::<Arrival>::new();
+        loop {
             sleep(POLL_INTERVAL).await;
-            let Some(arrived_ms) = newest_ms().await.filter(|ms| *ms > block_ms) else {
+            let Some(stamped_ms) = newest_ms().await.filter(|ms| *ms > block_ms) else {
                 continue;
             };
-            if arrived_ms.saturating_sub(now_ms()) < EARLY_MS {
-                return false;
+            block_ms = stamped_ms;
+            let previous_ms = blocks.last().map_or(0, |block| block.arrived_ms);
+            blocks.push(Arrival { previous_ms, stamped_ms, arrived_ms: now_ms() });
+            if let Some(finding) = verdict(&blocks) {
+                return finding;
             }
-            block_ms = arrived_ms;
-            early_blocks += 1;
         }
-        true
     };
-    let is_behind = timeout(WATCH_TIMEOUT, keep_arriving_early).await.unwrap_or(false);
-    let summary = "this host's clock is behind the network's: new blocks keep arriving from the \
-                   future, so the daemon accepts them late and the pool's blocks earn less";
-    is_behind.then(|| Finding::warning("clock", summary, ADVICE))
+    timeout(WATCH_TIMEOUT, measure).await.unwrap_or_else(|_| unmeasured())
+}
+
+/// A block's timestamp, between two readings of this host's clock.
+struct Arrival {
+    /// When the previous block arrived, or 0 if that was not observed.
+    previous_ms: u64,
+    stamped_ms: u64,
+    arrived_ms: u64,
+}
+
+fn verdict(blocks: &[Arrival]) -> Option<Finding> {
+    let count = |matches: fn(&&Arrival) -> bool| blocks.iter().filter(matches).count();
+    let early = count(|block| block.stamped_ms.saturating_sub(block.arrived_ms) > EARLY_MS);
+    let late = count(|block| block.previous_ms.saturating_sub(block.stamped_ms) > AHEAD_MAX_MS);
+    let is_majority = |count: usize| count >= BLOCKS_MIN && 2 * count > blocks.len();
+    if is_majority(early) {
+        let summary = "this host's clock is behind the network's: new blocks keep arriving from \
+                       the future, so the daemon accepts them late and the pool's blocks earn less";
+        return Some(Finding::warning("clock", summary, ADVICE));
+    }
+    if is_majority(late) {
+        let summary = "this host's clock is ahead of the network's, unless the daemon lags: other \
+                       daemons accept the pool's blocks late, so they earn less";
+        return Some(Finding::warning("clock", summary, ADVICE));
+    }
+    // A timestamp near each end of its interval limits the error in one direction.
+    let is_not_ahead =
+        count(|block| block.arrived_ms.abs_diff(block.stamped_ms) <= AHEAD_MAX_MS) > 0;
+    let is_not_behind =
+        count(|block| block.previous_ms.abs_diff(block.stamped_ms) <= AHEAD_MAX_MS) > 0;
+    let are_outliers_rare = blocks.len() >= BLOCKS_MIN * (1 + early + late);
+    (is_not_ahead && is_not_behind && are_outliers_rare).then(|| {
+        Finding::fine("clock", format!("agrees with the timestamps of {} new blocks", blocks.len()))
+    })
 }
 
 #[cfg(test)]
@@ -75,40 +109,77 @@ mod tests {
 
     use super::*;
 
+    const START_MS: u64 = 1_000_000;
+    /// The intervals between blocks, which repeat. Their mean is XELIS's block time.
+    const GAPS_MS: [u64; 8] = [3_100, 950, 8_950, 6_900, 1_500, 12_300, 2_200, 4_100];
+
     #[test]
-    fn clock_is_checked_against_newest_block() {
-        let now = 1_000_000;
-        assert_eq!(check_newest(now - 5_000, now).severity, Severity::Fine);
-        assert_eq!(check_newest(now + 1_000, now).severity, Severity::Fine);
-        assert_eq!(check_newest(now - 200_000, now).severity, Severity::Warning);
-        assert_eq!(check_newest(now + 3_000, now).severity, Severity::Problem);
+    fn newest_block_reveals_only_a_large_error() {
+        let severity = |block_ms| check_newest(block_ms, START_MS).map(|it| it.severity);
+        assert_eq!(severity(START_MS - 5_000), None);
+        assert_eq!(severity(START_MS + 1_000), None);
+        assert_eq!(severity(START_MS - 200_000), Some(Severity::Warning));
+        assert_eq!(severity(START_MS + 3_000), Some(Severity::Problem));
     }
 
-    /// Returns whether the watch warns on a host whose daemon shares its clock. Each block is found
-    /// at the first time, after the start, and stamped with the second.
-    async fn warns(behind_ms: u64, blocks: &[(u64, u64)]) -> bool {
-        const START_MS: u64 = 1_000_000;
-        let started = Instant::now();
-        let elapsed_ms = || u64::try_from(started.elapsed().as_millis()).unwrap();
-        let now_ms = || START_MS + elapsed_ms() - behind_ms;
-        let newest_ms = || {
-            let found = blocks.iter().filter(|(found_ms, _)| *found_ms <= elapsed_ms());
-            let stamps = found.map(|(_, stamp_ms)| START_MS + stamp_ms);
-            std::future::ready(stamps.filter(|ms| *ms <= now_ms() + AHEAD_MAX_MS).max())
+    /// Returns when each block is found, and its timestamp. They begin long before the watch.
+    fn chain(phase: usize, keeps_job_time: bool) -> Vec<(u64, u64)> {
+        let mut found_ms = START_MS - 200_000;
+        let block = |gap_ms: &u64| {
+            found_ms += gap_ms;
+            (found_ms, if keeps_job_time { found_ms - gap_ms } else { found_ms })
         };
-        let block_ms = now_ms() - 1_000;
-        assert_eq!(check_newest(block_ms, now_ms()).severity, Severity::Fine);
-        watch(block_ms, newest_ms, now_ms).await.is_some()
+        GAPS_MS.iter().cycle().skip(phase).take(60).map(block).collect()
+    }
+
+    /// Watches on a host whose daemon shares its clock, and retries early blocks once a second.
+    async fn measure(ahead_ms: i64, blocks: &[(u64, u64)]) -> Finding {
+        let started = Instant::now();
+        let true_ms = || START_MS + u64::try_from(started.elapsed().as_millis()).unwrap();
+        let is_accepted = |(found_ms, stamped_ms): &&(u64, u64)| {
+            true_ms().checked_sub(*found_ms).is_some_and(|since_ms| {
+                let tried_ms = (true_ms() - since_ms % 1_000).saturating_add_signed(ahead_ms);
+                *stamped_ms <= tried_ms + AHEAD_MAX_MS
+            })
+        };
+        let newest_ms = || blocks.iter().filter(is_accepted).map(|block| block.1).max();
+        let now_ms = || true_ms().saturating_add_signed(ahead_ms);
+        watch(newest_ms().unwrap_or(0), || std::future::ready(newest_ms()), now_ms).await
     }
 
     #[tokio::test(start_paused = true)]
-    async fn slow_clock_that_the_daemon_shares_is_reported() {
-        let blocks = [3_100, 4_050, 13_000, 19_900].map(|ms| (ms, ms));
-        for (behind_ms, is_reported) in [(0, false), (500, false), (2_000, true), (10_000, true)] {
-            assert_eq!(warns(behind_ms, &blocks).await, is_reported, "{behind_ms} ms");
+    async fn wrong_clock_is_reported_in_both_directions() {
+        let cases = [
+            (-60_000, "is behind"),
+            (-10_000, "is behind"),
+            (-300, "agrees"),
+            (0, "agrees"),
+            (300, "agrees"),
+            (10_000, "is ahead"),
+            (100_000, "is ahead"),
+        ];
+        for (phase, keeps_job_time) in (0..GAPS_MS.len()).flat_map(|it| [(it, false), (it, true)]) {
+            let blocks = chain(phase, keeps_job_time);
+            for (ahead_ms, expected) in cases {
+                let seen = measure(ahead_ms, &blocks).await.seen;
+                assert!(seen.contains(expected), "{phase}, {keeps_job_time}, {ahead_ms}: {seen}");
+            }
+            for ahead_ms in [-4_000, 3_000] {
+                let seen = measure(ahead_ms, &blocks).await.seen;
+                assert!(!seen.contains("agrees"), "{phase}, {keeps_job_time}, {ahead_ms}");
+            }
         }
-        let fast_miner = [(1_000, 2_900), (6_000, 7_900), (11_000, 11_000), (16_000, 17_900)];
-        assert!(!warns(0, &fast_miner).await);
-        assert!(!warns(10_000, &[]).await);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn another_miners_fast_clock_is_no_warning() {
+        let mut blocks = chain(0, false);
+        blocks.iter_mut().step_by(3).for_each(|block| block.1 += 1_900);
+        assert_eq!(measure(0, &blocks).await.severity, Severity::Fine);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn clock_is_not_measured_without_new_blocks() {
+        assert!(measure(10_000, &[]).await.is_note);
     }
 }
