@@ -26,6 +26,7 @@ use crate::protocol::rejection::RequestRejection;
 use crate::server::disconnect::{DisconnectReason, DisconnectSignal};
 use crate::server::listener::{PortOptions, Protocol};
 use crate::share::submit::SeenShares;
+use crate::share::tally::TallyMarks;
 
 /// The response to one share.
 #[derive(Debug)]
@@ -97,6 +98,7 @@ pub struct Client {
     pub(crate) accepted: AtomicU64,
     pub(crate) rejected: AtomicU64,
     pub(crate) rejects: Mutex<BTreeMap<RejectReason, u64>>,
+    pub(crate) marks: Mutex<TallyMarks>,
     /// Arrival time of the newest accepted share; 0 before the first.
     pub(crate) last_share_at_ms: AtomicU64,
     /// Number of shares that await a response.
@@ -189,6 +191,7 @@ impl Client {
             accepted: AtomicU64::new(0),
             rejected: AtomicU64::new(0),
             rejects: Mutex::default(),
+            marks: Mutex::default(),
             last_share_at_ms: AtomicU64::new(0),
             in_flight: AtomicUsize::new(0),
             seen_shares: Mutex::new(SeenShares::default()),

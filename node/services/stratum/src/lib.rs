@@ -127,4 +127,5 @@ pub use server::listener::{
 };
 pub use server::{DrainHandle, NodeIdentity, StratumDeps, StratumServer};
 pub use share::submit::SubmittedShare;
+pub use share::tally::{MinerTally, ShareTally, TallyMarks};
 pub use terms::JobTerms;

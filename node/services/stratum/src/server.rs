@@ -41,6 +41,7 @@ use crate::abuse::new_workers::{SourceRejections, WorkerRejections};
 use crate::client::SessionSnapshot;
 use crate::coin::Coin;
 use crate::context::{AnyContext, Context};
+use crate::share::tally::ShareTally;
 use crate::shared::Shared;
 
 /// A running stratum server.
@@ -90,6 +91,11 @@ impl StratumServer {
         let metrics = &self.shared.metrics;
         let shares = metrics.shares.of("accepted").get();
         (shares, metrics.accepted_work.get())
+    }
+
+    /// Returns the results of the shares since the previous call.
+    pub fn take_tally(&self) -> ShareTally {
+        std::mem::take(&mut self.shared.responder.tally.lock())
     }
 
     /// Returns the active bans that apply only on this node.

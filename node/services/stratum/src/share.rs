@@ -13,6 +13,7 @@ pub(crate) mod proposer;
 pub(crate) mod reports;
 pub(crate) mod responder;
 pub(crate) mod submit;
+pub(crate) mod tally;
 pub(crate) mod verifier;
 pub(crate) mod verify;
 
@@ -53,6 +54,7 @@ pub(crate) struct Share {
     pub(crate) heights_late: u64,
     /// Wall-clock arrival time.
     pub(crate) received_at_ms: u64,
+    pub(crate) received_at: Instant,
     /// When the share began to wait for its current stage: first a verifier, then the ledger.
     pub(crate) waiting_since: Instant,
 }

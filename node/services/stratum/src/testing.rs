@@ -113,6 +113,7 @@ pub(crate) fn task(
         payment: Default::default(),
         heights_late: 0,
         received_at_ms: 1,
+        received_at: Instant::now(),
         waiting_since: Instant::now(),
     };
     Task { share, job, work: nonce, claim: None }

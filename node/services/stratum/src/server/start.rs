@@ -207,6 +207,7 @@ fn build<C: Coin>(
         reports: reports.clone(),
         bans: bans.clone(),
         grace_heights: config.section.grace_heights,
+        tally: Default::default(),
     });
     let (validator, batcher) = build_validator(config, deps, proposer, &responder, &coin, blocks);
     let has_threads =

@@ -4,11 +4,13 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use parking_lot::Mutex;
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::view::reject_reason_name;
 
 use super::Share;
 use super::reports::Reports;
+use super::tally::ShareTally;
 use crate::abuse::bans::Bans;
 use crate::client::Client;
 use crate::metrics::Metrics;
@@ -41,6 +43,7 @@ pub(crate) struct Responder {
     pub(crate) bans: Arc<Bans>,
     /// Maximum age of a job, in heights.
     pub(crate) grace_heights: u64,
+    pub(crate) tally: Mutex<ShareTally>,
 }
 
 impl Responder {
@@ -64,6 +67,10 @@ impl Responder {
         self.metrics.accepted_by_delay.of(late).inc();
         let work = self.metrics.accepted_work_by_delay.of(late);
         work.inc_by(share.difficulty);
+        if let Some(account) = client.account.get() {
+            let (mut marks, took) = (client.marks.lock(), share.received_at.elapsed());
+            self.tally.lock().accept(&account.address, &mut marks, share.difficulty, took);
+        }
         share.respond(Ok(()));
     }
 
@@ -142,6 +149,11 @@ impl Responder {
         let now_ms = self.bans.now_ms();
         self.reports.count_reject(client, reason, &rejection.message, now_ms);
         self.metrics.shares.of(reject_reason_name(reason)).inc();
+        if let Some(account) = client.account.get() {
+            let mut marks = client.marks.lock();
+            let connected_ms = now_ms.saturating_sub(client.connected_at_ms);
+            self.tally.lock().reject(&account.address, &mut marks, connected_ms, reason);
+        }
         // A connection that sends only invalid shares must not flood the log.
         let is_flood = rejected > LOGGED_REJECTS.max(client.accepted.load(Ordering::Relaxed));
         if is_flood || client.account.get().is_none() {

@@ -102,6 +102,7 @@ impl<C: Coin> Context<C> {
         }
         client.seen_shares.lock().begin(key);
         client.in_flight.fetch_add(1, Ordering::Relaxed);
+        let received_at = Instant::now();
         let share = Share {
             client: client.clone(),
             responder: responder.clone(),
@@ -112,7 +113,8 @@ impl<C: Coin> Context<C> {
             difficulty,
             payment,
             received_at_ms: self.shared.clock.now_ms(),
-            waiting_since: Instant::now(),
+            received_at,
+            waiting_since: received_at,
         };
         self.verify(Task { share, job, work, claim });
         Ok(())

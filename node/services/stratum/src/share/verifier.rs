@@ -56,6 +56,7 @@ struct Waiting<C: Mining> {
 }
 
 /// What a thread does next.
+#[allow(clippy::large_enum_variant, reason = "a box would cost an allocation per share")]
 enum Step<C: Mining> {
     Verify(Waiting<C>),
     Reject(Vec<Waiting<C>>),
