@@ -20,6 +20,8 @@ pub(crate) struct Metrics {
     pub(crate) owed_atomic: IntGauge,
     pub(crate) wallet_atomic: IntGauge,
     pub(crate) wallet_timestamp_seconds: IntGauge,
+    pub(crate) wallet_owed_atomic: IntGauge,
+    pub(crate) wallet_check_failed: IntGauge,
     pub(crate) unsettled_atomic: IntGauge,
     pub(crate) confirmed: IntCounter,
     pub(crate) confirmed_payees: IntCounter,
@@ -96,6 +98,14 @@ impl Metrics {
                 "wallet_timestamp_seconds",
                 "Time at which this node last read the wallet balance",
             )?,
+            wallet_owed_atomic: gauge(
+                "wallet_owed_atomic",
+                "Amount that the wallet had to cover at this node's latest audit, in atomic units",
+            )?,
+            wallet_check_failed: gauge(
+                "wallet_check_failed",
+                "1 if this node leads, and its latest audit found no usable wallet",
+            )?,
             unsettled_atomic: gauge(
                 "unsettled_atomic",
                 "Part of the wallet balance that comes from unsettled blocks, in atomic units",
@@ -119,9 +129,10 @@ impl Metrics {
         })
     }
 
-    pub(crate) fn record_wallet(&self, holdings: &WalletBalance, now_ms: u64) {
+    pub(crate) fn record_wallet(&self, holdings: &WalletBalance, owed_atomic: u128, now_ms: u64) {
         let gauge = |value: u64| i64::try_from(value).unwrap_or(i64::MAX);
         self.wallet_atomic.set(gauge(holdings.balance_atomic));
+        self.wallet_owed_atomic.set(i64::try_from(owed_atomic).unwrap_or(i64::MAX));
         self.unsettled_atomic.set(gauge(holdings.unsettled_atomic));
         self.wallet_timestamp_seconds.set(gauge(now_ms / 1_000));
     }

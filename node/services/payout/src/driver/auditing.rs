@@ -109,11 +109,9 @@ impl PayoutDriver {
         let audit = observe(&self.ctx, snapshot, tip, Depth::Recent, finality).await;
         self.report_daemons(&audit);
         let audit = audit?;
-        if let Ok((_, funds)) = &audit.wallet {
-            self.ctx.metrics.record_wallet(&funds.holdings, self.ctx.now_ms());
-        }
         self.state.auditing.follow(snapshot);
         self.update_reported(&audit);
+        self.report_wallet(&audit);
         self.report_differences(&audit);
         let differences = self.state.auditing.reported.clone();
         if snapshot.has_repairs && differences != snapshot.differences {
@@ -121,6 +119,32 @@ impl PayoutDriver {
             self.ctx.commit("report_differences", body).await?;
         }
         Ok(audit)
+    }
+
+    /// Evidence that is only in flux is no failure.
+    fn report_wallet(&mut self, audit: &Evidence) {
+        let metrics = &self.ctx.metrics;
+        let has_failed = match &audit.wallet {
+            Ok((_, funds)) => {
+                metrics.record_wallet(&funds.holdings, funds.owed_atomic, self.ctx.now_ms());
+                false
+            }
+            // A pool may run without any wallet until its first payout.
+            Err(WaitReason::NoWallet) => metrics.wallet_timestamp_seconds.get() > 0,
+            Err(
+                WaitReason::Wallet { .. }
+                | WaitReason::WalletOffline
+                | WaitReason::WalletAddress { .. }
+                | WaitReason::WalletHistory(_),
+            ) => true,
+            Err(_) => false,
+        };
+        let is_new = has_failed && metrics.wallet_check_failed.get() == 0;
+        metrics.wallet_check_failed.set(has_failed.into());
+        // One lost response must not stay in the status long enough to notify an operator.
+        if is_new {
+            self.audit_again_in(1);
+        }
     }
 
     fn update_reported(&mut self, audit: &Evidence) {
