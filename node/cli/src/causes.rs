@@ -5,10 +5,11 @@
 
 use raftpool_alarms::{AlarmKind, Alert, Effect};
 use raftpool_api::cluster::types::ClusterStatus;
+use raftpool_api::health::merge_outcomes;
 use raftpool_api::health::types::HealthFinding;
 
 /// Returns the findings that no other explains, most severe first. Each is as severe as the worst
-/// of its consequences.
+/// of its consequences, and ends with the outcomes that it causes.
 pub(crate) fn causes(status: &ClusterStatus) -> Vec<HealthFinding> {
     let all = &status.findings;
     let mut causes = Vec::new();
@@ -17,8 +18,9 @@ pub(crate) fn causes(status: &ClusterStatus) -> Vec<HealthFinding> {
         let severity = consequences.map(|it| it.severity).fold(cause.severity, Ord::min);
         causes.push(HealthFinding { severity, ..cause.clone() });
     }
-    causes.sort_by_key(|cause| cause.severity);
-    causes
+    merge_outcomes(causes, |cause, outcome| {
+        cause.causes(outcome) || all.iter().any(|it| it.causes(outcome) && explains(cause, it, all))
+    })
 }
 
 fn explains(cause: &HealthFinding, finding: &HealthFinding, all: &[HealthFinding]) -> bool {

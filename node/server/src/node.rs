@@ -27,6 +27,7 @@ mod live_info;
 mod metrics;
 mod name_server;
 mod onboarding;
+mod outcomes;
 mod payouts;
 mod price;
 mod report;

@@ -3,5 +3,6 @@
 mod alerts;
 mod consistency;
 mod induced;
+mod outcomes;
 mod price;
 mod rules;

@@ -117,7 +117,9 @@ function Income({ of, overview: { price } }: Props) {
 function Wallet({ of, overview }: Props) {
   const health = useRead("/health", { coinName: of.name });
   const wallet = newestWallet(health.data?.cluster.nodes ?? []);
-  const owed = `${formatShortAmount(overview.liabilities_atomic, { of })} ${of.symbol}`;
+  // Beside an older balance, the current liabilities could make the pool look insolvent.
+  const owed_atomic = wallet?.wallet_owed_atomic ?? overview.liabilities_atomic;
+  const owed = `${formatShortAmount(owed_atomic, { of })} ${of.symbol}`;
   return (
     <FigureCard
       label={labelOf(messages.wallet, of)}

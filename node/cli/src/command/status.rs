@@ -15,9 +15,9 @@ use report::Report;
 
 /// Show whether the pool works, its main figures and its problems
 ///
-/// Shows for every coin whether miners can mine, the hashrate, the last block, the next payout, and
-/// the wallet's balance beside what the pool owes. The nodes and the last backup follow, and then
-/// each problem with its next step.
+/// Shows for every coin whether miners can mine, the hashrate, the recent shares and blocks, the
+/// next payout, and the wallet's balance beside what the pool owes. The nodes and the last backup
+/// follow, and then each problem with its next step.
 ///
 /// Exit codes: 0 if the pool works; 1 if miners can mine, but payouts are delayed or a problem
 /// needs attention; 2 if a coin cannot be mined on any node, as without a quorum; 3 if this node is

@@ -28,6 +28,8 @@ pub(super) async fn examine(client: &AdminClient, chains: &[Finding]) -> NodeDia
     let mut findings = match client.get(paths::CLUSTER).await {
         Ok(status) => {
             let mut causes = causes(&status);
+            // This host's wallet is checked directly.
+            causes.retain(|it| !it.is_wallet_check() || it.node_id != Some(status.node_id));
             for coin in &coins {
                 omit_diagnosed_daemons(&mut causes, status.node_id, coin, chains);
             }
@@ -116,7 +118,7 @@ fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Fin
     }
     findings.extend(capacity_finding(status));
     findings.extend(disk_findings(status));
-    if status.health == Health::Healthy {
+    if status.health == Health::Healthy && !causes.iter().any(HealthFinding::is_outcome) {
         let message = match status.nodes.len() {
             1 => "1 node, healthy".to_owned(),
             nodes => format!("{nodes} nodes, all healthy"),

@@ -50,15 +50,22 @@ impl Background {
             observed.clone(),
             registry,
         )?;
-        let health = HealthWatch::new(admin.clone(), drain, observed.clone())?;
+        let health = HealthWatch::new(admin.clone(), drain.clone(), observed.clone())?;
         let disks = DiskWatch::new(config, registry)?;
         let directory = config.raw.node.data_directory.clone();
         let archive = observed.archive.get().cloned();
         let coins = admin.coins.clone();
         let (mut tasks, stop) = (JoinSet::new(), CancellationToken::new());
         gateways::start(&config.raw, &coins, keys.as_ref(), &mut tasks, &stop)?;
-        let sampler =
-            HealthSampler::new(raft.clone(), keys, coins.clone(), registry, directory, observed)?;
+        let sampler = HealthSampler::new(
+            raft.clone(),
+            keys,
+            coins.clone(),
+            registry,
+            directory,
+            observed,
+            drain,
+        )?;
         for coin in coins.iter() {
             let own = coin.config.as_ref();
             let section = own.and_then(|own| own.sections.price.clone());

@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use prometheus::Registry;
 use raftpool_alarms::Alarm;
 use raftpool_api::PoolMetadata;
+use raftpool_api::health::outcomes::Outcomes;
 use raftpool_api::health::types::{DnsReport, Gauges};
 use raftpool_coin_traits::Addresses;
 use raftpool_ledger::Cluster;
@@ -43,6 +44,7 @@ pub(super) struct NodeCoin {
     pub(super) gauges: Mutex<Gauges>,
     /// Updated by the name server, if the node runs one.
     pub(super) dns: Mutex<Option<DnsReport>>,
+    pub(super) outcomes: Mutex<Outcomes>,
     /// Price alarms that need an operator.
     pub(super) price_alarms: Mutex<Vec<Alarm>>,
     /// Gateway alarms that need an operator. Empty unless this node leads.
@@ -115,6 +117,7 @@ impl NodeCoin {
             serving: ServingCell::default(),
             gauges: Mutex::default(),
             dns: Mutex::default(),
+            outcomes: Mutex::default(),
             price_alarms: Mutex::default(),
             gateway_alarms: Mutex::default(),
             share_interval: Mutex::default(),

@@ -168,7 +168,9 @@ impl Reporter {
         }
         let faults = alarms.into_iter().map(wire_fault).collect();
         let dns = coin.dns.lock().clone();
-        let health = NodeHealth { daemons, dns, faults, gauges: coin.gauges.lock().clone() };
+        let outcomes = Some(coin.outcomes.lock().clone());
+        let health =
+            NodeHealth { daemons, dns, faults, gauges: coin.gauges.lock().clone(), outcomes };
         report.vitals_json = serde_json::to_string(&health).unwrap_or_default();
         report
     }

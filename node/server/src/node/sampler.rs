@@ -1,4 +1,4 @@
-//! Samples the parts of a node's report that need I/O: metrics, disk space and the key check.
+//! Samples the parts of a node's report that need I/O: metrics, outcomes, disk space and the key check.
 //!
 //! They are sampled periodically, so that reports can be built from memory.
 
@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use prometheus::{IntGauge, Registry};
+use raftpool_api::DrainControl;
 use raftpool_api::health::types::Gauges;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;
@@ -21,6 +22,7 @@ use super::accounts::keys::KeyStatus;
 use super::archive::NodeArchive;
 use super::coin::NodeCoins;
 use super::onboarding::NodeGateways;
+use super::outcomes::OutcomeWatch;
 use crate::host::disk::{Level, Space};
 
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -67,6 +69,9 @@ pub(super) struct HealthSampler {
     directory: PathBuf,
     free_bytes: IntGauge,
     observed: Arc<Observations>,
+    drain: Arc<dyn DrainControl>,
+    /// In the order of `coins`.
+    outcomes: Vec<Mutex<OutcomeWatch>>,
 }
 
 impl HealthSampler {
@@ -77,6 +82,7 @@ impl HealthSampler {
         registry: &Registry,
         directory: PathBuf,
         observed: Arc<Observations>,
+        drain: Arc<dyn DrainControl>,
     ) -> prometheus::Result<Self> {
         let mismatch = IntGauge::new(
             "raftpool_accounts_key_mismatch",
@@ -88,7 +94,8 @@ impl HealthSampler {
             "Free space in bytes on the file system of the data directory",
         )?;
         registry.register(Box::new(free_bytes.clone()))?;
-        Ok(Self { raft, keys, coins, mismatch, directory, free_bytes, observed })
+        let outcomes = coins.iter().map(|_| Mutex::new(OutcomeWatch::new())).collect();
+        Ok(Self { raft, keys, coins, mismatch, directory, free_bytes, observed, drain, outcomes })
     }
 
     /// Runs until `stop` is cancelled. No ledger read is in progress when it returns.
@@ -133,6 +140,18 @@ impl HealthSampler {
                 with_node_gauges(Gauges::from_registry(&coin.registry), node.clone())
             };
             *coin.gauges.lock() = gauges;
+        }
+        self.sample_outcomes();
+    }
+
+    fn sample_outcomes(&self) {
+        let is_draining = self.drain.status().drain_phase.is_some();
+        for (coin, watch) in
+            self.coins.iter().zip(&self.outcomes).filter(|(coin, _)| coin.is_added())
+        {
+            let is_serving = !is_draining && coin.availability(&self.raft).is_ok();
+            let outcomes = watch.lock().sample(coin, is_serving);
+            *coin.outcomes.lock() = outcomes;
         }
     }
 }

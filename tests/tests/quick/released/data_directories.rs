@@ -193,6 +193,7 @@ async fn wait_until_settled(node: &NodeProcess, contents: Contents) -> Result<Va
             // from the recorded one.
             "1/nonce_behind",
             "1/standstill",
+            "1/wallet_check",
         ],
     };
     let config = node.config_file().display().to_string();

@@ -170,7 +170,9 @@ fn node_table(status: &ClusterStatus) -> String {
         let _ = writeln!(text, "problem: {problem}");
     }
     let findings = status.findings.iter();
-    for note in findings.filter(|finding| finding.severity == Severity::Info) {
+    for note in
+        findings.filter(|finding| finding.severity == Severity::Info || finding.is_outcome())
+    {
         let _ = writeln!(text, "note: {}", note.line());
     }
     text

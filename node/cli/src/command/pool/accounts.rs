@@ -7,7 +7,7 @@ use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::{now_ms, user_name};
 
-use super::statement::{statement, wallet_reading};
+use super::statement::statement;
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, OutputFormat, QueryArgs, RequiredReason};
 
@@ -54,7 +54,7 @@ pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Resul
         OutputFormat::Text => client.get(paths::CLUSTER).await.ok(),
         OutputFormat::Json => None,
     };
-    let wallet = wallet.as_ref().and_then(wallet_reading);
+    let wallet = wallet.and_then(|status| status.latest_audit());
     let text = |it: &At<AccountsAndReserve>| statement(&it.value, wallet, coin, now_ms());
     client.show(paths::ACCOUNTS, args.output, text).await
 }

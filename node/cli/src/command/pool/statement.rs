@@ -2,8 +2,7 @@
 
 use std::fmt::Write;
 
-use raftpool_api::cluster::types::ClusterStatus;
-use raftpool_api::dto::Decimal;
+use raftpool_api::health::WalletAudit;
 use raftpool_api::ledger::account_types::{AccountAmount, AccountsAndReserve};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::terminal::formatting::ago;
@@ -51,23 +50,19 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
     ]),
 ];
 
-/// Returns the latest wallet balance that any node has read, and the time of that reading.
-pub(super) fn wallet_reading(cluster: &ClusterStatus) -> Option<(Decimal, u64)> {
-    let reports = cluster.nodes.iter().filter_map(|node| node.vitals.as_ref());
-    let readings = reports.filter_map(|it| it.gauges.wallet_atomic.zip(it.gauges.wallet_at_ms));
-    readings.max_by_key(|(_, at_ms)| *at_ms)
-}
-
 /// Formats the main sums, what needs attention, and then every account that is not empty.
 pub(super) fn statement(
     response: &AccountsAndReserve,
-    wallet: Option<(Decimal, u64)>,
+    wallet: Option<WalletAudit>,
     coin: &PoolCoin,
     now_ms: u64,
 ) -> String {
     let mut text = match wallet {
-        Some((balance, at_ms)) => {
-            row("wallet", &coin.amount(balance), &format!("read {}", ago(at_ms, now_ms)))
+        Some(WalletAudit { at_ms, balance_atomic, owed_atomic }) => {
+            let owed =
+                owed_atomic.map(|owed| format!(", when the pool owed {}", coin.amount(owed)));
+            let note = format!("read {}{}", ago(at_ms, now_ms), owed.unwrap_or_default());
+            row("wallet", &coin.amount(balance_atomic), &note)
         }
         None => row("wallet", &coin.unknown_amount(), "no node has reported its balance"),
     };
@@ -141,6 +136,7 @@ fn row(name: &str, amount: &str, note: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use raftpool_api::dto::Decimal;
     use raftpool_ledger::view::{Accounts, account_name};
     use serde_json::json;
 
@@ -167,12 +163,16 @@ mod tests {
             },
         });
         let response = serde_json::from_value(response).unwrap();
-        let wallet = Some((Decimal(400_000_000), 0));
+        let wallet = Some(WalletAudit {
+            at_ms: 0,
+            balance_atomic: Decimal(400_000_000),
+            owed_atomic: Some(Decimal(200_000_000)),
+        });
         let text = statement(&response, wallet, &PoolCoin::default(), 60_000);
         let lines = text.lines().filter(|line| !line.is_empty());
         let lines = lines.map(|line| Vec::from_iter(line.split_whitespace()).join(" "));
         let expected = [
-            "wallet 4.00000000 XEL read 1 minute ago",
+            "wallet 4.00000000 XEL read 1 minute ago, when the pool owed 2.00000000 XEL",
             "should hold 3.07000000 XEL without confirming blocks, before open payouts",
             "owed to miners 3.00000000 XEL",
             "available fees 0.06999999 XEL withdraw them with `raftpool pool withdraw-fees`",

@@ -2,6 +2,7 @@
 
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus};
 use raftpool_api::dto::Decimal;
+use raftpool_api::health::outcomes::{Outcomes, RecentBlocks};
 use raftpool_api::health::service::Service;
 use raftpool_api::health::types::{Gauges, Severity};
 use raftpool_api::paths;
@@ -56,11 +57,26 @@ pub(super) struct CoinReport {
     /// The nodes that admit miners.
     pub(super) serving_node_ids: Vec<u64>,
     pub(super) connections: u64,
+    /// `None` if no node reports them.
+    pub(super) shares: Option<ShareFigures>,
+    pub(super) blocks: Option<RecentBlocks>,
     /// The wallet's balance at the latest audit.
     pub(super) wallet_atomic: Option<Decimal>,
     pub(super) wallet_at_ms: Option<u64>,
+    /// What the pool owed at that audit.
+    pub(super) wallet_owed_atomic: Option<Decimal>,
+    pub(super) has_wallet_check_failed: bool,
     /// `None` if the node cannot read its ledger, or runs an earlier release.
     pub(super) ledger: Option<LedgerFigures>,
+}
+
+/// The last five minutes on all nodes.
+#[derive(Serialize)]
+pub(super) struct ShareFigures {
+    pub(super) accepted: u64,
+    pub(super) rejected: u64,
+    /// The mean on the slowest node.
+    pub(super) response_ms: u64,
 }
 
 #[derive(Serialize)]
@@ -128,18 +144,19 @@ impl CoinReport {
         let service = Service::of_coin(status, &coin.name);
         let serving = status.nodes.iter().filter(|node| node.admits_miners());
         let serving = serving.filter(|_| !service.is_mining_stopped);
-        // Each node remembers the balance from when it was last the leader.
-        let audited = gauges(status).filter(|it| it.wallet_at_ms.is_some());
-        let audit = audited.max_by_key(|it| it.wallet_at_ms);
+        let audit = status.latest_audit();
         Self {
             coin: coin.clone(),
             name: coin.name.clone(),
             service,
             serving_node_ids: serving.map(|node| node.id).collect(),
             connections: status.nodes.iter().filter_map(|node| node.connections).sum(),
-            // The gauge of an empty wallet has no value.
-            wallet_atomic: audit.map(|it| it.wallet_atomic.unwrap_or_default()),
-            wallet_at_ms: audit.and_then(|it| it.wallet_at_ms),
+            shares: ShareFigures::new(status),
+            blocks: status.recent_blocks().cloned(),
+            wallet_atomic: audit.map(|it| it.balance_atomic),
+            wallet_at_ms: audit.map(|it| it.at_ms),
+            wallet_owed_atomic: audit.and_then(|it| it.owed_atomic),
+            has_wallet_check_failed: status.has_wallet_check_failed(),
             ledger: pool.map(|pool| LedgerFigures {
                 // The estimate decays only while the ledger advances.
                 hashrate: if service.is_mining_stopped { 0 } else { pool.hashrate },
@@ -148,6 +165,18 @@ impl CoinReport {
                 payouts: pool.payouts,
             }),
         }
+    }
+}
+
+impl ShareFigures {
+    fn new(status: &ClusterStatus) -> Option<Self> {
+        let reports = || status.nodes.iter().filter_map(ClusterNode::outcomes);
+        let sum = |count: fn(&Outcomes) -> u64| reports().map(count).fold(0, u64::saturating_add);
+        Some(Self {
+            accepted: sum(|it| it.accepted_shares),
+            rejected: sum(|it| it.rejected_shares),
+            response_ms: reports().map(|it| it.response_ms).max()?,
+        })
     }
 }
 

@@ -1,12 +1,13 @@
 //! Formats the result of `raftpool status` for one screen.
 
 use raftpool_api::dto::Decimal;
+use raftpool_api::health::outcomes::RecentBlocks;
 use raftpool_api::health::types::Severity;
 use raftpool_api::pool::types::PayoutState;
 use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 
 use super::problems::Problem;
-use super::report::{CoinReport, NodeReport, Report};
+use super::report::{CoinReport, NodeReport, Report, ShareFigures};
 
 const COLUMNS: usize = 100;
 const LABEL_COLUMNS: usize = 13;
@@ -51,24 +52,64 @@ fn figures(coin: &CoinReport, nodes: usize, now_ms: u64) -> String {
             format!("on {serving} of {}, with {connections}", pluralize(nodes, "node"))
         }
     };
-    let balance = coin.wallet_atomic.zip(coin.wallet_at_ms);
-    let wallet = balance.map_or("not checked yet".to_owned(), |(balance, at_ms)| {
-        format!("{} (checked {})", amount(coin, balance), ago(at_ms, now_ms))
-    });
+    let wallet = wallet(coin, now_ms);
     let Some(ledger) = &coin.ledger else {
         let unknown = "unknown: the node cannot read its ledger, or runs an earlier release";
         return [row("Mining", &mining), row("Wallet", &wallet), row("Ledger", unknown)].concat();
     };
-    let block = ledger.last_block_found_at_ms.map(|at_ms| ago(at_ms, now_ms));
-    let owed = amount(coin, ledger.liabilities_atomic);
     [
         row("Mining", &mining),
         row("Hashrate", &hashrate(ledger.hashrate)),
-        row("Last block", block.as_deref().unwrap_or("none yet")),
+        row("Shares", &coin.shares.as_ref().map_or("unknown".to_owned(), shares)),
+        row("Last block", &blocks(coin, ledger.last_block_found_at_ms, now_ms)),
         row("Next payout", &next_payout(coin, &ledger.payouts, now_ms)),
-        row("Wallet", &format!("{wallet}; the pool owes {owed}")),
+        row("Wallet", &wallet),
     ]
     .concat()
+}
+
+fn shares(&ShareFigures { accepted, rejected, response_ms }: &ShareFigures) -> String {
+    if accepted == 0 {
+        return "none accepted in the last 5 minutes".to_owned();
+    }
+    let per_mille = accepted.saturating_mul(1_000) / accepted.saturating_add(rejected);
+    let percent = tenths(per_mille);
+    format!("{percent} % accepted in the last 5 minutes; responses take {response_ms} ms")
+}
+
+fn blocks(coin: &CoinReport, last_at_ms: Option<u64>, now_ms: u64) -> String {
+    let last = last_at_ms.map_or("none yet".to_owned(), |at_ms| ago(at_ms, now_ms));
+    let Some(RecentBlocks { found, orphaned, expected_milli, .. }) = &coin.blocks else {
+        return last;
+    };
+    let expected = tenths(expected_milli / 100);
+    format!("{last}; recently {found} found, {orphaned} orphaned, {expected} expected")
+}
+
+fn tenths(count: u64) -> String {
+    format!("{}.{}", count / 10, count % 10)
+}
+
+/// A balance beside the liabilities of another moment can make a solvent pool look insolvent.
+fn wallet(coin: &CoinReport, now_ms: u64) -> String {
+    let audit = coin.wallet_atomic.zip(coin.wallet_at_ms);
+    let mut text = audit.map_or("not read yet".to_owned(), |(balance, at_ms)| {
+        let owed =
+            coin.wallet_owed_atomic.map(|it| format!(", and the pool owes {}", amount(coin, it)));
+        format!(
+            "{}{} (checked {})",
+            amount(coin, balance),
+            owed.unwrap_or_default(),
+            ago(at_ms, now_ms)
+        )
+    });
+    if let (None, Some(ledger)) = (audit, &coin.ledger) {
+        text += &format!("; the pool owes {}", amount(coin, ledger.liabilities_atomic));
+    }
+    if coin.has_wallet_check_failed {
+        text += "; THE LAST CHECK FAILED";
+    }
+    text
 }
 
 fn next_payout(coin: &CoinReport, payouts: &PayoutState, now_ms: u64) -> String {

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use raftpool_api::ClusterControl;
-use raftpool_api::health::merge_coin_findings;
 use raftpool_api::health::types::HealthFinding;
+use raftpool_api::health::{merge_coin_findings, merge_outcomes};
 use raftpool_api::notifications::unsubscribe_url;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
@@ -81,6 +81,7 @@ impl Host for Notifier {
     fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<AlarmText>>> {
         Box::pin(async move {
             let mut status = self.control(coin.params.id)?.status().await;
+            status.findings = merge_outcomes(status.findings, HealthFinding::causes);
             if !coin.params.id.is_default() {
                 // Exclude node-level findings, which are reported for the default coin.
                 let own = std::mem::take(&mut status.findings);

@@ -61,7 +61,7 @@ impl Admin {
 fn is_about_coin(finding: &HealthFinding) -> bool {
     match finding.alert() {
         Some(alert) => alert.row().scope == Scope::Coin,
-        None => finding.is_not_serving(),
+        None => finding.is_not_serving() || finding.is_wallet_check(),
     }
 }
 

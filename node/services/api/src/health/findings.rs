@@ -1,11 +1,12 @@
 //! The pool's health model: findings derived from a snapshot of the nodes' reports.
 //!
 //! The cluster status, `doctor`, the panel, the public page, notifications and metrics all use it.
-//! The thresholds match `ops/prometheus/raftpool.rules.yml`. Conditions that need history, such as
-//! a falling hashrate or slow disks, are detected only by Prometheus.
+//! The thresholds match `ops/prometheus/raftpool.rules.yml`. Slow disks, slow commits and API
+//! errors are detected only by Prometheus.
 
 use std::collections::BTreeSet;
 
+use super::losses::outcome_findings;
 use super::types::{Gauges, HealthFinding, Severity};
 use crate::cluster::node_types::Daemon;
 use crate::cluster::types::{ClusterNode, ClusterStatus, Health};
@@ -46,7 +47,8 @@ pub fn mark_recovery(cluster: &mut ClusterStatus) {
 /// Derives the health and the problems of a status from its findings.
 pub(super) fn derive_health(cluster: &mut ClusterStatus) {
     let found = cluster.findings.iter();
-    let problems = found.filter(|finding| finding.severity < Severity::Info);
+    let problems =
+        found.filter(|finding| finding.severity < Severity::Info && !finding.is_outcome());
     cluster.problems = problems.map(HealthFinding::line).collect();
     cluster.health = if has_effect(cluster, Effect::StopsCluster) {
         Health::NoQuorum
@@ -92,6 +94,7 @@ pub fn findings(
         found.check_node(node, now_ms);
         found.check_dns(cluster, node.id);
     }
+    found.all.extend(outcome_findings(cluster));
     found.all.sort_by_key(|finding| finding.severity);
     found.all
 }

@@ -46,6 +46,9 @@ impl Gauges {
             is_api_certificate_faulty: positive("api_certificate_faults").is_some(),
             wallet_atomic: whole("payout_wallet_atomic").map(Into::into),
             wallet_at_ms: in_ms("payout_wallet_timestamp_seconds"),
+            wallet_owed_atomic: value_of(&families, "payout_wallet_owed_atomic")
+                .map(|owed| (owed as u64).into()),
+            has_wallet_check_failed: positive("payout_wallet_check_failed").is_some(),
             template_age_ms: in_ms("template_age_seconds"),
             stopped_at_ms: in_ms("raft_last_stop_timestamp_seconds"),
             is_ledger_unreadable: value_of(&families, "ledger_readable") == Some(0.0),

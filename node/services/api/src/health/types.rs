@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::findings::{AWAITS_RECOVERY, NOT_SERVING};
+use super::losses::merge_outcomes;
+use super::outcomes::Outcomes;
 use super::service::Service;
 use crate::cluster::node_types::Daemon;
 use crate::cluster::types::ClusterStatus;
@@ -34,7 +36,7 @@ impl PoolHealth {
     /// Describes the status of the named coin, which has the findings of all coins.
     pub fn new(cluster: ClusterStatus, coin: &str) -> Self {
         let Service { is_mining_stopped, are_payouts_delayed } = Service::of_coin(&cluster, coin);
-        let findings = cluster.findings.clone();
+        let findings = merge_outcomes(cluster.findings.clone(), HealthFinding::causes);
         let public_name_problems = cluster.public_name_problems();
         Self { is_mining_stopped, are_payouts_delayed, findings, cluster, public_name_problems }
     }
@@ -134,6 +136,9 @@ pub struct NodeHealth {
     pub faults: Vec<Fault>,
     /// The node's health metrics.
     pub gauges: Gauges,
+    /// What has become of the miners' work; null if the node runs an older version.
+    #[serde(default)]
+    pub outcomes: Option<Outcomes>,
 }
 
 /// An error or alarm of a node.
@@ -185,6 +190,12 @@ pub struct Gauges {
     pub wallet_atomic: Option<Decimal>,
     /// Time at which that balance was read.
     pub wallet_at_ms: Option<u64>,
+    /// What that balance had to cover; null if the node runs an older version.
+    #[serde(default)]
+    pub wallet_owed_atomic: Option<Decimal>,
+    /// Whether the node leads, and its latest audit found no usable wallet.
+    #[serde(default)]
+    pub has_wallet_check_failed: bool,
     /// Age of the latest block template.
     pub template_age_ms: Option<u64>,
     /// Time of the last fatal storage or consensus error.

@@ -9,6 +9,7 @@ use anyhow::{Context, Result, bail, ensure};
 use raftpool_alarms::{Alarm, AlarmKind, Effect};
 use raftpool_api::cluster::node_types::Daemon;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Nodes};
+use raftpool_api::health::outcomes::{Loss, Outcomes, RecentBlocks};
 use raftpool_api::health::types::{Gauges, NodeHealth, PoolHealth};
 use raftpool_api::health::{evaluate, merge_coin_findings};
 use raftpool_ledger::coin::Coin;
@@ -71,9 +72,10 @@ Miners can mine, and payouts are running.
 
 Mining       on 3 of 3 nodes, with 21 connections
 Hashrate     1.23 MH/s
-Last block   5 minutes ago
+Shares       99.5 % accepted in the last 5 minutes; responses take 12 ms
+Last block   5 minutes ago; recently 100 found, 1 orphaned, 97.3 expected
 Next payout  in 2 hours 30 minutes: 1.5 XEL to 3 miners
-Wallet       12.5 XEL (checked 5 minutes ago); the pool owes 3.2 XEL
+Wallet       12.5 XEL, and the pool owes 2.9 XEL (checked 5 minutes ago)
 
 Nodes        3 of 3 online; node 1 is the leader
 Last backup  5 minutes ago; last copy off the node: none
@@ -118,6 +120,40 @@ async fn a_coin_without_daemons_is_one_problem_and_leaves_the_other_working() ->
     ensure_contains(&words, "(likewise nodes 2, 3) -> see `raftpool help DaemonUnhealthy`")
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_loss_is_one_problem_with_its_cause_and_blocks_no_maintenance() -> Result<()> {
+    let node = MockNode::start()?;
+    // The hashrate behind the loss, a cause on the same node, and the only runbook to follow.
+    for (hashrate, cause, runbook) in [
+        (49, None, None),
+        (50, None, Some("RejectRateHigh")),
+        (50, Some("TemplateStale"), Some("TemplateStale")),
+    ] {
+        let mut cluster = healthy()?;
+        cluster.nodes[0].hashrate = Some(1_000_u64.into());
+        cluster.nodes[1].vitals.get_or_insert_default().outcomes = Some(Outcomes {
+            rejected: Some(Loss { percent: 33, hashrate }),
+            delayed: Some(Loss { percent: 90, hashrate }),
+            reject_reason: Some("stale".into()),
+            ..Outcomes::default()
+        });
+        if let Some(cause) = cause {
+            report(&mut cluster.nodes[1], cause)?;
+        }
+        node.expect(cluster.clone(), Experience::Working, runbook)?;
+        evaluate(&mut cluster, None, now_ms());
+        assert_eq!(cluster.problems.is_empty(), cause.is_none());
+        let printed: Value = serde_json::from_str(&status(&node.config, &["--json"])?.1)?;
+        let panel = json!(PoolHealth::new(cluster, "xelis"));
+        for shown in [&printed["problems"], &panel["findings"]] {
+            let loss = "33 % of the shares are rejected, most as `stale`";
+            ensure!(shown[0].to_string().contains(loss) == runbook.is_some(), "{shown}");
+            ensure!(shown[1].is_null(), "{shown}");
+        }
+    }
+    Ok(())
+}
+
 fn five_minutes_ago() -> u64 {
     now_ms() - 301_000
 }
@@ -127,9 +163,18 @@ fn healthy() -> Result<ClusterStatus> {
         backup_at_ms: Some(five_minutes_ago()),
         wallet_atomic: Some(1_250_000_000_u64.into()),
         wallet_at_ms: Some(five_minutes_ago()),
+        wallet_owed_atomic: Some(290_000_000_u64.into()),
         ..Gauges::default()
     };
-    let vitals = NodeHealth { gauges, ..NodeHealth::default() };
+    let blocks = RecentBlocks { found: 100, orphaned: 1, expected_milli: 97_345, orphan_run: None };
+    let outcomes = Outcomes {
+        accepted_shares: 398,
+        rejected_shares: 2,
+        response_ms: 12,
+        blocks: Some(blocks),
+        ..Outcomes::default()
+    };
+    let vitals = NodeHealth { gauges, outcomes: Some(outcomes), ..NodeHealth::default() };
     let nodes = [(1, "leader"), (2, "follower"), (3, "follower")].map(|(id, role)| {
         json!({
             "id": id, "address": "node:5078", "reachable": true, "serving": true, "role": role,

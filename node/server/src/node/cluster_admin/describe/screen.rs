@@ -70,8 +70,12 @@ fn is_plain(endpoint: &Endpoint) -> bool {
         && endpoint.default_scheme.as_ref().is_none_or(is_known)
 }
 
-fn screen_health(NodeHealth { daemons, dns, faults, gauges }: &mut NodeHealth) {
+fn screen_health(NodeHealth { daemons, dns, faults, gauges, outcomes }: &mut NodeHealth) {
     *dns = None;
+    if let Some(outcomes) = outcomes {
+        outcomes.blocks = None;
+        outcomes.reject_reason.iter_mut().for_each(clean);
+    }
     daemons.truncate(ITEMS_MAX);
     for daemon in daemons {
         daemon.problem.iter_mut().chain([&mut daemon.name]).for_each(clean);
@@ -109,6 +113,7 @@ fn clean(text: &mut String) {
 mod tests {
     use raftpool_api::cluster::types::{ClusterStatus, Nodes};
     use raftpool_api::health::evaluate;
+    use raftpool_api::health::outcomes::{Outcomes, RecentBlocks};
     use raftpool_api::health::types::{DnsReport, Fault};
     use raftpool_proto::node::{self, MinerEndpoint, NodeReport};
     use raftpool_raft::{Member, NodeStatus};
@@ -133,6 +138,11 @@ mod tests {
             dns: Some(DnsReport::default()),
             faults: AlarmKind::ALL.iter().map(fault).collect(),
             gauges: Gauges { wallet_atomic: Some(7_u64.into()), ..Gauges::default() },
+            outcomes: Some(Outcomes {
+                reject_reason: Some("\x1b[2J".into()),
+                blocks: Some(RecentBlocks::default()),
+                ..Outcomes::default()
+            }),
         };
         let report = NodeReport {
             serving: true,
@@ -179,6 +189,7 @@ mod tests {
             assert_eq!(text.contains("curl"), is_trusted);
             assert_eq!(text.contains("u001b"), is_trusted);
             assert_eq!(node.vitals.as_ref().unwrap().gauges.wallet_atomic.is_some(), is_trusted);
+            assert_eq!(node.outcomes().unwrap().blocks.is_some(), is_trusted);
             assert!(node.fault(AlarmKind::DiskFull).is_some());
 
             let voter = json!({

@@ -1,0 +1,272 @@
+//! Simulates miners against the mining server's tally and the model of outcomes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use raftpool_ledger::command::{RejectReason, Scheme};
+use raftpool_ledger::view::{Block, BlockStatus};
+use raftpool_stratum::TallyMarks;
+use raftpool_testkit::{Random, seed, setting};
+
+use super::*;
+
+/// Changes the rigs at the start of a minute.
+type Script = fn(&mut [Rig], u64);
+
+struct Rig {
+    address: Arc<str>,
+    connection: TallyMarks,
+    difficulty: u64,
+    interval_seconds: u64,
+    rejected_per_mille: u64,
+    /// Invalid shares per second, half of them on new connections.
+    flood: u64,
+    response_time: Duration,
+    /// `None` while it mines.
+    absence: Option<Presence>,
+}
+
+struct Node {
+    monitor: WorkMonitor,
+    rigs: Vec<Rig>,
+    random: Random,
+    now_ms: u64,
+}
+
+impl Rig {
+    fn mine_for_a_second(&mut self, now_ms: u64, tally: &mut ShareTally, random: &mut Random) {
+        for _ in 0..self.flood / 2 {
+            tally.reject(&self.address, &mut self.connection, now_ms, RejectReason::LowDifficulty);
+            tally.reject(&self.address, &mut TallyMarks::default(), 0, RejectReason::LowDifficulty);
+        }
+        if self.absence.is_some() || random.below(self.interval_seconds) > 0 {
+            return;
+        }
+        if random.chance(self.rejected_per_mille) {
+            tally.reject(&self.address, &mut self.connection, now_ms, RejectReason::Stale);
+        } else {
+            tally.accept(&self.address, &mut self.connection, self.difficulty, self.response_time);
+        }
+    }
+}
+
+impl Node {
+    fn new(rigs: usize) -> Self {
+        let rig = |number: usize| Rig {
+            address: number.to_string().into(),
+            connection: TallyMarks::default(),
+            difficulty: 100_000,
+            interval_seconds: 5,
+            rejected_per_mille: 10,
+            flood: 0,
+            response_time: Duration::from_millis(20),
+            absence: None,
+        };
+        let rigs = (0..rigs).map(rig).collect();
+        Self { monitor: WorkMonitor::default(), rigs, random: Random::new(seed(1)), now_ms: 0 }
+    }
+
+    /// Mines for five seconds, and returns the name of the worst loss.
+    fn sample(&mut self) -> Option<&'static str> {
+        let mut tally = ShareTally::default();
+        for rig in &mut self.rigs {
+            for _ in 0..5 {
+                rig.mine_for_a_second(self.now_ms, &mut tally, &mut self.random);
+            }
+        }
+        self.now_ms += 5_000;
+        record(&mut self.monitor, self.now_ms, tally);
+        let outcomes = self.monitor.evaluate(self.now_ms, 5_000, |address, _| {
+            self.rigs[address.parse::<usize>().unwrap()].absence.unwrap_or(Presence::Connected)
+        });
+        let losses = [
+            ("failing", outcomes.failing),
+            ("rejected", outcomes.rejected),
+            ("delayed", outcomes.delayed),
+            ("vanished", outcomes.vanished),
+        ];
+        losses.into_iter().find_map(|(name, loss)| loss.and(Some(name)))
+    }
+
+    /// Returns `None` if it takes more than half an hour.
+    fn seconds_until(&mut self, loss: Option<&str>) -> Option<u64> {
+        (1..=360).find(|_| self.sample() == loss).map(|samples| 5 * samples)
+    }
+
+    fn stays(&mut self, loss: Option<&str>, minutes: u64) -> bool {
+        (0..12 * minutes).all(|_| self.sample() == loss)
+    }
+}
+
+/// Makes rigs absent for the last third of every hour.
+fn leave(rigs: &mut [Rig], minute: u64, presence: Presence) {
+    for rig in rigs {
+        rig.absence = (minute % 60 >= 40).then_some(presence);
+    }
+}
+
+const QUIET: [(&str, usize, Script); 11] = [
+    ("a new pool", 0, |_, _| {}),
+    ("a busy pool", 40, |_, _| {}),
+    ("one CPU miner", 1, |rigs, _| rigs[0].interval_seconds = 60),
+    ("a home rig that is switched off", 1, |rigs, at| leave(rigs, at, Presence::Connected)),
+    ("two rigs that quit together", 2, |rigs, at| leave(rigs, at, Presence::Gone)),
+    ("miners that change nodes", 5, |rigs, at| leave(rigs, at, Presence::Elsewhere)),
+    ("a rental that ends", 4, |rigs, at| {
+        rigs[0].difficulty = 100_000_000;
+        leave(&mut rigs[..1], at, Presence::Gone);
+    }),
+    ("a flood in an empty pool", 1, |rigs, _| {
+        rigs[0].flood = 4;
+        rigs[0].absence = Some(Presence::Connected);
+    }),
+    ("a flood under the address of a home rig", 2, |rigs, at| {
+        rigs[1].address = rigs[0].address.clone();
+        rigs[1].difficulty = 1_000;
+        rigs[1].flood = 2;
+        leave(rigs, at, Presence::Connected);
+    }),
+    ("an outsider with a fifth of the work", 2, |rigs, _| {
+        rigs[1].difficulty = 25_000;
+        rigs[1].flood = 4;
+        rigs[1].response_time = Duration::from_secs(7);
+    }),
+    ("an outsider whose many addresses leave", 11, |rigs, at| {
+        rigs[0].difficulty = 2_000_000;
+        leave(&mut rigs[1..], at, Presence::Connected);
+    }),
+];
+
+#[test]
+fn healthy_pools_raise_no_false_alarm() {
+    let minutes = 60 * setting("RAFTPOOL_TEST_HOURS", 2);
+    for (case, rigs, script) in QUIET {
+        let mut node = Node::new(rigs);
+        for minute in 0..minutes {
+            script(&mut node.rigs, minute);
+            assert!(node.stays(None, 1), "{case}, in minute {minute}");
+        }
+    }
+}
+
+#[test]
+fn every_loss_is_reported_in_time_and_for_as_long_as_it_lasts() {
+    type Fault = fn(&mut Rig);
+    // The rigs, the affected ones, the loss, and the seconds within which it must be reported.
+    let faults: [(usize, usize, &str, u64, Fault); 9] = [
+        (200, 200, "rejected", 240, |rig| rig.rejected_per_mille = 60),
+        (40, 40, "rejected", 120, |rig| rig.rejected_per_mille = 100),
+        (40, 28, "rejected", 120, |rig| rig.rejected_per_mille = 333),
+        (10, 10, "rejected", 240, |rig| rig.rejected_per_mille = 333),
+        (1, 1, "rejected", 1_800, |rig| rig.rejected_per_mille = 333),
+        (1, 1, "failing", 120, |rig| rig.rejected_per_mille = 1_000),
+        (10, 10, "delayed", 120, |rig| rig.response_time = Duration::from_secs(3)),
+        (2, 2, "vanished", 120, |rig| rig.absence = Some(Presence::Connected)),
+        (20, 14, "vanished", 120, |rig| rig.absence = Some(Presence::Gone)),
+    ];
+    for (rigs, affected, loss, seconds_max, fault) in faults {
+        let mut node = Node::new(rigs);
+        assert!(node.stays(None, 10));
+        node.rigs[..affected].iter_mut().for_each(fault);
+        let raised = node.seconds_until(Some(loss));
+        println!("{affected} of {rigs} rigs: {loss} after {raised:?} s");
+        assert!(raised.is_some_and(|seconds| seconds <= seconds_max));
+        assert!(node.stays(Some(loss), 5));
+        node.rigs = Node::new(rigs).rigs;
+        assert!(node.seconds_until(None).is_some());
+        assert!(node.stays(None, 10));
+    }
+}
+
+#[test]
+fn a_failover_and_a_release_of_the_miners_raise_nothing() {
+    let mut node = Node::new(40);
+    assert!(node.stays(None, 10));
+    for (rejected_per_mille, samples) in [(1_000, 2), (0, 60)] {
+        node.rigs.iter_mut().for_each(|rig| rig.rejected_per_mille = rejected_per_mille);
+        assert!((0..samples).all(|_| node.sample().is_none()));
+    }
+    node.monitor.release_miners();
+    leave(&mut node.rigs, 59, Presence::Gone);
+    assert!(node.stays(None, 10));
+}
+
+#[test]
+fn miners_that_return_to_no_node_after_a_restart_have_vanished() {
+    for (presence, seconds) in [(Presence::Gone, Some(305)), (Presence::Elsewhere, None)] {
+        let mut node = Node::new(3);
+        leave(&mut node.rigs, 59, presence);
+        for rig in &node.rigs {
+            node.monitor.expect_miner(0, &rig.address, 20_000);
+        }
+        assert_eq!(node.seconds_until(Some("vanished")), seconds);
+    }
+}
+
+/// Creates a block that took three times the expected work. It is paid (`.`), maturing (`?`),
+/// orphaned (`x`), late and orphaned (`l`), or orphaned by the pool's previous block (`=`).
+fn block((age, fate): (u64, char)) -> Block {
+    let status = match fate {
+        '.' => BlockStatus::Settled {
+            amount_atomic: 1,
+            fee_atomic: 0,
+            donation_atomic: 0,
+            reserve_atomic: 0,
+            rounding_atomic: 0,
+            distributed_atomic: 1,
+            is_distributed: true,
+            topoheight: 0,
+            settled_at_ms: 0,
+        },
+        '?' => BlockStatus::Maturing,
+        _ => BlockStatus::Orphaned { reason: String::new() },
+    };
+    Block {
+        hash: [0; 32],
+        number: u64::MAX - age,
+        height: u64::MAX - age - u64::from(fate == '='),
+        miner: String::new(),
+        worker: String::new(),
+        scheme: Scheme::Pplns,
+        network_difficulty: 1,
+        found_at_ms: 0,
+        heights_late: u32::from(fate == 'l'),
+        effort_score: 3 << 64,
+        expected_atomic: 1,
+        fee_bps: 0,
+        weights_total: 0,
+        is_reopened: false,
+        pays_former_wallet: false,
+        status,
+    }
+}
+
+#[test]
+fn only_recent_orphans_that_no_miner_can_cause_are_reported() {
+    for (newest_first, run) in [
+        ("", None),
+        ("xx......", None),
+        ("??.?xxx......", Some((3, 3))),
+        ("x..x..x..x..x..x....", Some((6, 16))),
+        ("....................xxxxxxxxxx", None),
+        ("llllll", None),
+        ("=.=.=.=.=.=.", None),
+    ] {
+        let blocks = Vec::from_iter((0..).zip(newest_first.chars()).map(block));
+        let recent = RecentBlocks::of(&blocks, 1 << 63, 0);
+        assert_eq!(recent.expected_milli, 3_000 * recent.found + 500);
+        assert_eq!(recent.orphan_run.map(|it| (it.orphaned, it.blocks)), run, "{newest_first}");
+        assert_eq!(RecentBlocks::of(&blocks, 0, 24 * HOUR_MS).orphan_run, None);
+    }
+}
+
+#[test]
+fn bad_luck_and_usual_orphans_rarely_raise_a_false_alarm() {
+    let (mut random, count) = (Random::new(seed(1)), 2_000 * setting("RAFTPOOL_TEST_HOURS", 2));
+    let fates = (0..count).map(|age| (age, if random.chance(10) { 'x' } else { '.' }));
+    let blocks = Vec::from_iter(fates.map(block));
+    let is_alarm = |recent: &&[Block]| RecentBlocks::of(recent, 0, 0).orphan_run.is_some();
+    let alarms = blocks.windows(RECENT_BLOCKS).filter(is_alarm).count() as u64;
+    println!("{alarms} false alarms in {count} blocks");
+    assert!(alarms <= count / 100_000);
+}
