@@ -144,12 +144,17 @@ fn reset(stream: TcpStream) {
 pub struct ProxyLink {
     /// Whether traffic is silently held back, and new connections hang.
     pub is_held: bool,
+    /// The same, but only on the connections that the sender opens, as behind a firewall.
+    pub is_port_closed: bool,
+    /// Whether a connection stalls at its first chunk that fills a packet, as with a wrong MTU.
+    pub drops_large_packets: bool,
     /// Delay of every chunk.
     pub delay_ms: u64,
 }
 
 impl ProxyLink {
-    pub const HELD: Self = Self { is_held: true, delay_ms: 0 };
+    pub const HELD: Self =
+        Self { is_held: true, is_port_closed: false, drops_large_packets: false, delay_ms: 0 };
 }
 
 /// Keyed by source and destination node.

@@ -15,6 +15,8 @@ use super::{Backend, Links, ProxyLink, reset};
 const CHUNK_BYTES: usize = 16 * 1024;
 /// Maximum chunks in flight. Beyond that the sender blocks, as with a full TCP window.
 const CHUNKS_MAX: usize = 64;
+/// The largest chunk that passes a link which drops large packets.
+const SMALL_BYTES_MAX: usize = 1_400;
 
 /// Forwards a connection from node `link.0` to node `link.1` until one end closes it.
 pub(super) async fn forward_connection(
@@ -27,8 +29,8 @@ pub(super) async fn forward_connection(
     let outbound = links.watch(from, to);
     let inbound = links.watch(to, from);
     // Establishing a connection requires both directions.
-    wait_open(outbound.clone()).await;
-    wait_open(inbound.clone()).await;
+    wait_open(outbound.clone(), true, 0).await;
+    wait_open(inbound.clone(), false, 0).await;
     let outgoing = match backend() {
         Some(address) => TcpStream::connect(address).await,
         None => Err(io::ErrorKind::ConnectionRefused.into()),
@@ -42,8 +44,8 @@ pub(super) async fn forward_connection(
     let (from_target, to_target) = outgoing.into_split();
     // An error in one direction ends both, because dropping the streams closes them.
     let _ = tokio::try_join!(
-        forward_bytes(from_opener, to_target, outbound),
-        forward_bytes(from_target, to_opener, inbound),
+        forward_bytes(from_opener, to_target, outbound, true),
+        forward_bytes(from_target, to_opener, inbound, false),
     );
 }
 
@@ -52,6 +54,7 @@ async fn forward_bytes(
     mut reader: OwnedReadHalf,
     mut writer: OwnedWriteHalf,
     link: watch::Receiver<ProxyLink>,
+    is_from_opener: bool,
 ) -> io::Result<()> {
     let (sender, mut receiver) = mpsc::channel::<(Instant, Vec<u8>)>(CHUNKS_MAX);
     let conditions = link.clone();
@@ -75,17 +78,22 @@ async fn forward_bytes(
     let write = async move {
         while let Some((due, chunk)) = receiver.recv().await {
             tokio::time::sleep_until(due).await;
-            wait_open(link.clone()).await;
+            wait_open(link.clone(), is_from_opener, chunk.len()).await;
             writer.write_all(&chunk).await?;
         }
-        wait_open(link.clone()).await;
+        wait_open(link.clone(), is_from_opener, 0).await;
         writer.shutdown().await
     };
     tokio::try_join!(read, write).map(|_: ((), ())| ())
 }
 
-/// Waits until the link is open.
-async fn wait_open(mut link: watch::Receiver<ProxyLink>) {
+/// Waits until the link is open for a chunk of this size.
+async fn wait_open(mut link: watch::Receiver<ProxyLink>, is_from_opener: bool, bytes: usize) {
+    let holds = |link: &ProxyLink| {
+        link.is_held
+            || link.is_port_closed && is_from_opener
+            || link.drops_large_packets && bytes > SMALL_BYTES_MAX
+    };
     // The sender lives as long as any clone of `Links`.
-    let _ = link.wait_for(|link| !link.is_held).await;
+    let _ = link.wait_for(|link| !holds(link)).await;
 }

@@ -9,6 +9,7 @@ mod alerts;
 mod configuration;
 mod faults;
 mod journal;
+mod losses;
 mod monero;
 mod operator;
 mod plan;
@@ -29,6 +30,7 @@ use raftpool_tests::wait;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 
+use self::alerts::Cause;
 use self::journal::Phase;
 use self::operator::Operator;
 use self::plan::{Plan, Step};
@@ -71,6 +73,7 @@ async fn rehearse(stage: &Arc<Stage>, users: &mut Users) -> Result<()> {
     stage.journal.enter(Phase::Calm);
     stage.spawn(&mut background, alerts::watch_nodes);
     stage.spawn(&mut background, alerts::watch_prometheus);
+    stage.spawn(&mut background, losses::watch_status);
     stage.spawn(&mut background, resources::sample);
 
     run_half(stage, &stage.plan.calm, &mut operator, users).await?;
@@ -78,7 +81,9 @@ async fn rehearse(stage: &Arc<Stage>, users: &mut Users) -> Result<()> {
     run_half(stage, &stage.plan.rough, &mut operator, users).await?;
 
     stage.journal.enter(Phase::Settling);
+    stage.alerts.begin(Cause::departure());
     rigs.join_all().await;
+    losses::check(stage);
     settle(stage, &mut operator).await?;
     verdict::judge(stage, &operator.records).await?;
     operator.verify_ledgers_and_backups().await?;

@@ -142,3 +142,21 @@ async fn connection_to_a_stopped_node_is_closed() -> Result<()> {
     ensure!(receive(&mut rejected).await?.is_empty(), "a node responds");
     Ok(())
 }
+
+#[tokio::test]
+async fn a_closed_port_and_a_wrong_mtu_hold_only_their_own_traffic() -> Result<()> {
+    let closed = ProxyLink { is_port_closed: true, ..ProxyLink::default() };
+    let narrow = ProxyLink { drops_large_packets: true, ..ProxyLink::default() };
+    for (fault, held_bytes) in [(closed, 1), (narrow, 2_000)] {
+        let link = Link::new().await?;
+        let (mut opener, mut target) = link.connect().await?;
+        link.links.set_both(1, 2, fault);
+        target.write_all(b"small").await?;
+        ensure!(receive(&mut opener).await? == b"small");
+        opener.write_all(&vec![1; held_bytes]).await?;
+        ensure!(tokio::time::timeout(IDLE_TIMEOUT, receive(&mut target)).await.is_err());
+        link.links.heal();
+        ensure!(!receive(&mut target).await?.is_empty());
+    }
+    Ok(())
+}

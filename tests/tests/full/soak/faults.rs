@@ -59,18 +59,21 @@ pub async fn overlap(
 }
 
 impl Incident {
-    /// Chooses the victim, and makes it the leader two times in three.
+    /// Chooses the victim, and makes it the leader two times in three, or always for a partial fault
+    /// of its links.
     async fn draw(stage: &Stage, fault: Fault, random: &mut StdRng) -> Result<Self> {
         let mut candidates = stage.pool.members();
         candidates.retain(|member| match fault {
             Fault::Kill | Fault::Damage => member.id != SURVIVOR,
             Fault::Pause | Fault::Partition => true,
+            Fault::ClosedPort | Fault::LargePackets => VOTERS.contains(&member.id),
             Fault::FullDisk => member.disk.is_some(),
             Fault::DeadWallet => stage.monero.wallets.contains_key(&member.id),
         });
         let victim = candidates.choose(random).context("a full disk needs the right to mount")?;
         let seconds = random.random_range(if stage.plan.is_long() { 10..100 } else { 8..14 });
         let (is_log_damaged, must_lead) = (random.random(), random.random_ratio(2, 3));
+        let must_lead = must_lead || matches!(fault, Fault::ClosedPort | Fault::LargePackets);
         if must_lead && VOTERS.contains(&victim.id) && stage.pool.leader().await? != victim.id {
             stage.alerts.depose_leader();
             stage.run(victim, "cluster transfer", &victim.id.to_string()).await?;
@@ -116,6 +119,7 @@ impl Incident {
             Fault::Kill => Cause::absence("crash", node_id),
             Fault::Pause => Cause::freeze(node_id),
             Fault::Partition => Cause::absence("partition", node_id),
+            Fault::ClosedPort | Fault::LargePackets => Cause::faulty_links(node_id),
             Fault::FullDisk => Cause::full_disk(node_id),
             Fault::Damage => Cause::damage(node_id),
             Fault::DeadWallet => Cause::dead_wallet(node_id),
@@ -130,6 +134,18 @@ impl Incident {
             Fault::Partition => {
                 for other in stage.pool.members() {
                     stage.pool.links.set_both(victim.id, other.id, ProxyLink::HELD);
+                }
+            }
+            Fault::ClosedPort => {
+                let link = ProxyLink { is_port_closed: true, ..ProxyLink::default() };
+                for other in stage.pool.members() {
+                    stage.pool.links.set(other.id, victim.id, link);
+                }
+            }
+            Fault::LargePackets => {
+                let link = ProxyLink { drops_large_packets: true, ..ProxyLink::default() };
+                for other in stage.pool.members() {
+                    stage.pool.links.set_both(other.id, victim.id, link);
                 }
             }
             Fault::FullDisk => {
@@ -156,6 +172,7 @@ impl Incident {
             Fault::Partition => &["NodeDown", "links", "cut_off"],
             // A flush may free a preallocated file right after the disk has filled.
             Fault::FullDisk => &["disk_full", "disk_low", "NodeDown"],
+            Fault::ClosedPort | Fault::LargePackets => &["NodeDown", "LinkFaulty"],
             Fault::DeadWallet => return Ok(()),
         };
         wait::until_true("an alert reports the fault", || async {
@@ -169,7 +186,7 @@ impl Incident {
         match self.fault {
             Fault::Kill | Fault::Damage => {}
             Fault::Pause => victim.process.thaw().await?,
-            Fault::Partition => stage.pool.links.heal(),
+            Fault::Partition | Fault::ClosedPort | Fault::LargePackets => stage.pool.links.heal(),
             Fault::FullDisk => victim.disk.as_ref().context("no disk")?.free_space()?,
             Fault::DeadWallet => {
                 self.switch_xelis_wallet(stage, true).await?;

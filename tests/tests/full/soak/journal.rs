@@ -87,8 +87,13 @@ impl Journal {
         entries.violations.clone()
     }
 
+    /// Returns the time since the start of the run.
+    pub fn seconds(&self) -> u64 {
+        self.start.elapsed().as_secs()
+    }
+
     fn time(&self) -> String {
-        let seconds = self.start.elapsed().as_secs();
+        let seconds = self.seconds();
         format!("{:02}:{:02}", seconds / 60, seconds % 60)
     }
 }

@@ -21,10 +21,12 @@ const OPERATIONS: [(&str, Operation); 6] = [
     ("drain", Operation::Drain),
     ("rotate", Operation::RotateCa),
 ];
-const FAULTS: [(&str, Fault); 6] = [
+const FAULTS: [(&str, Fault); 8] = [
     ("kill", Fault::Kill),
     ("pause", Fault::Pause),
     ("partition", Fault::Partition),
+    ("firewall", Fault::ClosedPort),
+    ("mtu", Fault::LargePackets),
     ("disk", Fault::FullDisk),
     ("damage", Fault::Damage),
     ("wallet", Fault::DeadWallet),
@@ -45,6 +47,10 @@ pub enum Fault {
     Kill,
     Pause,
     Partition,
+    /// The leader's peer port drops all packets.
+    ClosedPort,
+    /// The leader's links drop large packets.
+    LargePackets,
     FullDisk,
     Damage,
     DeadWallet,
@@ -121,7 +127,7 @@ fn draw_steps(seed: u64, minutes: u64) -> Vec<Step> {
     for _ in 0..(minutes / 30).max(1) {
         operations.shuffle(&mut random);
         faults.shuffle(&mut random);
-        let pairs = faults.into_iter().zip(operations);
+        let pairs = faults.into_iter().zip(operations.into_iter().cycle());
         steps.extend(pairs.map(|(fault, operation)| Step::Rough(fault, operation)));
     }
     steps

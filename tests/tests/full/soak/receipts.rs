@@ -8,6 +8,7 @@ use raftpool_tests::load::{Tallies, Tally};
 
 use super::alerts::Cause;
 use super::journal::{Phase, lock};
+use super::losses::record_work;
 use super::stage::Stage;
 
 /// A worker with an address of its own.
@@ -85,6 +86,9 @@ pub fn record(stage: &Stage, rig: &Rig, node_id: u64, solution: Solution, respon
         Response::Missing => tally.unknown = 1,
     }
     stage.receipts.add(rig, tally);
+    if !rig.is_faulty {
+        record_work(stage, rig.coin, node_id, matches!(response, Response::Accepted));
+    }
     let phase = stage.journal.phase();
     match (response, solution) {
         (Response::Accepted, Solution::Block(hash)) => {

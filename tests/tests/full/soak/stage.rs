@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -18,6 +18,7 @@ use tokio::task::JoinSet;
 use super::alerts::Alerts;
 use super::configuration::{self, Listeners};
 use super::journal::Journal;
+use super::losses::Observations;
 use super::monero::MoneroChain;
 use super::plan::{Plan, Step};
 use super::receipts::{Receipts, Rig};
@@ -40,6 +41,7 @@ pub struct Stage {
     pub journal: Journal,
     pub alerts: Alerts,
     pub receipts: Receipts,
+    pub observations: Mutex<Observations>,
     pub resources: Resources,
     /// The binary that is rehearsed.
     pub program: PathBuf,
@@ -66,6 +68,7 @@ impl Stage {
             listeners: [(); 4].map(|()| Listeners::reserve()),
             alerts: Alerts::default(),
             receipts: Receipts::default(),
+            observations: Mutex::default(),
             resources: Resources::default(),
             plan,
             journal,

@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::configuration::SHARE_DIFFICULTY;
 use super::journal::Phase;
+use super::losses::record_work;
 use super::plan::Plan;
 use super::receipts::{self, Response, Rig, Solution, WORKER};
 use super::stage::{Stage, XELIS};
@@ -81,6 +82,12 @@ pub async fn mine(stage: Arc<Stage>, rig: Rig) -> Result<()> {
     while stage.journal.phase() != Phase::Settling {
         let member = stage.pool.members().choose(&mut random).context("no node")?.clone();
         let login = timeout(LOGIN_TIMEOUT, log_in(&rig, member.process.stratum())).await;
+        // A rejected login sends the rig to another node at once, but one that hangs costs work.
+        if login.is_err() {
+            for _ in 0..LOGIN_TIMEOUT.as_secs() / SHARE_INTERVAL.as_secs() {
+                record_work(&stage, XELIS, member.id, false);
+            }
+        }
         let Ok(Ok(miner)) = login else {
             sleep(POLL_INTERVAL).await;
             continue;

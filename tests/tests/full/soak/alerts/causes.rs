@@ -11,6 +11,7 @@ const STARTING: &[&str] = &[
     "cut_off",
     "not_replicating",
     "FollowerLags",
+    "wallet_check",
 ];
 /// What a node reports while it hears from no other node.
 const ALONE: &[&str] = &["NodeDown", "InsufficientMembers", "NoLeader"];
@@ -55,6 +56,16 @@ impl Cause {
             .with(&["links"], Scope::Pool)
     }
 
+    /// The node still exchanges some messages, so it sees the others fail in turn.
+    pub fn faulty_links(node_id: u64) -> Self {
+        Self::absence("faulty links", node_id)
+            .with(&["error", "not_replicating"], Scope::ReportedBy(node_id))
+    }
+
+    pub fn departure() -> Self {
+        Self::new("the departure of all rigs").with(&["HashrateDrop"], Scope::Anywhere)
+    }
+
     /// When a frozen node continues, its requests to its daemon have timed out.
     pub fn freeze(node_id: u64) -> Self {
         let names = &["no_daemon", "DaemonUnhealthy", "TemplateStale"];
@@ -79,6 +90,7 @@ impl Cause {
     pub fn dead_wallet(node_id: u64) -> Self {
         Self::new(format!("the dead wallets of node {node_id}"))
             .with(&["wallet_unusable"], Scope::About(node_id))
+            .with(&["wallet_check"], Scope::Anywhere)
     }
 
     /// Prometheus counts the elections of the last 15 minutes.
