@@ -236,6 +236,7 @@ paths! {
         gateway => RestrictedOwner, Terms;
         history_days => Operator(Owner), Neutral;
         history_forever => Operator(Owner), Neutral;
+        mining_only_hashrate_max => RestrictedOwner, Terms;
     }
 
     fields_of Incentives {

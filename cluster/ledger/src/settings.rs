@@ -23,6 +23,10 @@ pub(crate) fn uses_accounts(settings: &Settings) -> bool {
     settings.registration != 0 || settings.payout_two_approvals
 }
 
+pub(crate) fn caps_regions(settings: &Settings) -> bool {
+    settings.mining_only_hashrate_max != 0
+}
+
 pub fn pool_pays_network_fee(settings: &Settings) -> bool {
     settings.network_fee_payer() == NetworkFeePayer::Pool
 }

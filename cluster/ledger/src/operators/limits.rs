@@ -125,14 +125,18 @@ fn restricted_change(
     proposed: &Settings,
 ) -> Option<(&'static str, &'static str)> {
     let rises = |value: fn(&Settings) -> u32| value(proposed) > value(current);
-    let daily_limit = |settings: &Settings| match settings.payout_daily_limit_atomic {
-        0 => u64::MAX,
-        limit_atomic => limit_atomic,
+    let relaxes = |limit: fn(&Settings) -> u64| {
+        let effective = |settings| match limit(settings) {
+            0 => u64::MAX,
+            limit => limit,
+        };
+        effective(proposed) > effective(current)
     };
     let [before, after] = [current, proposed].map(|it| *it.gateway.clone().unwrap_or_default());
     #[rustfmt::skip]
     let changes = [
-        ("payout_daily_limit_atomic", "raised or removed", daily_limit(proposed) > daily_limit(current)),
+        ("payout_daily_limit_atomic", "raised or removed", relaxes(|it| it.payout_daily_limit_atomic)),
+        ("mining_only_hashrate_max", "raised or removed", relaxes(|it| it.mining_only_hashrate_max)),
         ("pplns_fee_bps", "raised", rises(|it| it.pplns_fee_bps)),
         ("solo_fee_bps", "raised", rises(|it| it.solo_fee_bps)),
         ("pps_fee_bps", "raised", rises(|it| it.pps_fee_bps)),

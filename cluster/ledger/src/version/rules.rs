@@ -162,6 +162,7 @@ rules! {
         RestoredWork "Lost blocks follow the schemes and the PPLNS window of the backup";
         RecoveryStatus "`status` reports that a restored pool awaits `payout recover`";
         MoreStrayBlocks "100,000 stray blocks instead of 1,000";
+        RegionCap "The `mining_only_hashrate_max` setting";
     }
 }
 

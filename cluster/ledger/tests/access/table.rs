@@ -205,7 +205,8 @@ fn owner_settings_permissions_match_the_table() {
     let mut pool = Pool::new(COMMAND_VERSION, false, 0);
     assert!(pool.run(create_user(10, "ann", Role::Owner)));
     assert!(pool.log_in(10, CredentialKind::PanelSession, "ann"));
-    let current = pool.settings();
+    let current = Settings { mining_only_hashrate_max: 2_000, ..pool.settings() };
+    assert!(pool.run(change_settings(current.clone())));
     let now_ms = pool.ledger.now_ms;
     let is_accepted = |body| {
         let command = raftpool_ledger::compose("ann", now_ms, body);

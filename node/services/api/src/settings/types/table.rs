@@ -172,6 +172,12 @@ settings! {
         history_forever: bool = false,
             Switch(&[("false", "Move to the archive"), ("true", "Keep in the ledger")]), "Older history";
     }
+    "Mining-only nodes" {
+        /// Maximum hashrate that the leader accepts from each mining-only node, in hashes per
+        /// second. A node above it releases its miners. 0 means no limit.
+        mining_only_hashrate_max: u64 = 0,
+            Number(0), "Maximum hashrate per node (H/s)", "Enter 0 for no limit.";
+    }
     "Payment gateways" {
         /// The terms on which the pool buys miners' balances and pays for them through PayPal or
         /// Stripe. Disabled by default.
