@@ -400,6 +400,18 @@ tests:
               runbook: raftpool help ForkAhead
   - interval: 1m
     input_series:
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="RegionRejected"}', values: '0x10 1x10' }
+    alert_rule_test:
+      - { alertname: RegionRejected, eval_time: 10m, exp_alerts: [] }
+      - alertname: RegionRejected
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'the leader rejects the work of a mining-only node'
+              runbook: raftpool help RegionRejected
+  - interval: 1m
+    input_series:
       - { series: 'raftpool_chain_warning{instance="node-1:9100",coin="monero",kind="network_stalled"}', values: '0x10 1x10' }
     alert_rule_test:
       - { alertname: NetworkStalled, eval_time: 10m, exp_alerts: [] }

@@ -50,6 +50,14 @@ pub(crate) fn admit(draft: &mut Draft<'_>, batch: &BatchId) -> Result<bool, Comm
     Ok(true)
 }
 
+/// Returns whether a node's record shows a batch as applied.
+pub(super) fn is_applied(node: &row::Node, batch: &BatchId) -> bool {
+    let (byte, bit) = bit_position(batch.sequence);
+    batch.epoch == node.epoch
+        && node.highest.checked_sub(batch.sequence).is_some_and(|behind| behind < WINDOW)
+        && node.applied.get(byte).is_some_and(|bits| bits & bit != 0)
+}
+
 /// Sets the bit of a sequence number within the window. Returns false if it was already set.
 fn mark(node: &mut row::Node, sequence: u64) -> bool {
     node.applied.resize(BITMAP_BYTES, 0);
@@ -105,6 +113,10 @@ mod tests {
                 } else {
                     node.highest.saturating_sub(distance % WINDOW).max(1)
                 };
+                let batch = BatchId { node_id: 1, epoch: 1, sequence };
+                let of_next_epoch = BatchId { epoch: 2, ..batch };
+                prop_assert_eq!(is_applied(&node, &batch), seen.contains(&sequence));
+                prop_assert!(!is_applied(&node, &of_next_epoch));
                 prop_assert_eq!(mark(&mut node, sequence), seen.insert(sequence));
             }
         }

@@ -47,7 +47,8 @@ impl SchemeChoice {
 pub struct Offer {
     pub settings: Settings,
     is_reserve_exhausted: bool,
-    network_fees_atomic: u64,
+    /// The average transaction fees per block that FPPS pays, or 0 if it is not offered.
+    pub network_fees_atomic: u64,
     has_rates: bool,
 }
 

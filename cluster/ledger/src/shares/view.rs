@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use crate::command::BatchId;
 use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::decode_u128;
-use crate::shares::meter;
+use crate::shares::{batches, meter};
 
 /// The pool's lifetime totals.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -51,6 +52,12 @@ impl LedgerView<'_> {
             hashrate: meter::hashrate(&meter, self.time_ms()?),
             round_score: decode_u128(&totals.round_score)?,
         })
+    }
+
+    /// Returns whether a recent batch was applied, so that no batch with its ID can have an effect.
+    pub fn is_batch_applied(&self, batch: &BatchId) -> Result<bool> {
+        let node = self.load(key::node(batch.node_id))?;
+        Ok(node.is_some_and(|node| batches::is_applied(&node, batch)))
     }
 
     /// Returns a node's latest epoch and its highest applied sequence number.

@@ -27,6 +27,8 @@ alerts! {
         FollowerLags: Warning, Node, DegradesService, Handwritten;
         MixedVersions: Info, Pool, NoEffect, Handwritten;
         DrainedTooLong: Info, Node, ReleasesMiners, Handwritten;
+        RegionRejected: Warning, Coin, NoEffect,
+            Generated("1m", "the leader rejects the work of a mining-only node");
     }
     "Disks and ledger" {
         DiskFull: Critical, Node, DegradesService,
@@ -232,6 +234,8 @@ kinds! {
         DiskFull "disk_full" => DiskFull;
         /// The node rejected a command that would stop every node.
         DryRunFailed "dry_run" => CommandRejected;
+        /// The leader rejects a mining-only node's work, because of its terms or its amount.
+        RegionRejected "region_rejected" => RegionRejected;
         /// A notification channel keeps failing.
         NotificationsFailing "notifications" => NoticesStuck;
         /// The node or CA certificate expires within weeks and has not been renewed.
@@ -240,7 +244,7 @@ kinds! {
         CertificateExpired "certificate_expired" => CertificateExpired;
         /// The peer certificates on disk cannot be loaded.
         CertificateReload "certificate_reload" => CertificateFaulty;
-        /// The CA's key is unusable.
+        /// The CA's key is unusable, or is on a mining-only node.
         CaKey "ca_key" => CertificateFaulty;
         /// Storage or consensus has stopped after a fatal error.
         Stopped "stopped" => NodeStopped;

@@ -63,6 +63,7 @@ const KINDS: &str = "
     pool_fees_too_low        PayoutAlarm             Warning   coin  delayed
     price                    PriceUnavailable        Warning   coin  -
     price_source             PriceSourceFaulty       Warning   coin  -
+    region_rejected          RegionRejected          Warning   coin  -
     repaired                 DiskDamaged             Warning   node  -
     reserve_exhausted        ReserveExhausted        Critical  coin  -
     reserve_low              ReserveLow              Warning   coin  -
