@@ -114,6 +114,22 @@ impl RaftNode {
         }
     }
 
+    /// Has the application check a command's price and amount if its `origin` is mining-only.
+    pub(crate) async fn admit_work(
+        &self,
+        command: &Command,
+        origin: u64,
+    ) -> Result<(), ChangeError> {
+        if !self.registry.is_mining_only(origin) {
+            return Ok(());
+        }
+        // This node could be elected before the write, which must not be reached unchecked.
+        let Some(service) = self.service.get().filter(|_| self.is_leader()) else {
+            return Err(ChangeError::NotLeader("no leader is ready".to_owned()));
+        };
+        service.admit_work(origin, command).await.map_err(ChangeError::Rejected)
+    }
+
     /// Admits a change from the mining-only node `node_id`, which may report its own address.
     ///
     /// The leader makes one change at a time, so these run one by one, or a flood of them could keep

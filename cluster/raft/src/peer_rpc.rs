@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::command::Command;
 use raftpool_store::Checkpoint;
 
 use crate::links::unreachable_ids;
@@ -32,6 +33,16 @@ pub trait PeerService: Send + Sync + 'static {
     /// without a response.
     fn handle_join(&self, _request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {
         Box::pin(async { None })
+    }
+
+    /// Decides whether this node, as the leader, logs the shares or the block of a mining-only node.
+    /// It is called for every attempt, and the error is sent to that node.
+    fn admit_work<'a>(
+        &'a self,
+        _node_id: u64,
+        _command: &'a Command,
+    ) -> BoxFuture<'a, Result<(), String>> {
+        Box::pin(async { Err("the leader cannot check this work".to_owned()) })
     }
 }
 

@@ -147,6 +147,7 @@ impl RaftNode {
         match self.remote_leader() {
             None => {
                 self.wait_for_first_acknowledgement().await;
+                self.admit_work(proposal.command(), route.origin).await?;
                 self.dry_run(proposal, route.origin).await?;
                 self.write(proposal, permit, deadline).await
             }

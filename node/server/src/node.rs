@@ -30,6 +30,7 @@ mod onboarding;
 mod outcomes;
 mod payouts;
 mod price;
+mod regions;
 mod report;
 mod sampler;
 pub(crate) mod serving;

@@ -99,7 +99,7 @@ pub fn start_monitor(world: &World, process: &Process, chain: Arc<dyn Chain>) ->
                 availability.monitor(check_commit, || Ok(())).await;
             });
         }
-        _ => return simulation::start_monitor("xelis", availability, raft, chain),
+        _ => return simulation::start_monitor("xelis", availability, raft, chain, None),
     }
     tasks
 }

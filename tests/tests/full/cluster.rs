@@ -1,7 +1,8 @@
-//! Clusters with separate hosts, wrong clocks and unusable certificates.
+//! Clusters with separate hosts, wrong clocks, unusable certificates and untrusted regions.
 
 mod certificates;
 mod clocks;
 mod damaged_ca;
 mod failover_by_dns;
 mod pool_name;
+mod regions;

@@ -5,6 +5,7 @@
 
 mod cli;
 mod incentives;
+mod region;
 mod repair;
 mod script;
 

@@ -20,7 +20,7 @@ use raftpool_api::cluster::types::MemberChange;
 use raftpool_api::{ClusterControl, MemberChangeStatus};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::command::InviteNode;
+use raftpool_ledger::command::{Command, InviteNode};
 use raftpool_ledger::{COMMAND_VERSION, Cluster};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
@@ -115,12 +115,15 @@ impl ClusterAdmin {
                 Response::Clock(ClockResponse { wall_ms: wall_ms() })
             }
             Request::Coin(CoinMessage { coin, message }) => {
-                let id = CoinId::new(coin);
-                let own = self.coins.iter().find(|own| own.id == id);
-                let own = own.ok_or("this version does not support the coin")?;
+                let own = self.coin(coin)?;
                 let request = decode(&message)?;
                 let message = encode(respond_for(own, from_node, request).await?);
                 Response::Coin(CoinMessage { coin, message })
+            }
+            Request::CheckWork(command) => {
+                let command = Command::decode(&*command).map_err(|error| error.to_string())?;
+                let regions = &self.coin(command.coin)?.regions;
+                Response::CheckWork(regions.respond(from_node, &command).await)
             }
             Request::Archive(request) => {
                 let archive = self.reporter.observed.archive.get();
@@ -141,6 +144,11 @@ impl ClusterAdmin {
             request => respond_for(&self.coins[0], from_node, request).await?,
         };
         Ok(encode(response).into())
+    }
+
+    fn coin(&self, number: u32) -> Result<&Arc<NodeCoin>, &'static str> {
+        let found = self.coins.iter().find(|coin| coin.id == CoinId::new(number));
+        found.ok_or("this version does not support the coin")
     }
 
     /// Fetches a member's report.
@@ -367,6 +375,17 @@ impl PeerService for PeerHandler {
 
     fn handle_join(&self, request: Vec<u8>) -> BoxFuture<'_, Option<Vec<u8>>> {
         Box::pin(async move { self.0.upgrade()?.handle_join(&request).await })
+    }
+
+    fn admit_work<'a>(
+        &'a self,
+        node_id: u64,
+        command: &'a Command,
+    ) -> BoxFuture<'a, Result<(), String>> {
+        Box::pin(async move {
+            let admin = self.0.upgrade().ok_or("this node is shutting down")?;
+            admin.coin(command.coin)?.regions.admit(node_id, command).await
+        })
     }
 }
 

@@ -21,6 +21,7 @@ use raftpool_raft::RaftNode;
 use tokio::sync::watch;
 
 use super::live_info::wait_reason;
+use super::regions::Regions;
 use super::sampler::RecentInterval;
 use super::serving::ServingCell;
 use crate::coins::{ChainConstants, CoinKind};
@@ -40,6 +41,7 @@ pub(super) struct NodeCoin {
     /// The process-wide registry for the default coin, or a separate one for any other coin.
     pub(super) registry: Registry,
     pub(super) serving: ServingCell,
+    pub(super) regions: Arc<Regions>,
     /// The latest reading of the metrics that the health model uses.
     pub(super) gauges: Mutex<Gauges>,
     /// Updated by the name server, if the node runs one.
@@ -115,6 +117,7 @@ impl NodeCoin {
             cluster: CoinCluster::wrap(raft.clone(), id),
             registry: if id.is_default() { registry.clone() } else { Registry::new() },
             serving: ServingCell::default(),
+            regions: Regions::new(raft.clone(), id),
             gauges: Mutex::default(),
             dns: Mutex::default(),
             outcomes: Mutex::default(),

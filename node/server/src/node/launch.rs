@@ -264,9 +264,10 @@ impl Launcher {
         registry: Registry,
     ) -> anyhow::Result<Mining> {
         let (cluster, availability) = (self.cluster_for(coin), Availability::new());
+        let own = stratum_config(config)?;
         let deps = MiningDeps {
             availability: availability.clone(),
-            config: stratum_config(config)?,
+            config: own.clone(),
             secret_key: rand::random(),
             identity: bootstrap::identity(&*cluster, &self.node, now_ms())?,
             cluster,
@@ -275,9 +276,11 @@ impl Launcher {
         let stratum = chain.start_mining(deps).await;
         let stratum = stratum.context("cannot start the mining server")?;
         let endpoints = endpoints::advertised(config, stratum.local_addresses())?;
-        let (raft, chain) = (self.raft.clone(), chain.clone());
-        let _monitor = start_monitor(coin.name(), availability.clone(), raft, chain);
-        Ok(Mining { stratum, endpoints, availability, _monitor })
+        let (raft, regions) = (self.raft.clone(), Some(coin.regions.clone()));
+        let mut monitor =
+            start_monitor(coin.name(), availability.clone(), raft, chain.clone(), regions);
+        monitor.spawn(coin.regions.clone().record_offers(chain.clone(), own));
+        Ok(Mining { stratum, endpoints, availability, _monitor: monitor })
     }
 
     /// Installs the mining server. It starts closed if the node is already disconnecting miners or

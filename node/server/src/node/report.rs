@@ -154,6 +154,7 @@ impl Reporter {
         // These are not added to the errors, which are shown as reasons why a node does not serve
         // or pay.
         alarms.extend(coin.price_alarms.lock().clone());
+        alarms.extend(coin.regions.alarms());
         alarms.extend(coin.gateway_alarms.lock().values().flatten().cloned());
         for mode in coin.test_modes() {
             alarms.push(Alarm::new(AlarmKind::TestMode, mode.to_string()));

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use anyhow::Context;
+use futures_util::future::OptionFuture;
 use parking_lot::Mutex;
 use raftpool_payout::PayoutService;
 use raftpool_proto::node::MinerEndpoint;
@@ -14,6 +15,7 @@ use raftpool_stratum::{
 use tokio::task::JoinSet;
 use tracing::Instrument;
 
+use super::regions::Regions;
 use crate::coins::Chain;
 use crate::config::{CoinConfig, mining_listeners};
 
@@ -29,23 +31,30 @@ pub(super) struct Mining {
     /// The endpoints advertised to miners.
     pub(super) endpoints: Vec<MinerEndpoint>,
     pub(super) availability: Availability,
-    /// Keeps `availability` up to date until it is dropped.
+    /// Keeps `availability` and the record of recent offers up to date until it is dropped.
     pub(super) _monitor: JoinSet<()>,
 }
 
-/// Starts the task that decides whether this node can serve a coin.
+/// Starts the task that decides whether this node can serve a coin. A node that may be mining-only
+/// needs `regions`.
 pub fn start_monitor(
     coin: &'static str,
     availability: Availability,
     raft: Arc<RaftNode>,
     chain: Arc<dyn Chain>,
+    regions: Option<Arc<Regions>>,
 ) -> JoinSet<()> {
     let monitor = async move {
         let check_jobs = || {
             let unmet = chain.conditions().into_iter().find(|it| !it.met && !it.is_hint);
             unmet.map_or(Ok(()), |condition| Err(condition.detail))
         };
-        availability.monitor(|| raft.check_commit(), check_jobs).await;
+        let check_commit = || async {
+            let own_work = OptionFuture::from(regions.as_deref().map(Regions::check_own_work));
+            let (commit, own_work) = tokio::join!(raft.check_commit(), own_work);
+            commit.and(own_work.unwrap_or(Ok(())))
+        };
+        availability.monitor(check_commit, check_jobs).await;
     };
     let mut tasks = JoinSet::new();
     tasks.spawn(monitor.instrument(tracing::info_span!("availability", coin)));

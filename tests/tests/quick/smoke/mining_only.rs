@@ -3,6 +3,8 @@
 //!
 //! The requests come from the protocol's descriptors, so a new one must be denied or listed here.
 
+mod fields;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -38,6 +40,7 @@ const CHANGES: &[&str] = &["move"];
 const COMMANDS: &[&str] = &["credit_shares", "record_block"];
 const REQUESTS: &[&str] = &[
     "archive",
+    "check_work",
     "clock",
     "coin.daemon.info",
     "coin.daemon.submit_block",
@@ -82,7 +85,8 @@ impl Member {
         let (connection, driver) = handshake(TokioExecutor::new(), TokioIo::new(stream)).await?;
         tokio::spawn(driver);
         let mut compiler = protox::Compiler::new([repository().join("proto/proto")])?;
-        let schema = compiler.open_files(["peer.proto", "node.proto"])?.descriptor_pool();
+        let files = ["command.proto", "peer.proto", "node.proto"];
+        let schema = compiler.open_files(files)?.descriptor_pool();
         Ok(Self { name, connection, schema })
     }
 
@@ -160,9 +164,7 @@ impl Member {
                 _ => {}
             }
             let name = command_name(&body).to_owned();
-            let command = compose(format!("node {node_id}"), now_ms(), body).encode_to_vec();
-            let route = [number(2, 2), number(3, 10_000), number(4, 1)].concat();
-            (name, [delimited(1, &command), route].concat())
+            (name, proposal(&compose(format!("node {node_id}"), now_ms(), body)))
         };
         bodies.map(command).collect()
     }
@@ -200,20 +202,27 @@ impl Member {
 
     /// Returns the names of the commands that reach the log.
     async fn committed(&mut self) -> Result<Vec<String>> {
-        let descriptor = self.schema.get_message_by_name("raftpool.peer.v1.ProposeResponse");
-        let descriptor = descriptor.context("ProposeResponse")?;
         let mut committed = Vec::new();
         for (name, request) in self.commands() {
-            let response = self.call("Propose", &request).await?.map_err(anyhow::Error::msg)?;
-            if DynamicMessage::decode(descriptor.clone(), &*response)?
-                .has_field_by_name("committed")
-            {
+            if self.is_committed(&request).await? {
                 committed.push(name);
             }
         }
         committed.sort();
         Ok(committed)
     }
+
+    async fn is_committed(&mut self, request: &[u8]) -> Result<bool> {
+        let descriptor = self.schema.get_message_by_name("raftpool.peer.v1.ProposeResponse");
+        let response = self.call("Propose", request).await?.map_err(anyhow::Error::msg)?;
+        let response = DynamicMessage::decode(descriptor.context("ProposeResponse")?, &*response)?;
+        Ok(response.has_field_by_name("committed"))
+    }
+}
+
+/// Returns a request that claims to come from node 1.
+fn proposal(command: &Command) -> Vec<u8> {
+    [delimited(1, &command.encode_to_vec()), number(2, 2), number(3, 10_000), number(4, 1)].concat()
 }
 
 /// An encoded message and its name.
@@ -262,6 +271,7 @@ async fn mining_only_certificate_allows_only_the_listed_requests() -> Result<()>
     let commands = mining.commands();
     ensure!(mining.allowed("Propose", &commands).await? == COMMANDS);
     ensure!(mining.committed().await? == COMMANDS);
+    fields::check_extremes(&pool, &mut mining).await?;
 
     for (method, messages, expected) in tables(&ordinary)? {
         let allowed = ordinary.allowed(method, &messages).await?;

@@ -3,9 +3,10 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use openraft::raft::AppendEntriesRequest;
 use prost::Message;
-use raftpool_ledger::cluster::read;
+use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BatchId, Command, CreditShares};
 use raftpool_ledger::testing::{change_settings, record_block, sample_settings, sample_share};
@@ -17,12 +18,29 @@ use raftpool_testkit::{assert_contains, eventually_async};
 use super::fixture::{DEADLINE, Peer, TestClient, TestCluster, now_ms};
 use crate::membership::Change;
 use crate::network::{ANY_NODE, PeerClient, PeerRpcError, convert, peer};
-use crate::{MINING_ONLY_NAME, RaftNode};
+use crate::{MINING_ONLY_NAME, PeerService, RaftNode};
+
+/// The sequence number of the only batch that [`Application`] rejects.
+const OVERPRICED: u64 = 99;
+
+struct Application;
+
+impl PeerService for Application {
+    fn handle_request(&self, _: u64, request: Bytes) -> BoxFuture<'_, Result<Bytes, String>> {
+        Box::pin(async { Ok(request) })
+    }
+
+    fn admit_work<'a>(&'a self, id: u64, work: &'a Command) -> BoxFuture<'a, Result<(), String>> {
+        let is_overpriced = work.body == batch(id, OVERPRICED, 1).body;
+        Box::pin(async move { if is_overpriced { Err("overpriced".into()) } else { Ok(()) } })
+    }
+}
 
 /// Starts three voters, the mining-only node 4 and the ordinary learner 5. Node 1 leads.
 async fn with_learners() -> (TestCluster, Arc<RaftNode>) {
     let mut cluster = TestCluster::three_nodes().await;
     let one = cluster.nodes[&1].clone();
+    cluster.nodes.values().for_each(|node| node.serve_peers(Arc::new(Application)));
     for id in [4, 5] {
         cluster.start(id, Vec::new()).await;
         one.add_learner(id, &cluster.address(id)).await.unwrap();
@@ -80,6 +98,9 @@ async fn mining_only_node_proposes_only_its_own_shares_by_any_route() {
             assert_eq!(propose(&ordinary, &to, command, (1, 5)).await, None);
         }
         assert_eq!(propose(&mining, &to, &batch(4, to.0, 1), (1, 4)).await, None);
+        let rejection = propose(&mining, &to, &batch(4, OVERPRICED, 1), (1, 5)).await;
+        assert_contains(rejection.unwrap(), "overpriced");
+        assert_eq!(propose(&ordinary, &to, &batch(5, OVERPRICED, 1), (1, 5)).await, None);
     }
     assert_contains(cluster.nodes[&4].propose(settings.clone()).await.unwrap_err(), "mining-only");
 

@@ -41,8 +41,11 @@ impl ClusterAdmin {
     /// The table of what a mining-only node may request. It is denied anything else.
     fn is_for_mining(&self, request: &Request) -> bool {
         match request {
-            // For its public pages, its clock and its copy of the history.
-            Request::Report(_) | Request::Clock(_) | Request::Archive(_) => true,
+            // For its public pages, its clock, its copy of the history and the check of its jobs.
+            Request::Report(_)
+            | Request::Clock(_)
+            | Request::Archive(_)
+            | Request::CheckWork(_) => true,
             Request::Coin(CoinMessage { coin, message }) => {
                 decode(message).is_ok_and(|inner| self.is_for_jobs(CoinId::new(*coin), &inner))
             }

@@ -14,17 +14,17 @@ const WINDOW_MILLI_MAX: u32 = 2_000;
 
 /// The configured part of the limit.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct ShareLimit {
+pub struct ShareLimit {
     /// Minimum number of shares that fill the window.
-    pub(crate) window_shares_min: u64,
+    pub window_shares_min: u64,
     /// The limit is never below this. Where it would be, all miners have this one difficulty, so
     /// none has an advantage.
-    pub(crate) minimum_difficulty: u64,
+    pub minimum_difficulty: u64,
 }
 
 impl ShareLimit {
     /// Returns the highest share difficulty for a job. No share is harder than a block.
-    pub(crate) fn at(self, network_difficulty: u64, window_milli: u32) -> u64 {
+    pub fn at(self, network_difficulty: u64, window_milli: u32) -> u64 {
         let window = u128::from(network_difficulty) * u128::from(window_milli) / 1_000;
         let limit = u64::try_from(window / u128::from(self.window_shares_min)).unwrap_or(u64::MAX);
         limit.max(self.minimum_difficulty).min(network_difficulty).max(1)
@@ -32,7 +32,7 @@ impl ShareLimit {
 }
 
 /// Returns the window that limits shares, in thousandths of a block.
-pub(crate) fn limiting_window_milli(settings: &Settings) -> u32 {
+pub fn limiting_window_milli(settings: &Settings) -> u32 {
     if settings.pplns_offered {
         settings.pplns_window_milli.min(WINDOW_MILLI_MAX)
     } else {

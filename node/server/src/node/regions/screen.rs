@@ -1,0 +1,197 @@
+//! The leader's decision about a region's command, and its alarm about those that it keeps rejecting.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use raftpool_alarms::{Alarm, AlarmKind};
+use raftpool_ledger::StateError;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Command, CreditShares};
+use raftpool_ledger::view::LedgerView;
+use tokio::time::Instant;
+
+use super::allowance::Allowance;
+use super::offers::shares_of;
+
+/// How long the same work must be rejected to raise the alarm. A region may be briefly ahead.
+const ALARM_AFTER: Duration = Duration::from_secs(5);
+/// How long the alarm outlasts its cause.
+const ALARM_HOLD: Duration = Duration::from_secs(120);
+/// Number of charged commands, and of rejected ones, that are remembered for each region. It is
+/// several times what an honest node has in flight.
+const COMMANDS_MAX: usize = 64;
+
+/// What the ledger says about a command.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Standing {
+    /// Whether its batch or block is in the ledger, so that it can have no effect.
+    is_repeated: bool,
+    pub(super) hashrate_max: u64,
+}
+
+impl Standing {
+    pub(super) fn read(view: &LedgerView<'_>, command: &Command) -> Result<Self, StateError> {
+        let is_repeated = match &command.body {
+            Some(Body::CreditShares(CreditShares { batch: Some(batch), .. })) => {
+                view.is_batch_applied(batch)?
+            }
+            Some(Body::RecordBlock(block)) => match block.hash.as_slice().try_into() {
+                Ok(hash) => view.block(hash)?.is_some(),
+                Err(_) => false,
+            },
+            _ => false,
+        };
+        let hashrate_max = view.settings()?.map_or(0, |it| it.mining_only_hashrate_max);
+        Ok(Self { is_repeated, hashrate_max })
+    }
+}
+
+/// The state of each region, by node ID.
+#[derive(Default)]
+pub(super) struct Screen(BTreeMap<u64, Region>);
+
+impl Screen {
+    /// Decides whether a command enters the log, given the check of its `price`.
+    ///
+    /// A repeated command always does, because its node must learn the first outcome (guarantee P1).
+    pub(super) fn admit(
+        &mut self,
+        node_id: u64,
+        command: &Command,
+        price: Result<(), String>,
+        standing: Standing,
+        now: Instant,
+    ) -> Result<(), String> {
+        let region = self.region(node_id, standing.hashrate_max, now);
+        let work = Work::of(command);
+        let result = if standing.is_repeated {
+            Ok(())
+        } else {
+            price.and_then(|()| region.charge(work, command, standing.hashrate_max, now))
+        };
+        region.record(work, &result, now);
+        result
+    }
+
+    /// Decides whether a region should serve miners, given the check of its sample's `price`.
+    pub(super) fn check_sample(
+        &mut self,
+        node_id: u64,
+        price: Result<(), String>,
+        hashrate_max: u64,
+        now: Instant,
+    ) -> Result<(), String> {
+        let region = self.region(node_id, hashrate_max, now);
+        region.record(Work::Sample, &price, now);
+        price?;
+        if region.allowance.is_exceeded() {
+            region.exceeded = Some((hashrate_max, now));
+            return Err(above_cap(hashrate_max));
+        }
+        Ok(())
+    }
+
+    pub(super) fn alarms(&self, now: Instant) -> Vec<Alarm> {
+        let alarm = |(node_id, region): (&u64, &Region)| {
+            let detail = format!("rejects the work of node {node_id}: {}", region.problem(now)?);
+            Some(Alarm::new(AlarmKind::RegionRejected, detail))
+        };
+        self.0.iter().filter_map(alarm).collect()
+    }
+
+    fn region(&mut self, node_id: u64, hashrate_max: u64, now: Instant) -> &mut Region {
+        let region = self.0.entry(node_id).or_default();
+        region.allowance.advance(hashrate_max, now);
+        region.rejections.retain(|_, rejection| is_recent(rejection.last_at, now));
+        region
+    }
+}
+
+/// Identifies work across attempts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Work {
+    Sample,
+    /// The hash of a command's body. Its ID would not do, because a second body could reuse it.
+    Proposed([u8; 32]),
+}
+
+impl Work {
+    fn of(command: &Command) -> Self {
+        let mut bytes = Vec::new();
+        if let Some(body) = &command.body {
+            body.encode(&mut bytes);
+        }
+        Self::Proposed(blake3::hash(&bytes).into())
+    }
+}
+
+#[derive(Default)]
+struct Region {
+    allowance: Allowance,
+    /// The latest charged commands, which may be repeated before they are applied.
+    charged: VecDeque<Work>,
+    /// The work whose latest attempt was rejected.
+    rejections: BTreeMap<Work, Rejection>,
+    /// The cap that was last exceeded, and when.
+    exceeded: Option<(u64, Instant)>,
+}
+
+struct Rejection {
+    first_at: Instant,
+    last_at: Instant,
+    problem: String,
+}
+
+impl Region {
+    fn charge(
+        &mut self,
+        work: Work,
+        command: &Command,
+        hashrate_max: u64,
+        now: Instant,
+    ) -> Result<(), String> {
+        if self.charged.contains(&work) {
+            return Ok(());
+        }
+        let fits = self.allowance.charge(shares_of(command));
+        if self.allowance.is_exceeded() {
+            self.exceeded = Some((hashrate_max, now));
+        }
+        if !fits {
+            return Err(above_cap(hashrate_max));
+        }
+        self.charged.push_front(work);
+        self.charged.truncate(COMMANDS_MAX);
+        Ok(())
+    }
+
+    fn record(&mut self, work: Work, result: &Result<(), String>, now: Instant) {
+        let first_at = self.rejections.remove(&work).map_or(now, |earlier| earlier.first_at);
+        if let Err(problem) = result
+            && (work == Work::Sample || self.rejections.len() < COMMANDS_MAX)
+        {
+            let rejection = Rejection { first_at, last_at: now, problem: problem.clone() };
+            self.rejections.insert(work, rejection);
+        }
+    }
+
+    fn problem(&self, now: Instant) -> Option<String> {
+        for (work, Rejection { first_at, last_at, problem }) in &self.rejections {
+            // A block is proposed indefinitely, also after its node's daemon has been corrected.
+            let found_at = if *work == Work::Sample { *last_at } else { *first_at };
+            if *last_at - *first_at >= ALARM_AFTER && is_recent(found_at, now) {
+                return Some(problem.clone());
+            }
+        }
+        let (hashrate_max, at) = self.exceeded?;
+        is_recent(at, now).then(|| above_cap(hashrate_max))
+    }
+}
+
+fn is_recent(at: Instant, now: Instant) -> bool {
+    now.duration_since(at) < ALARM_HOLD
+}
+
+fn above_cap(hashrate_max: u64) -> String {
+    format!("its hashrate is above the {hashrate_max} H/s of `mining_only_hashrate_max`")
+}

@@ -1,0 +1,91 @@
+//! Mining-only nodes whose work or certificates the cluster must not accept (P16).
+
+use anyhow::{Context, Result, ensure};
+use raftpool_tests::command::ensure_contains;
+use raftpool_tests::devnet::SimulatedNetwork;
+use raftpool_tests::node::NodeProcess;
+use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
+use raftpool_tests::wait;
+
+use crate::fixtures::health::{alert, run_command, wait_until_serving};
+use crate::fixtures::join::{address, invite, new_host, start_cluster};
+
+async fn add_region(pool: &Pool, options: &[&str]) -> Result<NodeProcess> {
+    let invitation = invite(&pool.node, &["--mining-only"])?.remove(0);
+    let (region, address) = (new_host(pool, "region")?, address()?);
+    let arguments = [invitation.as_str(), "--address", &address, "--no-start"];
+    region.run_cli(&["cluster", "join"], &[&arguments, options].concat())?;
+    region.start(&[]).await?;
+    region.wait_for_stratum().await?;
+    Ok(region)
+}
+
+async fn wait_for_output(node: &NodeProcess, command: &str, text: &str) -> Result<()> {
+    wait::until_ok(text, || async {
+        let (_, wrapped) = run_command(node, &[command], &[])?;
+        ensure_contains(&Vec::from_iter(wrapped.split_whitespace()).join(" "), text)
+    })
+    .await
+}
+
+async fn wait_for_shares(pool: &Pool, count: u64) -> Result<()> {
+    let has_count = |it: &serde_json::Value| (it["totals"]["shares"] == count).then_some(());
+    pool.api_until("the expected shares", "/api/v1/pool", has_count).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn region_on_an_easier_chain_earns_nothing_until_it_takes_the_voters_jobs() -> Result<()> {
+    let (pool, _) = start_cluster(&address()?).await?;
+    let directory = tempfile::tempdir()?;
+    let easier = PoolOptions { network_difficulty: 100_000_000, ..PoolOptions::default() };
+    let fork = SimulatedNetwork::start(directory.path(), &easier).await?;
+    let daemon = format!("--daemon={}", fork.addresses.urls_for_node(1).0);
+    let region = add_region(&pool, &[&daemon]).await?;
+    wait::until_true("the region has the fork's job", || async {
+        let own = region.api("/api/v1/pool").await?;
+        Ok(own["node"]["template"]["network_difficulty"] == "100000000")
+    })
+    .await?;
+
+    // The miner is released before or after its shares are rejected, or is not even admitted.
+    if let Ok(mut miner) = region.connect_miner(MINERS[0], "rig", "x").await {
+        let _ = miner.submit_and_wait(3).await;
+        ensure!(miner.accepted == 0, "the shares of the easier chain were accepted");
+    }
+    let cause = "its network difficulty is 100000000 instead of 8000000000 to 12500000000";
+    ensure_contains(&alert(&pool.node, "RegionRejected").await?, cause)?;
+    wait_for_output(&pool.node, "status", &format!("the leader rejects its work: {cause}")).await?;
+    ensure!(region.connect_miner(MINERS[0], "rig", "x").await.is_err());
+
+    drop(fork);
+    wait_until_serving(&region).await?;
+    let mut miner = region.connect_miner(MINERS[0], "rig", "x").await?;
+    miner.submit_and_wait(2).await?;
+    ensure!(miner.accepted == 2, "{:?}", miner.rejected);
+    wait_for_shares(&pool, 2).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn region_above_its_cap_releases_its_miners_until_the_cap_is_raised() -> Result<()> {
+    let (pool, _) = start_cluster(&address()?).await?;
+    let region = add_region(&pool, &[]).await?;
+    let cap = |hashrate| ["mining_only_hashrate_max", hashrate, "--yes"];
+    pool.node.run_cli(&["pool", "set"], &cap("1"))?;
+    ensure_contains(&region.cli_error(&["pool", "set"], &cap("0"))?, "this node is mining-only")?;
+
+    // At this cap, the burst is 16 shares.
+    wait_until_serving(&region).await?;
+    let mut miner = region.connect_miner(MINERS[0], "rig", "d=100000").await?;
+    miner.submit_and_wait(16).await?;
+    ensure!(miner.accepted == 16, "{:?}", miner.rejected);
+    let _ = miner.submit_and_wait(4).await;
+    ensure!(miner.accepted == 16, "shares above the cap were accepted");
+    let released = async { while miner.read_within(DEADLINE).await.is_ok() {} };
+    tokio::time::timeout(DEADLINE, released).await.context("the miner is not released")?;
+    ensure_contains(&alert(&pool.node, "RegionRejected").await?, "above the 1 H/s")?;
+    wait_for_output(&pool.node, "status", "the leader rejects its work: its hashrate").await?;
+    wait_for_shares(&pool, 16).await?;
+
+    pool.node.run_cli(&["pool", "set"], &cap("1000000"))?;
+    wait_until_serving(&region).await
+}
