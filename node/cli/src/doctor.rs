@@ -13,6 +13,7 @@ mod identity;
 mod names;
 mod node;
 mod price;
+mod regions;
 mod service;
 mod storage;
 mod wallet_limit;
@@ -53,6 +54,9 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(chains);
     findings.extend(identity::examine(config, &client, node.is_running).await);
     findings.extend(wallet_limit::examine(config, &client, node.is_running).await);
+    if node.is_running {
+        findings.extend(regions::examine(&client).await);
+    }
     drop_contradicted_probes(&mut findings);
     // The sort is stable, so findings of equal severity stay in startup order.
     findings.sort_by_key(|finding| finding.severity);

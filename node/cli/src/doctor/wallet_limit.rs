@@ -117,7 +117,6 @@ impl Funds {
         Some(Finding::warning(key, seen, &advice))
     }
 
-    /// Rounds up to two significant digits.
     fn suggested_atomic(&self, now_ms: u64) -> u128 {
         let first_ms = self.payouts.iter().map(|(at_ms, _)| *at_ms).min().unwrap_or(now_ms);
         let span_ms =
@@ -125,9 +124,13 @@ impl Funds {
         let paid_atomic: u128 = self.payouts.iter().map(|(_, total_atomic)| total_atomic).sum();
         let daily_atomic = paid_atomic * u128::from(DAY_MS) / u128::from(span_ms);
         let busy_atomic = daily_atomic.max(self.threshold_atomic.into()) * DAYS_COVERED;
-        let exact_atomic = busy_atomic.max(self.reserve_atomic / RESERVE_PARTS).max(1);
-        exact_atomic.next_multiple_of(10_u128.pow(exact_atomic.ilog10().saturating_sub(1)))
+        round_up(busy_atomic.max(self.reserve_atomic / RESERVE_PARTS).max(1))
     }
+}
+
+/// Rounds a positive number up to two significant digits.
+pub(super) fn round_up(exact: u128) -> u128 {
+    exact.next_multiple_of(10_u128.pow(exact.ilog10().saturating_sub(1)))
 }
 
 #[cfg(test)]

@@ -69,6 +69,7 @@ async fn region_on_an_easier_chain_earns_nothing_until_it_takes_the_voters_jobs(
 async fn region_above_its_cap_releases_its_miners_until_the_cap_is_raised() -> Result<()> {
     let (pool, _) = start_cluster(&address()?).await?;
     let region = add_region(&pool, &[]).await?;
+    wait_for_output(&pool.node, "doctor", "pool set mining_only_hashrate_max").await?;
     let cap = |hashrate| ["mining_only_hashrate_max", hashrate, "--yes"];
     pool.node.run_cli(&["pool", "set"], &cap("1"))?;
     ensure_contains(&region.cli_error(&["pool", "set"], &cap("0"))?, "this node is mining-only")?;
