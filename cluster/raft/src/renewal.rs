@@ -27,6 +27,9 @@ const BACKOFF_MAX: Duration = Duration::from_secs(600);
 /// Timeout of a certificate request to one member.
 const RENEW_TIMEOUT: Duration = Duration::from_secs(3);
 
+const MISPLACED_KEY: &str = "this mining-only node has the CA key, with which its host can pose as \
+                             a voter: run `raftpool cluster ca rotate` on a voter";
+
 #[derive(Default)]
 pub(crate) struct Renewal {
     /// The rotation whose steps this node accepts. It is locked while certificate files are written.
@@ -34,7 +37,7 @@ pub(crate) struct Renewal {
     pub(crate) consent: Mutex<Option<Consent>>,
     /// Error of the latest renewal attempt, if it failed.
     problem: Mutex<Option<String>>,
-    /// Why this node cannot use the CA that it holds.
+    /// Why this node cannot use, or must not have, the CA that it holds.
     pub(crate) authority_problem: Mutex<Option<String>>,
 }
 
@@ -55,7 +58,7 @@ pub(crate) async fn run_renewal(node: Weak<RaftNode>) {
             backoff.reset();
         }
         *node.renewal.problem.lock() = problem;
-        *node.renewal.authority_problem.lock() = node.authority().err();
+        *node.renewal.authority_problem.lock() = node.check_authority().err();
     }
 }
 
@@ -66,7 +69,7 @@ impl RaftNode {
     }
 
     /// Returns why this node cannot use the CA that it holds, which is known long before a renewal
-    /// is due.
+    /// is due, or that it holds the CA although it is mining-only.
     pub fn authority_problem(&self) -> Option<String> {
         self.renewal.authority_problem.lock().clone()
     }
@@ -98,6 +101,16 @@ impl RaftNode {
     /// Returns the certificates of the trusted CAs as PEM, or `None` on a standalone node.
     pub fn trusted_authorities(&self) -> Option<String> {
         Some(self.certificates.as_ref()?.current().trust.pem.clone())
+    }
+
+    fn check_authority(&self) -> Result<(), String> {
+        if let (Some(certificates), Some(peers)) = (&self.certificates, &self.config.peers)
+            && self.is_mining_only(self.config.identity.node_id)
+            && certificates.authority_key(peers.authority.as_deref()).is_some()
+        {
+            return Err(MISPLACED_KEY.to_owned());
+        }
+        self.authority().map(drop)
     }
 
     fn is_renewal_due(&self, certificates: &CertificateStore) -> bool {
@@ -173,9 +186,7 @@ impl RaftNode {
         lineage_from_ms: u64,
     ) -> Result<String, String> {
         let (Some(authority), Some(clock)) = (self.authority()?, &self.config.clock) else {
-            return Err(
-                "no member holds the certificate authority (`cluster issue --with-ca`)".to_owned()
-            );
+            return Err("no reachable voter holds the certificate authority".to_owned());
         };
         let dns_names = self.certificate_names(node_id, dns_names);
         // Release 0.5.0 does not report its lineage, so a revocation would lock it out.

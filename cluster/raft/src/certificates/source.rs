@@ -131,10 +131,11 @@ impl Source {
         let has_key = self.provisioned_authority().or(self.rotated_authority()).is_some();
         format!(
             "run `raftpool cluster issue {} --ca CA --out {}{}`, where CA is `{ROTATED}` in the data \
-             directory of a member that has the current CA's key",
+             directory of a member that has the current CA's key{}",
             identity.node_id,
             self.directory.display(),
-            if has_key { " --with-ca" } else { "" }
+            if has_key { " --with-ca" } else { "" },
+            if has_key { "; for a mining-only node, omit the last option" } else { "" }
         )
     }
 }

@@ -180,7 +180,8 @@ impl Reporter {
     fn node_alarms(&self, status: RaftStatus) -> Vec<Alarm> {
         let limit = self.raft.round_trip_max();
         let (peer, now_ms) = (status.peer.as_ref(), now_ms());
-        let expired = peer.and_then(|peer| expired_error(peer, now_ms));
+        let is_mining_only = self.raft.is_mining_only(self.raft.identity().node_id);
+        let expired = peer.and_then(|peer| expired_error(peer, is_mining_only, now_ms));
         let expiring = peer.filter(|_| expired.is_none());
         let reload = peer.and_then(|peer| peer.reload_problem.as_ref());
         let reload = reload.map(|it| {
@@ -292,13 +293,16 @@ fn offset_error(offset_ms: i64) -> String {
     )
 }
 
-fn expired_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
+fn expired_error(peer: &PeerStatus, is_mining_only: bool, now_ms: u64) -> Option<String> {
     let message = if peer.authority_expires_at_ms <= now_ms {
         "the cluster's CA certificate has expired: add a new one to `ca.pem` on every node"
-    } else if peer.certificate_expires_at_ms <= now_ms {
-        "the node certificate has expired: run `raftpool cluster issue` before any node restarts"
-    } else {
+    } else if peer.certificate_expires_at_ms > now_ms {
         return None;
+    } else if is_mining_only {
+        "the node certificate has expired: remove this node, and add its host again with \
+         `raftpool cluster invite --mining-only`"
+    } else {
+        "the node certificate has expired: run `raftpool cluster issue` before any node restarts"
     };
     Some(message.to_owned())
 }
@@ -430,6 +434,8 @@ mod tests {
         assert!(error.contains("20 days: no member keeps it"), "{error}");
         let error = certificate_error(&peer(90, 9, None), 0).unwrap();
         assert!(error.contains("CA certificate expires in 9 days"), "{error}");
+        let error = expired_error(&peer(0, 900, None), true, 0).unwrap();
+        assert!(error.contains("invite --mining-only") && !error.contains("issue"), "{error}");
     }
 
     #[test]

@@ -1,13 +1,16 @@
 //! Mining-only nodes whose work or certificates the cluster must not accept (P16).
 
 use anyhow::{Context, Result, ensure};
+use raftpool_base::time::DAY_MS;
+use raftpool_raft::{CertificateAuthority, MINING_ONLY_NAME};
+use raftpool_server::system::now_ms;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
 
-use crate::fixtures::health::{alert, run_command, wait_until_serving};
+use crate::fixtures::health::{alert, run_command, wait_until_alert_clears, wait_until_serving};
 use crate::fixtures::join::{address, invite, new_host, start_cluster};
 
 async fn add_region(pool: &Pool, options: &[&str]) -> Result<NodeProcess> {
@@ -89,4 +92,36 @@ async fn region_above_its_cap_releases_its_miners_until_the_cap_is_raised() -> R
 
     pool.node.run_cli(&["pool", "set"], &cap("1000000"))?;
     wait_until_serving(&region).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn region_with_the_ca_key_raises_an_alarm_until_the_ca_is_rotated() -> Result<()> {
+    let (pool, _) = start_cluster(&address()?).await?;
+    let region = add_region(&pool, &[]).await?;
+    let key_of = |host: &str| pool.directory().join(host).join("certificates/ca.key");
+    std::fs::copy(key_of(""), key_of("region"))?;
+    ensure_contains(&alert(&region, "CertificateFaulty").await?, "has the CA key")?;
+    wait_for_output(&pool.node, "status", "this mining-only node has the CA key").await?;
+    pool.node.retry_cli(&["cluster", "ca", "rotate"], &[]).await?;
+    wait_until_alert_clears(&pool.node, "CertificateFaulty").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn region_with_an_expired_certificate_is_invited_again_without_the_ca_key() -> Result<()> {
+    let (pool, _) = start_cluster(&address()?).await?;
+    let region = add_region(&pool, &[]).await?;
+    region.stop().await;
+    let host = pool.directory().join("region");
+    let authority = CertificateAuthority::load(&pool.directory().join("certificates"))?;
+    let issued_ms = now_ms() - 100 * DAY_MS;
+    authority.issue(&host.join("certificates"), 2, &[MINING_ONLY_NAME.into()], issued_ms)?;
+    region.start(&[]).await?;
+    wait_for_output(&region, "status", "`raftpool cluster invite --mining-only`").await?;
+
+    pool.node.run_cli(&["cluster", "remove"], &["2"])?;
+    region.kill().await;
+    std::fs::remove_dir_all(&host)?;
+    wait_until_serving(&add_region(&pool, &[]).await?).await?;
+    ensure!(!host.join("certificates/ca.key").exists());
+    Ok(())
 }

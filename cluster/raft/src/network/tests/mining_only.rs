@@ -210,10 +210,15 @@ async fn mining_only_node_gets_no_key_and_its_responses_decide_nothing() {
         cluster.authority.share_key(&cluster.certificates(id)).unwrap();
     }
 
+    let problem = |id| cluster.nodes[&id].authority_problem();
+    eventually_async("node 4 reports its key", async || problem(4).is_some()).await;
+    assert_contains(problem(4).unwrap(), "mining-only node has the CA key");
+
     cluster.authority.share_key(&cluster.certificates(1)).unwrap();
     one.prepare_rotation(None).await.unwrap().run().await.unwrap();
     let has_key = |id| cluster.nodes[&id].authority().is_ok_and(|it| it.is_some());
     assert_eq!([4, 5].map(has_key), [false, true]);
+    eventually_async("the old key is harmless", async || problem(4).or(problem(5)).is_none()).await;
     assert_eq!(cluster.nodes[&4].certificates.as_ref().unwrap().dns_names(), [MINING_ONLY_NAME]);
 
     let is_responsive = || one.members_here()[3].is_responsive();

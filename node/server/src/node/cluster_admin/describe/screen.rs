@@ -16,13 +16,14 @@ const TEXT_CHARS_MAX: usize = 500;
 const SHARE_INTERVAL_MS_MAX: u64 = 300_000;
 
 /// The alarms that describe only the node that raises them.
-const OWN_ALARMS: [AlarmKind; 19] = [
+const OWN_ALARMS: &[AlarmKind] = &[
     AlarmKind::ClockOffset,
     AlarmKind::DiskLow,
     AlarmKind::DiskFull,
     AlarmKind::CertificateExpiring,
     AlarmKind::CertificateExpired,
     AlarmKind::CertificateReload,
+    AlarmKind::CaKey,
     AlarmKind::Stopped,
     AlarmKind::Damaged,
     AlarmKind::Repaired,
