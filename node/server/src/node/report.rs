@@ -295,7 +295,7 @@ fn offset_error(offset_ms: i64) -> String {
 
 fn expired_error(peer: &PeerStatus, is_mining_only: bool, now_ms: u64) -> Option<String> {
     let message = if peer.authority_expires_at_ms <= now_ms {
-        "the cluster's CA certificate has expired: add a new one to `ca.pem` on every node"
+        "the cluster's CA certificate has expired: run `raftpool cluster ca rotate` on a voter"
     } else if peer.certificate_expires_at_ms > now_ms {
         return None;
     } else if is_mining_only {
@@ -313,8 +313,8 @@ fn certificate_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
     let authority = days_left(peer.authority_expires_at_ms);
     if authority < CERTIFICATE_DAYS_MIN {
         return Some(format!(
-            "the cluster's CA certificate expires in {authority} days: add a new one alongside it \
-             in `ca.pem` on every node"
+            "the cluster's CA certificate expires in {authority} days: run `raftpool cluster ca \
+             rotate` on a voter"
         ));
     }
     let days = days_left(peer.certificate_expires_at_ms);
@@ -434,6 +434,9 @@ mod tests {
         assert!(error.contains("20 days: no member keeps it"), "{error}");
         let error = certificate_error(&peer(90, 9, None), 0).unwrap();
         assert!(error.contains("CA certificate expires in 9 days"), "{error}");
+        for error in [error, expired_error(&peer(0, 0, None), false, 0).unwrap()] {
+            assert!(error.contains("`raftpool cluster ca rotate`"), "{error}");
+        }
         let error = expired_error(&peer(0, 900, None), true, 0).unwrap();
         assert!(error.contains("invite --mining-only") && !error.contains("issue"), "{error}");
     }
