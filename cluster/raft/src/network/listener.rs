@@ -6,9 +6,11 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinHandle;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Server;
@@ -32,6 +34,8 @@ const CALLS_PER_CONNECTION_MAX: u32 = 4_096;
 const KEEP_ALIVE: Duration = Duration::from_secs(5);
 /// Delay after a failed accept, which is usually caused by a lack of file descriptors.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
+/// Minimum time between two log lines about one kind of failure, which peers repeat many times a second.
+const LOG_INTERVAL: Duration = Duration::from_secs(60);
 
 /// A running listener.
 pub(crate) struct Listener {
@@ -71,6 +75,7 @@ impl Listener {
             capacity: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
             accepted,
             closing: closing.clone(),
+            failed_handshakes: LogLimit::default(),
         };
         let tasks = vec![
             tokio::spawn(accept.run(listener)),
@@ -102,6 +107,7 @@ async fn serve(
     let service = PeerServer::new(service)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
+    let rejections = Arc::new(LogLimit::default());
     let check = move |mut request: Request<()>| {
         let Some(peer_certificate) =
             request.extensions().get::<PeerInfo>().map(|peer_info| peer_info.peer_certificate)
@@ -110,8 +116,10 @@ async fn serve(
         };
         let caller = envelope::check(request.metadata(), peer_certificate, identity).inspect_err(
             |status| {
-                let reason = status.message();
-                tracing::warn!(peer = %peer_certificate.name, reason, "peer request rejected");
+                if let Some(omitted) = rejections.admit(Instant::now()) {
+                    let (peer, reason) = (peer_certificate.name, status.message());
+                    tracing::warn!(%peer, reason, omitted, "peer request rejected");
+                }
             },
         )?;
         request.extensions_mut().insert(caller);
@@ -140,6 +148,7 @@ struct Acceptor {
     capacity: Arc<Semaphore>,
     accepted: mpsc::Sender<PeerStream<PeerInfo>>,
     closing: CancellationToken,
+    failed_handshakes: LogLimit,
 }
 
 impl Acceptor {
@@ -186,7 +195,9 @@ impl Acceptor {
             // Followers and health checks connect only to see whether the port is open.
             Some(Ok(Err(error))) if error.kind() == io::ErrorKind::UnexpectedEof => return,
             Some(Ok(Err(error))) => {
-                tracing::info!(%from, %error, "peer TLS handshake failed");
+                if let Some(omitted) = self.failed_handshakes.admit(Instant::now()) {
+                    tracing::info!(%from, %error, omitted, "peer TLS handshake failed");
+                }
                 return;
             }
             Some(Err(_)) | None => return,
@@ -226,4 +237,33 @@ pub(super) struct PeerInfo {
     peer_certificate: PeerCertificate,
     /// The certificate's additional names, which are for use by other programs.
     pub(super) dns_names: Arc<[String]>,
+}
+
+/// When a failure was last logged, and how many have been omitted since.
+#[derive(Default)]
+struct LogLimit(Mutex<(Option<Instant>, u64)>);
+
+impl LogLimit {
+    /// Counts a failure. If it is to be logged, returns the number that were omitted before it.
+    fn admit(&self, now: Instant) -> Option<u64> {
+        let (logged_at, omitted) = &mut *self.0.lock();
+        if logged_at.is_some_and(|at| now < at + LOG_INTERVAL) {
+            *omitted += 1;
+            return None;
+        }
+        *logged_at = Some(now);
+        Some(std::mem::take(omitted))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn repeated_failure_is_logged_once_a_minute_with_its_count() {
+        let (limit, start) = (LogLimit::default(), Instant::now());
+        let times = (0..2_400).map(|tenths| start + Duration::from_millis(100) * tenths);
+        assert_eq!(Vec::from_iter(times.filter_map(|now| limit.admit(now))), [0, 599, 599, 599]);
+    }
 }
