@@ -167,5 +167,8 @@ async fn second_region_guide_adds_a_server_that_mines_but_cannot_take_funds() ->
     ensure!(!pool.directory().join("learner/data/ca/ca.key").exists());
     ensure_contains(&main.run_cli(&["pool", "history"], &[])?, "node 3 was restricted to mining")?;
     ensure_contains(&main.cli_error(&["cluster", "promote"], &["2", "3"])?, "mining-only")?;
-    wait_for_members(main, &[(1, true), (2, false), (3, false)]).await
+    wait_for_members(main, &[(1, true), (2, false), (3, false)]).await?;
+    let removal = main.run_cli(&["cluster", "remove"], &["2"])?;
+    ensure!(removal.contains("no secret") && !removal.contains("rotate"), "{removal}");
+    Ok(())
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use raftpool_api::cluster::types::MemberChange;
+use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::config::{Config, environment};
 
@@ -139,8 +140,15 @@ pub(super) async fn replace(args: &ReplaceArgs) -> anyhow::Result<()> {
 }
 
 pub(super) async fn remove(args: &RemoveArgs) -> anyhow::Result<()> {
-    let remove = MemberChange::Remove { node_id: args.node.into(), is_forced: args.force };
-    change(&args.config, remove).await?;
+    let node_id = u64::from(args.node);
+    // If the status is unavailable, the removal reports why, or the secrets are listed to be safe.
+    let status = AdminClient::from_config_file(&args.config)?.get(paths::CLUSTER).await;
+    let members = status.map(|status| status.nodes).unwrap_or_default();
+    change(&args.config, MemberChange::Remove { node_id, is_forced: args.force }).await?;
+    if members.iter().any(|node| node.id == node_id && node.is_mining_only) {
+        println!("It was mining-only, and received no secret of the pool in that role.");
+        return Ok(());
+    }
     print_secrets(&args.config)
 }
 
