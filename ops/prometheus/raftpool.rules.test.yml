@@ -434,6 +434,24 @@ tests:
             exp_annotations:
               summary: 'a daemon of node-1:9100 is 30 heights behind the highest in the pool'
               runbook: raftpool help DaemonsApart
+  # Node 1's Monero daemon is stuck. Node 3 and the XELIS daemon only seem behind.
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_daemon_height{instance="node-1:9100",daemon="d:8080"}', values: '100x10' }
+      - { series: 'raftpool_daemon_height{instance="node-2:9100",daemon="e:8080"}', values: '112x10' }
+      - { series: 'raftpool_daemon_height{instance="node-1:9100",coin="monero",daemon="d:18081"}', values: '100x10' }
+      - { series: 'raftpool_daemon_height{instance="node-2:9100",coin="monero",daemon="e:18081"}', values: '103x10' }
+      - { series: 'raftpool_daemon_height{instance="node-3:9100",coin="monero",daemon="f:18081"}', values: '95x10' }
+      - { series: 'raftpool_chain_warning{instance="node-1:9100",coin="monero",kind="daemon_behind"}', values: '1x10' }
+      - { series: 'raftpool_chain_warning{instance="node-3:9100",coin="monero",kind="daemon_behind"}', values: '0x10' }
+    alert_rule_test:
+      - alertname: DaemonsApart
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { coin: 'monero', instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'monero: a daemon of node-1:9100 is 3 heights behind the highest in the pool'
+              runbook: raftpool help DaemonsApart
   - interval: 1m
     input_series:
       - { series: 'raftpool_shares_accepted_total{instance="node-1:9100"}', values: '500x30' }

@@ -118,9 +118,10 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}daemon {{ $labels.daemon }} is unhealthy and is not used by {{ $labels.instance }}'
           runbook: raftpool help DaemonUnhealthy
+      # Scrapes have different ages, so a lag of a few Monero blocks counts only if the node confirms it.
       - alert: DaemonsApart
-        expr: 'max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 20'
-        for: 5m
+        expr: 'max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 20 or (max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 2 and on (coin, instance) raftpool_chain_warning{kind="daemon_behind"} == 1)'
+        for: 1m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a daemon of {{ $labels.instance }} is {{ $value }} heights behind the highest in the pool'

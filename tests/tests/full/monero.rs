@@ -2,3 +2,4 @@
 
 mod only;
 mod restore;
+mod stuck;

@@ -22,9 +22,9 @@ use tokio::time::timeout;
 
 use crate::ci::monero::fixture::refresh;
 
-struct Pool {
-    nodes: Vec<NodeProcess>,
-    daemon: RegtestDaemon,
+pub(super) struct Pool {
+    pub(super) nodes: Vec<NodeProcess>,
+    pub(super) daemon: RegtestDaemon,
     wallet: RegtestWallet,
     payee: RegtestWallet,
 }
@@ -34,7 +34,7 @@ async fn cluster_without_xelis_mines_and_pays() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let mut pool = Pool::start_chain(directory.path()).await?;
     let result = async {
-        pool.form_cluster(directory.path()).await?;
+        pool.form_cluster(directory.path(), Ok).await?;
         pool.check_knows_only_monero().await?;
         pool.mine_and_pay().await?;
         pool.check_commands(directory.path()).await?;
@@ -48,7 +48,7 @@ async fn cluster_without_xelis_mines_and_pays() -> Result<()> {
 }
 
 impl Pool {
-    async fn start_chain(root: &Path) -> Result<Self> {
+    pub(super) async fn start_chain(root: &Path) -> Result<Self> {
         let paths = ["daemon", "wallet", "payee"].map(|name| root.join(name));
         let daemon = RegtestDaemon::start(&paths[0]).await?;
         let others = regtest::address(0);
@@ -60,7 +60,12 @@ impl Pool {
         Ok(Self { nodes: Vec::new(), daemon, wallet, payee })
     }
 
-    async fn form_cluster(&mut self, root: &Path) -> Result<()> {
+    /// `prepare` can change each configured node before it starts.
+    pub(super) async fn form_cluster(
+        &mut self,
+        root: &Path,
+        prepare: impl Fn(NodeProcess) -> Result<NodeProcess>,
+    ) -> Result<()> {
         let ca = root.join("ca").display().to_string();
         run_cli(&["cluster", "ca", "init", &ca])?;
         for id in ["1", "2", "3"] {
@@ -71,6 +76,7 @@ impl Pool {
             run_cli(&["cluster", "issue", id, "--ca", &ca, "--out", &out, "--with-ca"])?;
             let node = NodeProcess::new(&name, &directory, Vec::new())?;
             self.configure(&node, id, &address)?;
+            let node = prepare(node)?;
             node.start(&[]).await?;
             self.nodes.push(node);
             match id {

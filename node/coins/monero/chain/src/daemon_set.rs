@@ -69,6 +69,7 @@ impl DaemonSet {
                     members.push(MemberStatus {
                         health: known.map_or(Health::Unchecked, |old| old.health.clone()),
                         info: known.and_then(|old| old.info.clone()),
+                        missing_blocks: known.map_or(0, |old| old.missing_blocks),
                         tip: known.and_then(|old| old.tip),
                         daemon,
                     });
@@ -177,7 +178,11 @@ impl DaemonSet {
     /// Polls one member, updates its status, and returns its name.
     async fn poll_member(&self, member: MemberStatus) -> String {
         let MemberStatus { daemon, mut tip, .. } = member;
-        let (name, result) = (daemon.name(), daemon.info().await);
+        let name = daemon.name();
+        let highest = self.highest_tip_except(name);
+        let result = daemon.info().await;
+        let missing_blocks =
+            result.as_ref().map_or(0, |info| highest.saturating_sub(info.tip_height));
         let mut age_max = TIP_AGE_MAX;
         if let (Ok(info), Some(now_ms)) = (&result, self.now_ms) {
             let observed = Tip::observe(tip, &daemon, info, now_ms).await;
@@ -194,6 +199,7 @@ impl DaemonSet {
             };
             member.health = Health::from_poll(&result, tip, age_max, self.network);
             member.tip = tip;
+            member.missing_blocks = missing_blocks;
             member.info = result.ok();
             health::compare_heights(members);
             for (member, (old, _)) in members.iter().zip(&before) {
@@ -202,6 +208,12 @@ impl DaemonSet {
             summary(members) != before
         });
         name.to_owned()
+    }
+
+    fn highest_tip_except(&self, name: &str) -> u64 {
+        let members = self.members.borrow();
+        let others = members.iter().filter(|member| member.daemon.name() != name);
+        others.filter_map(MemberStatus::comparable_height).max().unwrap_or(0)
     }
 
     /// Returns whether the daemon has peers, and neither they nor another member know a better tip.

@@ -6,11 +6,11 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use raftpool_adapter::forks::{ForkSchedule, ForkWatch};
 use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps, network_alarms};
-use raftpool_alarms::Alarm;
+use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_coin_traits::{Condition, DaemonState, TemplateInfo};
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_monero_chain::daemon_set::{self, Health};
+use raftpool_monero_chain::daemon_set::{self, Health, MemberStatus};
 use raftpool_monero_chain::template::SUPPORTED;
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, TARGET_BLOCK_TIME};
 use raftpool_monero_mining::{Feed, FeedStatus as Jobs, MoneroDeps};
@@ -192,7 +192,9 @@ impl Chain for MoneroChain {
 
     fn warnings(&self) -> Vec<Alarm> {
         let fork = self.fork_warning.borrow().clone();
-        network_alarms(self.daemons.stalled_for(), fork)
+        let mut alarms = network_alarms(self.daemons.stalled_for(), fork);
+        alarms.extend(self.daemons.statuses().iter().filter_map(lag_alarm));
+        alarms
     }
 
     fn template(&self) -> Option<TemplateInfo> {
@@ -255,6 +257,13 @@ fn own_daemon_states(daemons: &DaemonSet, own: &[Daemon]) -> Vec<DaemonState> {
         }
     });
     states.collect()
+}
+
+fn lag_alarm(member: &MemberStatus) -> Option<Alarm> {
+    let blocks = member.own_lag_blocks()?;
+    let name = member.daemon.name();
+    let detail = format!("daemon {name} is {blocks} blocks behind the pool's highest");
+    Some(Alarm::new(AlarmKind::DaemonBehind, detail))
 }
 
 async fn fork_schedule(daemon: Daemon) -> Option<ForkSchedule> {

@@ -15,6 +15,8 @@ use raftpool_alarms::{AlarmKind, Alert, Effect, LAG_ENTRIES_MAX, TEMPLATE_AGE_MS
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_ledger::text::{duration, pluralize};
 
+/// Wide, because the reports have different ages. For a coin with slow blocks, each node raises
+/// [`AlarmKind::DaemonBehind`] much earlier.
 const DAEMONS_APART_HEIGHTS_MAX: u64 = 20;
 const BACKUP_AGE_MS_MAX: u64 = 6 * HOUR_MS;
 const BACKUP_COPY_MS_MAX: u64 = 10 * MINUTE_MS;
@@ -212,6 +214,9 @@ impl FindingCollector {
             }
         }
         self.check_daemons(&report.daemons);
+        if node.fault(AlarmKind::DaemonBehind).is_none() {
+            self.check_heights(&report.daemons);
+        }
         self.check_process(&report.gauges, now_ms);
         self.check_backups(&report.gauges, now_ms);
         self.check_disks(&report.gauges);
@@ -224,6 +229,9 @@ impl FindingCollector {
             let summary = format!("daemon {name} is not in use: {problem}");
             self.add_keyed(&format!("daemon {name}"), Some(Alert::DaemonUnhealthy), summary);
         }
+    }
+
+    fn check_heights(&mut self, daemons: &[Daemon]) {
         let lowest = daemons.iter().filter_map(|daemon| daemon.height).min();
         let apart = lowest.map_or(0, |height| self.daemon_height_max.saturating_sub(height));
         if apart > DAEMONS_APART_HEIGHTS_MAX {

@@ -278,8 +278,8 @@ fn collect_chain(info: &NodeInfo, now_ms: u64, families: &mut Vec<MetricFamily>)
     let is_active = |kind| info.warnings.iter().any(|alarm| alarm.kind == kind);
     families.push(gauges(
         "raftpool_chain_warning",
-        "Whether the network finds no blocks (`network_stalled`), or a daemon announces an \
-         unsupported hard fork (`fork_ahead`).",
+        "Whether the network finds no blocks (`network_stalled`), a daemon announces an \
+         unsupported hard fork (`fork_ahead`), or a Monero daemon is behind (`daemon_behind`).",
         AlarmKind::raised_by(Source::Network)
             .map(|kind| ([("kind", kind.as_str())], number(is_active(kind)))),
     ));

@@ -37,6 +37,9 @@ pub struct MemberStatus {
     pub health: Health,
     /// The response to the last poll.
     pub info: Option<Info>,
+    /// The number of blocks that the daemon lacked at its last poll, although another had reported
+    /// them before that poll began. The age of a poll therefore cannot make a daemon seem behind.
+    pub(super) missing_blocks: u64,
     /// `None` unless the set checks the age of blocks.
     pub(super) tip: Option<Tip>,
 }
@@ -83,6 +86,17 @@ impl fmt::Display for Health {
 }
 
 impl MemberStatus {
+    /// Returns by how many blocks this daemon trails another, if it is one of the node's own and they
+    /// exceed [`LAG_BLOCKS_MAX`]. The other daemon may be the wrong one.
+    pub fn own_lag_blocks(&self) -> Option<u64> {
+        self.comparable_height()?;
+        (self.is_own() && self.missing_blocks > LAG_BLOCKS_MAX).then_some(self.missing_blocks)
+    }
+
+    pub(super) fn is_own(&self) -> bool {
+        self.daemon.lender().is_none()
+    }
+
     pub(super) fn log_change_from(&self, old: &Health) {
         let (daemon, health) = (self.daemon.name(), &self.health);
         match health {
@@ -93,7 +107,7 @@ impl MemberStatus {
     }
 
     /// Returns the tip's height if the daemon is healthy, apart from that height.
-    fn comparable_height(&self) -> Option<u64> {
+    pub(super) fn comparable_height(&self) -> Option<u64> {
         let is_sound =
             matches!(self.health, Health::Healthy | Health::Lagging(_) | Health::Unconfirmed(_));
         self.info.as_ref().filter(|_| is_sound).map(|info| info.tip_height)

@@ -151,3 +151,29 @@ async fn own_daemon_gives_way_to_two_other_nodes_but_not_to_one() {
         assert_eq!(set.healthy()[0].1.tip_height, first_height, "{members:?}");
     }
 }
+
+fn set_of(daemons: &[&Arc<FakeDaemon>]) -> DaemonSet {
+    let daemons = daemons.iter().map(|&fake| Daemon::new(fake.clone()));
+    DaemonSet::new(Network::Mainnet, daemons.collect())
+}
+
+#[tokio::test]
+async fn lag_of_three_blocks_is_reported_but_a_burst_between_two_polls_is_not() {
+    let (own, other) = (FakeDaemon::new(None, 100), FakeDaemon::new(Some(2), 100));
+    let set = set_of(&[&own, &other]);
+    // The own daemon is polled first, so a later round is the first that can prove a lag.
+    let rounds = [
+        (100, 160, None),
+        (160, 162, None),
+        (160, 163, None),
+        (160, 163, Some(3)),
+        (170, 163, None),
+    ];
+    for (own_height, other_height, expected) in rounds {
+        own.set_tip(own_height, false);
+        other.set_tip(other_height, false);
+        set.poll().await;
+        let lags = Vec::from_iter(set.statuses().iter().map(|member| member.own_lag_blocks()));
+        assert_eq!(lags, [expected, None], "at {own_height} and {other_height}");
+    }
+}

@@ -34,6 +34,7 @@ const OWN_ALARMS: &[AlarmKind] = &[
     AlarmKind::ArchiveFile,
     AlarmKind::TestMode,
     AlarmKind::NoDaemon,
+    AlarmKind::DaemonBehind,
     AlarmKind::JobsStopped,
     AlarmKind::NetworkStalled,
     AlarmKind::ForkAhead,

@@ -31,6 +31,7 @@ const KINDS: &str = "
     command_refused          PayoutAlarm             Warning   coin  delayed
     credits_overdue          CreditsOverdue          Warning   coin  -
     cut_off                  -                       Warning   node  -
+    daemon_behind            DaemonsApart            Warning   coin  -
     daemon_missing           DaemonsDisagree         Warning   coin  -
     daemons_disagree         DaemonsDisagree         Warning   coin  delayed
     damaged                  LedgerUnreadable        Warning   node  -
@@ -119,6 +120,13 @@ async fn alerts_derived_from_the_status_keep_their_meaning() {
         assert_eq!(meaning(status, None), expected);
     }
     assert_eq!(meaning(healthy, Some("a reason")), "PayoutsPaused Info coin delayed");
+}
+
+#[tokio::test]
+async fn daemon_that_is_far_behind_is_one_finding() {
+    let daemons = vec![daemon(1), daemon(99)];
+    let status = cluster(NodeHealth { daemons, ..with_fault("daemon_behind") }).await;
+    assert_eq!(meaning(status, None), "DaemonsApart Warning coin -");
 }
 
 /// Describes the only finding of a status.
