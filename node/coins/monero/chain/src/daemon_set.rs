@@ -70,6 +70,7 @@ impl DaemonSet {
                         health: known.map_or(Health::Unchecked, |old| old.health.clone()),
                         info: known.and_then(|old| old.info.clone()),
                         missing_blocks: known.map_or(0, |old| old.missing_blocks),
+                        peers_height: known.and_then(|old| old.peers_height),
                         tip: known.and_then(|old| old.tip),
                         daemon,
                     });
@@ -84,7 +85,7 @@ impl DaemonSet {
         self.members.borrow().clone()
     }
 
-    /// Subscribes to changes in the membership, or in a member's health or tip.
+    /// Subscribes to changes in the membership, the confirmed height, or a member's health or tip.
     pub fn subscribe(&self) -> watch::Receiver<Vec<MemberStatus>> {
         self.members.subscribe()
     }
@@ -183,6 +184,12 @@ impl DaemonSet {
         let result = daemon.info().await;
         let missing_blocks =
             result.as_ref().map_or(0, |info| highest.saturating_sub(info.tip_height));
+        let has_peers = result.as_ref().is_ok_and(|info| info.peers > Some(0));
+        let peers_height = if daemon.lender().is_none() && missing_blocks > 0 && has_peers {
+            daemon.peers_tip_height().await.ok().flatten()
+        } else {
+            None
+        };
         let mut age_max = TIP_AGE_MAX;
         if let (Ok(info), Some(now_ms)) = (&result, self.now_ms) {
             let observed = Tip::observe(tip, &daemon, info, now_ms).await;
@@ -194,18 +201,20 @@ impl DaemonSet {
         }
         self.members.send_if_modified(|members| {
             let before = summary(members);
+            let confirmed_before = health::confirmed_height(members);
             let Some(member) = members.iter_mut().find(|known| known.daemon.name() == name) else {
                 return false;
             };
             member.health = Health::from_poll(&result, tip, age_max, self.network);
             member.tip = tip;
             member.missing_blocks = missing_blocks;
+            member.peers_height = peers_height;
             member.info = result.ok();
             health::compare_heights(members);
             for (member, (old, _)) in members.iter().zip(&before) {
                 member.log_change_from(old);
             }
-            summary(members) != before
+            summary(members) != before || health::confirmed_height(members) != confirmed_before
         });
         name.to_owned()
     }

@@ -40,6 +40,8 @@ pub struct MemberStatus {
     /// The number of blocks that the daemon lacked at its last poll, although another had reported
     /// them before that poll began. The age of a poll therefore cannot make a daemon seem behind.
     pub(super) missing_blocks: u64,
+    /// The tip that the peers of an own daemon claim. Read only while that daemon lacks blocks.
+    pub(super) peers_height: Option<u64>,
     /// `None` unless the set checks the age of blocks.
     pub(super) tip: Option<Tip>,
 }
@@ -115,8 +117,9 @@ impl MemberStatus {
 }
 
 /// Returns the height that the chain is known to have reached: that of the node's best own daemon,
-/// or a greater one that two other nodes report, because one alone may be lying. Without a sound
-/// daemon of its own, the node has to believe the highest.
+/// or a greater one with two witnesses, because one alone may be lying. They are two other nodes, or
+/// one and the peers of an own daemon. Without a sound daemon of its own, the node has to believe the
+/// highest.
 pub(super) fn confirmed_height(members: &[MemberStatus]) -> Option<u64> {
     let mut by_lender = BTreeMap::new();
     for member in members {
@@ -127,10 +130,16 @@ pub(super) fn confirmed_height(members: &[MemberStatus]) -> Option<u64> {
     let mut borrowed: Vec<u64> = by_lender.into_values().flatten().collect();
     borrowed.sort_unstable();
     let highest = borrowed.pop();
-    match own {
-        Some(_) => own.max(borrowed.pop()),
-        None => highest,
+    if own.is_none() {
+        return highest;
     }
+    let sound = members.iter().filter(|member| member.comparable_height().is_some());
+    let peers = sound.filter_map(|member| member.peers_height).max().filter(|it| Some(*it) > own);
+    // Peers announce their heights once a minute, so their claim may be a block or two old.
+    let by_peers = highest.zip(peers).map(|(highest, peers)| {
+        if highest.saturating_sub(peers) <= LAG_BLOCKS_MAX { highest } else { peers }
+    });
+    own.max(borrowed.pop()).max(by_peers)
 }
 
 /// Compares the otherwise healthy members with the confirmed height.

@@ -177,3 +177,29 @@ async fn lag_of_three_blocks_is_reported_but_a_burst_between_two_polls_is_not() 
         assert_eq!(lags, [expected, None], "at {own_height} and {other_height}");
     }
 }
+
+#[tokio::test]
+async fn own_daemon_gives_way_to_one_other_node_if_its_peers_confirm_the_lag() {
+    // The own daemon is at 100. Each case has the other's tip, the peers' tips, and the tip in use.
+    let cases = [
+        (101, [101, 101, 100], Some(101)),
+        (102, [101; 3], Some(102)),
+        (108, [107; 3], Some(108)),
+        (102, [100; 3], Some(100)),
+        (108, [100, 100, 108], Some(100)),
+        (100, [900; 3], Some(100)),
+        (900, [101; 3], Some(100)),
+        (900, [108; 3], None),
+    ];
+    for (other_height, peers, expected) in cases {
+        let own = FakeDaemon::new(None, 100);
+        own.info.lock()["connections"] = json!(peers.map(|tip| json!({"height": tip + 1})));
+        let set = set_of(&[&own, &FakeDaemon::new(Some(2), other_height)]);
+        set.poll().await;
+        let changes = set.subscribe();
+        set.poll().await;
+        let used = set.healthy().first().map(|(_, info)| info.tip_height);
+        assert_eq!(used, expected, "{other_height} beside {peers:?}");
+        assert!(used == Some(100) || changes.has_changed().unwrap(), "the jobs must follow");
+    }
+}
