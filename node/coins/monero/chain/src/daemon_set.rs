@@ -106,6 +106,21 @@ impl DaemonSet {
         healthy
     }
 
+    /// Waits until another member comes first in [`Self::healthy`], with a higher tip or as an own
+    /// daemon that has caught up. A query that is still pending should then start again.
+    pub async fn first_superseded(&self) {
+        let first = || {
+            let (daemon, info) = self.healthy().into_iter().next()?;
+            Some((daemon.name().to_owned(), (info.tip_height, daemon.lender().is_none())))
+        };
+        let mut changes = self.subscribe();
+        let (name, rank) = first().unwrap_or_default();
+        // The rank must rise, so that a flapping daemon cannot restart a query indefinitely.
+        while !first().is_some_and(|(new_name, new_rank)| new_name != name && new_rank > rank) {
+            changes.changed().await.expect("the set owns the sender");
+        }
+    }
+
     /// Runs a query on each of the [`Self::healthy`] members in turn until it succeeds. Reads that
     /// must be consistent belong in one query, so that they come from the same daemon.
     ///

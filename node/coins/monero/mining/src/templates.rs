@@ -53,7 +53,13 @@ impl TemplateFetcher {
         let mut members = self.daemons.subscribe();
         let mut failing_since = None;
         loop {
-            let wait = match self.update().await {
+            // A daemon does not respond while it verifies a block that others may already have.
+            let updated = tokio::select! {
+                biased;
+                () = self.daemons.first_superseded() => continue,
+                updated = self.update() => updated,
+            };
+            let wait = match updated {
                 Ok(wait) => {
                     failing_since = None;
                     wait

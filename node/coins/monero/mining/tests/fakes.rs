@@ -35,6 +35,8 @@ pub struct Chain {
     pub has_longer_hashing_blob: bool,
     pub is_restricted: bool,
     pub is_down: bool,
+    /// Whether requests hang.
+    pub is_busy: bool,
     /// Number of upcoming submissions that get no response.
     pub lost_submissions: u32,
     /// Number of upcoming submissions that are rejected.
@@ -116,19 +118,24 @@ impl Chain {
 
 pub struct FakeDaemon {
     name: &'static str,
+    lender: Option<u64>,
     pub chain: Mutex<Chain>,
 }
 
 impl FakeDaemon {
     /// Creates a daemon with one block and a difficulty too high for any share to be a block.
     pub fn new(name: &'static str) -> Arc<Self> {
+        Self::lent_by(name, None)
+    }
+
+    pub fn lent_by(name: &'static str, lender: Option<u64>) -> Arc<Self> {
         let chain = Mutex::new(Chain {
             ids: vec![[0; 32]],
             difficulty: 1 << 60,
             major_version: 16,
             ..Chain::default()
         });
-        Arc::new(Self { name, chain })
+        Arc::new(Self { name, lender, chain })
     }
 
     fn serve(&self, body: &[u8]) -> Result<Bytes, TransportError> {
@@ -154,7 +161,14 @@ impl Transport for FakeDaemon {
         self.name
     }
 
+    fn lender(&self) -> Option<u64> {
+        self.lender
+    }
+
     fn post<'a>(&'a self, _: &'a str, body: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+        if self.chain.lock().is_busy {
+            return Box::pin(std::future::pending());
+        }
         Box::pin(std::future::ready(self.serve(&body)))
     }
 }

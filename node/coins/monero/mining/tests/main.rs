@@ -9,6 +9,7 @@ mod fakes;
 mod feed;
 mod fuzz;
 mod harness;
+mod latency;
 mod mistakes;
 mod protocol;
 mod randomx;
