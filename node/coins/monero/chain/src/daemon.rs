@@ -84,6 +84,12 @@ struct RawInfo {
     version: String,
 }
 
+#[derive(Deserialize)]
+struct RawHeight {
+    height: std::num::NonZeroU64,
+    hash: Hash,
+}
+
 /// The daemon omits an empty list, here and in [`RawVersion`].
 #[derive(Deserialize)]
 struct RawConnections {
@@ -141,6 +147,13 @@ impl Daemon {
             peers: (!raw.restricted).then_some(incoming.saturating_add(outgoing)),
             version: crate::error::excerpt(&raw.version),
         })
+    }
+
+    /// Returns the height and ID of the newest block, at a fraction of the cost of [`Self::info`]. Not
+    /// available on a borrowed daemon.
+    pub(crate) async fn probe_tip(&self) -> Result<(u64, Hash), ChainError> {
+        let raw: RawHeight = self.call("/get_height", json!({})).await?;
+        Ok((raw.height.get() - 1, raw.hash))
     }
 
     /// Returns the median of the tips that the daemon's peers claim, because a single peer may claim

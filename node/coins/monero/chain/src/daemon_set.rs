@@ -2,18 +2,18 @@
 
 mod broadcast;
 mod health;
+mod polling;
 mod tip;
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
 pub use broadcast::{Broadcast, Outcome};
 use futures_util::future::join_all;
-use futures_util::stream::{FuturesUnordered, StreamExt};
 pub use health::{Health, LAG_BLOCKS_MAX, MemberStatus};
 use tip::Tip;
 pub use tip::{STALL_TIMEOUT, TIP_AGE_MAX};
 use tokio::sync::watch;
-use tokio::time::MissedTickBehavior;
+use tokio::time::Instant;
 
 use crate::daemon::{BlockOutcome, Info, SendOutcome};
 use crate::{Block, ChainError, Daemon, Failure, Hash, Network};
@@ -69,6 +69,7 @@ impl DaemonSet {
                     members.push(MemberStatus {
                         health: known.map_or(Health::Unchecked, |old| old.health.clone()),
                         info: known.and_then(|old| old.info.clone()),
+                        polled_at: known.and_then(|old| old.polled_at),
                         missing_blocks: known.map_or(0, |old| old.missing_blocks),
                         peers_height: known.and_then(|old| old.peers_height),
                         tip: known.and_then(|old| old.tip),
@@ -169,30 +170,8 @@ impl DaemonSet {
         join_all(members.map(|member| self.poll_member(member))).await;
     }
 
-    /// Polls every member at `interval` until the future is dropped. A slow member does not delay
-    /// the others.
-    pub async fn run(&self, interval: Duration) {
-        let mut ticks = tokio::time::interval(interval);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut polls, mut pending) = (FuturesUnordered::new(), HashSet::new());
-        loop {
-            tokio::select! {
-                _ = ticks.tick() => {
-                    for member in self.statuses() {
-                        if pending.insert(member.daemon.name().to_owned()) {
-                            polls.push(self.poll_member(member));
-                        }
-                    }
-                }
-                Some(name) = polls.next() => {
-                    pending.remove(&name);
-                }
-            }
-        }
-    }
-
-    /// Polls one member, updates its status, and returns its name.
-    async fn poll_member(&self, member: MemberStatus) -> String {
+    /// Polls one member and updates its status.
+    async fn poll_member(&self, member: MemberStatus) {
         let MemberStatus { daemon, mut tip, .. } = member;
         let name = daemon.name();
         let highest = self.highest_tip_except(name);
@@ -221,6 +200,7 @@ impl DaemonSet {
                 return false;
             };
             member.health = Health::from_poll(&result, tip, age_max, self.network);
+            member.polled_at = Some(Instant::now());
             member.tip = tip;
             member.missing_blocks = missing_blocks;
             member.peers_height = peers_height;
@@ -231,7 +211,6 @@ impl DaemonSet {
             }
             summary(members) != before || health::confirmed_height(members) != confirmed_before
         });
-        name.to_owned()
     }
 
     fn highest_tip_except(&self, name: &str) -> u64 {

@@ -37,6 +37,10 @@ pub struct Chain {
     pub is_down: bool,
     /// Whether requests hang.
     pub is_busy: bool,
+    /// Whether `/get_height` fails, as behind a proxy that does not forward it.
+    pub hides_height: bool,
+    /// Number of `get_info` calls so far.
+    pub info_calls: u32,
     /// Number of upcoming submissions that get no response.
     pub lost_submissions: u32,
     /// Number of upcoming submissions that are rejected.
@@ -58,6 +62,7 @@ impl Chain {
         let mut result = recorded(method);
         match method {
             "get_info" => {
+                self.info_calls += 1;
                 result["height"] = json!(self.ids.len());
                 result["top_block_hash"] = json!(hex::encode(self.tip()));
             }
@@ -138,11 +143,16 @@ impl FakeDaemon {
         Arc::new(Self { name, lender, chain })
     }
 
-    fn serve(&self, body: &[u8]) -> Result<Bytes, TransportError> {
+    fn serve(&self, path: &str, body: &[u8]) -> Result<Bytes, TransportError> {
         let request: Value = serde_json::from_slice(body).unwrap();
-        let (method, mut chain) = (request["method"].as_str().unwrap(), self.chain.lock());
+        let (method, mut chain) = (request["method"].as_str().unwrap_or(path), self.chain.lock());
         if chain.is_down {
             return Err(TransportError::NotSent("connection refused".to_owned()));
+        }
+        if method == "/get_height" && !chain.hides_height {
+            let hash = hex::encode(chain.tip());
+            let response = json!({"status": "OK", "height": chain.ids.len(), "hash": hash});
+            return Ok(response.to_string().into());
         }
         if method == "submit_block" && chain.lost_submissions > 0 {
             chain.lost_submissions -= 1;
@@ -165,11 +175,15 @@ impl Transport for FakeDaemon {
         self.lender
     }
 
-    fn post<'a>(&'a self, _: &'a str, body: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
+    fn post<'a>(
+        &'a self,
+        path: &'a str,
+        body: Bytes,
+    ) -> BoxFuture<'a, Result<Bytes, TransportError>> {
         if self.chain.lock().is_busy {
             return Box::pin(std::future::pending());
         }
-        Box::pin(std::future::ready(self.serve(&body)))
+        Box::pin(std::future::ready(self.serve(path, &body)))
     }
 }
 

@@ -62,3 +62,27 @@ async fn job_follows_two_other_nodes_within_half_a_second_while_the_own_daemon_i
         }
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn block_of_the_own_daemon_becomes_a_job_at_the_next_poll() {
+    let node = Node::start(2).await;
+    for height in 2..20 {
+        node.own.chain.lock().hides_height = height > 10;
+        sleep(Duration::from_millis(37 * height)).await;
+        node.own.chain.lock().grow();
+        let delay = node.time_until_job(height).await;
+        assert!(delay <= POLL_INTERVAL + Duration::from_millis(2), "{delay:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn idle_node_reads_each_status_about_once_a_second() {
+    let node = Node::start(2).await;
+    let daemons = [&node.own, &node.borrowed[0], &node.borrowed[1]];
+    for daemon in daemons {
+        daemon.chain.lock().info_calls = 0;
+    }
+    sleep(Duration::from_secs(20)).await;
+    let calls = daemons.map(|daemon| daemon.chain.lock().info_calls);
+    assert!(calls.iter().all(|calls| (19..=26).contains(calls)), "{calls:?}");
+}

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 pub(super) const DEFAULTS: &str = r#"
 [daemon]
 timeout_ms = 10000
-template_poll_ms = 250
+template_poll_ms = 50
 [wallet]
 timeout_ms = 120000
 [stratum]

@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeMap, fmt, mem::discriminant, time::Duration};
 
+use tokio::time::Instant;
+
 use super::tip::Tip;
 use crate::{ChainError, Daemon, Network, daemon::Info};
 
@@ -37,6 +39,7 @@ pub struct MemberStatus {
     pub health: Health,
     /// The response to the last poll.
     pub info: Option<Info>,
+    pub(super) polled_at: Option<Instant>,
     /// The number of blocks that the daemon lacked at its last poll, although another had reported
     /// them before that poll began. The age of a poll therefore cannot make a daemon seem behind.
     pub(super) missing_blocks: u64,

@@ -91,6 +91,8 @@ async fn pay(chain: &RegtestDaemon, wallet: &RegtestWallet) -> Result<SignedTran
 
     let set = DaemonSet::new(Network::Regtest, vec![daemon.clone()]);
     set.poll().await;
+    let info = daemon.info().await?;
+    assert_eq!(daemon.probe_tip().await?, (info.tip_height, info.tip_hash));
     assert_eq!(set.send_raw_transaction(&first.blob).await.outcome()?, SendOutcome::Accepted);
     chain.wait_until_relayed(first.id).await?;
     assert_eq!(set.send_raw_transaction(&second.blob).await.outcome()?, SendOutcome::DoubleSpend);
