@@ -35,5 +35,6 @@ pub mod s3;
 pub mod scenario;
 pub mod switches;
 pub mod tls;
+pub mod traffic;
 pub mod upgrade;
 pub mod wait;

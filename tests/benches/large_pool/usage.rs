@@ -1,15 +1,13 @@
 //! The kernel's counts of what the nodes consume.
 
-use std::collections::HashMap;
 use std::fs::{read_dir, read_to_string};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use raftpool_tests::cluster::{ClusterPool, Member};
+use raftpool_tests::traffic::Traffic;
 
-/// The IPv4 and TCP headers of a segment, with timestamps.
-const HEADER_BYTES: f64 = 52.0;
 const TICKS_PER_SECOND: f64 = 100.0;
 
 /// One node's consumption since its start, or over a period.
@@ -47,8 +45,7 @@ impl Usage {
 pub struct Sample {
     at: Instant,
     node: Usage,
-    /// Bytes in both directions, by connection between nodes.
-    traffic: HashMap<String, f64>,
+    traffic: Traffic,
 }
 
 /// The difference between two samples.
@@ -61,12 +58,12 @@ pub struct Period {
 
 impl Sample {
     pub async fn take(pool: &ClusterPool, member: &Member) -> Result<Self> {
-        let traffic = traffic(pool).await?;
+        let listeners = Vec::from_iter(pool.members().iter().map(|member| member.address()));
+        let traffic = Traffic::read(&listeners).await?;
         Ok(Self { at: Instant::now(), node: Usage::of(member).await?, traffic })
     }
 
     pub fn since(&self, start: &Self) -> Period {
-        let sent = |(connection, bytes)| bytes - start.traffic.get(connection).unwrap_or(&0.0);
         Period {
             seconds: (self.at - start.at).as_secs_f64(),
             node: Usage {
@@ -74,7 +71,7 @@ impl Sample {
                 written_bytes: self.node.written_bytes - start.node.written_bytes,
                 syncs: self.node.syncs - start.node.syncs,
             },
-            traffic_bytes: self.traffic.iter().map(sent).sum(),
+            traffic_bytes: self.traffic.bytes_since(&start.traffic),
         }
     }
 }
@@ -85,23 +82,4 @@ fn cpu_seconds(directory: &Path) -> Result<f64> {
     let (_, fields) = stat.rsplit_once(')').context("the name of the process")?;
     let ticks = fields.split_whitespace().skip(11).take(2).map(str::parse::<f64>);
     Ok(ticks.sum::<Result<f64, _>>()? / TICKS_PER_SECOND)
-}
-
-async fn traffic(pool: &ClusterPool) -> Result<HashMap<String, f64>> {
-    let listeners: Vec<_> =
-        pool.members().iter().map(|it| format!("src {}", it.address())).collect();
-    let mut command = tokio::process::Command::new("ss");
-    command.args(["-tinHO", "state", "established", &listeners.join(" or ")]);
-    let output = command.output().await.context("run `ss`, which is part of iproute2")?;
-    ensure!(output.status.success(), "ss: {}", String::from_utf8_lossy(&output.stderr));
-    let connection = |line: &str| {
-        let count = |name| {
-            let value = line.split_whitespace().find_map(|field| field.strip_prefix(name));
-            value.and_then(|value| value.parse().ok()).unwrap_or(0.0)
-        };
-        let headers = HEADER_BYTES * (count("segs_out:") + count("segs_in:"));
-        let ends = line.split_whitespace().skip(2).take(2).collect();
-        (ends, count("bytes_sent:") + count("bytes_received:") + headers)
-    };
-    Ok(String::from_utf8(output.stdout)?.lines().map(connection).collect())
 }
