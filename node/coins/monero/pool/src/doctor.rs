@@ -6,15 +6,13 @@ use raftpool_adapter::versions::TestedVersions;
 use raftpool_config::ConfigError;
 use raftpool_ledger::text::{ago, pluralize};
 use raftpool_monero_chain::daemon::Info;
-use raftpool_monero_chain::daemon_set::{Health, MemberStatus, STALL_TIMEOUT};
+use raftpool_monero_chain::daemon_set::{Health, LAG_BLOCKS_MAX, MemberStatus, STALL_TIMEOUT};
 use raftpool_monero_chain::wallet::code::NOT_OPEN;
 use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, Wallet};
 use raftpool_monero_payout::signing_blocker;
 
 use super::config;
 
-/// Maximum number of blocks by which the wallet may lag the daemons.
-const BEHIND_MAX: u64 = 10;
 const TESTED_DAEMONS: TestedVersions = TestedVersions { oldest: "0.18.0.0", newest: "0.18.5.3" };
 /// The RPC versions of the wallets of the same releases.
 const TESTED_WALLETS: TestedVersions = TestedVersions { oldest: "1.25", newest: "1.32" };
@@ -160,7 +158,7 @@ async fn check_wallet(
     );
     let scanned = client.tip_height().await?;
     let behind = tip.map_or(0, |tip| tip.saturating_sub(scanned));
-    Ok(if behind > BEHIND_MAX {
+    Ok(if behind > LAG_BLOCKS_MAX {
         Finding::warning(
             "wallet",
             format!("{summary}, as of {behind} blocks ago"),

@@ -10,14 +10,14 @@ use raftpool_adapter::finding::{Finding, error_chain};
 use raftpool_adapter::versions::TestedVersions;
 use raftpool_ledger::text::{duration, pluralize};
 use raftpool_xelis_chain::{
-    Address, ChainError, ChainReader, DaemonClient, MiningDaemon, Network, PeersNeeded,
-    STALL_TIMEOUT, TIP_AGE_MAX, Wallet, WalletClient, without_credentials,
+    Address, ChainError, ChainReader, DaemonClient, HealthSettings, MiningDaemon, Network,
+    PeersNeeded, STALL_TIMEOUT, TIP_AGE_MAX, Wallet, WalletClient, without_credentials,
 };
 
 use super::chain::wallet_daemons;
 use super::{network_of, peers_needed};
 
-/// Maximum number of blocks by which a daemon may lag its peers, or the wallet the daemons.
+/// Maximum number of blocks by which the wallet may lag the daemons.
 const BEHIND_MAX: u64 = 10;
 const TESTED: TestedVersions = TestedVersions { oldest: "1.23.0", newest: "1.23.0" };
 
@@ -117,7 +117,7 @@ async fn check_daemon(
     let age_ms = block_ms.map_or(0, |block_ms| now_ms().saturating_sub(block_ms));
     let behind = status.best_topoheight.map_or(0, |best| best.saturating_sub(topoheight));
     let peers_needed = peers_needed(config, network);
-    let mut findings = vec![if behind > BEHIND_MAX {
+    let mut findings = vec![if behind > HealthSettings::default().behind_max {
         let summary = format!("{summary}, {behind} blocks behind its peers");
         Finding::problem("daemon", summary, "wait for the daemon to sync, or check its log")
     } else if !peers_needed.are_met_by(&status) {
