@@ -35,7 +35,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
         chains.extend(examine_chain(&coin).await);
         chains.extend(price::examine(&coin).await);
     }
-    let node = node::examine(&client, &chains).await;
+    let node = node::examine(&client, &mut chains).await;
     let mut findings = host::examine(config);
     if !node.is_running {
         findings.extend(host::examine_for_start(config).await);

@@ -27,7 +27,7 @@ pub(super) fn examine(config: &RawConfig) -> Vec<Finding> {
     });
     findings.push(match config.transports().map(|transports| transports.offered()) {
         Ok(transports) if transports.is_empty() => {
-            Finding::fine("notifications", "no notification channel is configured")
+            Finding::note("notifications", "no notification channel is configured")
         }
         Ok(transports) => {
             let names: Vec<_> = transports.iter().map(|transport| transport.name()).collect();
@@ -35,7 +35,7 @@ pub(super) fn examine(config: &RawConfig) -> Vec<Finding> {
                 "configured channels: {}; test one with `raftpool notification test`",
                 names.join(", ")
             );
-            Finding::fine("notifications", message)
+            Finding::note("notifications", message)
         }
         Err(error) => Finding::problem(
             "notifications",

@@ -2,7 +2,7 @@
 
 use raftpool_alarms::{AlarmKind, Alert};
 use raftpool_api::admin::types::Status;
-use raftpool_api::cluster::types::{ClusterStatus, Health};
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::enums::DifferenceKind;
 use raftpool_api::health::types::{HealthFinding, Severity};
 use raftpool_api::ledger::account_types::Difference;
@@ -15,6 +15,9 @@ use raftpool_server::terminal::formatting::pluralize;
 
 use crate::causes::causes;
 
+/// A node holds its load to three quarters of its capacity for as long as it can raise difficulties.
+const VERIFICATION_PERCENT_MAX: u64 = 90;
+
 /// The result of examining the local node.
 pub(super) struct NodeDiagnosis {
     pub(super) is_running: bool,
@@ -22,7 +25,7 @@ pub(super) struct NodeDiagnosis {
 }
 
 /// `chains` has the results of checking this host's daemons directly, which are not repeated.
-pub(super) async fn examine(client: &AdminClient, chains: &[Finding]) -> NodeDiagnosis {
+pub(super) async fn examine(client: &AdminClient, chains: &mut [Finding]) -> NodeDiagnosis {
     // If the coin list is unreadable, the status is too, and that is reported below.
     let coins = client.coins().await.unwrap_or_else(|_| vec![client.coin().clone()]);
     let mut findings = match client.get(paths::CLUSTER).await {
@@ -32,6 +35,7 @@ pub(super) async fn examine(client: &AdminClient, chains: &[Finding]) -> NodeDia
             causes.retain(|it| !it.is_wallet_check() || it.node_id != Some(status.node_id));
             for coin in &coins {
                 omit_diagnosed_daemons(&mut causes, status.node_id, coin, chains);
+                withdraw_contradicted_verdicts(&causes, status.node_id, coin, chains);
             }
             cluster_findings(&status, &causes)
         }
@@ -39,7 +43,7 @@ pub(super) async fn examine(client: &AdminClient, chains: &[Finding]) -> NodeDia
             let message = "not running; checking the host instead";
             return NodeDiagnosis {
                 is_running: false,
-                findings: vec![Finding::fine("node", message)],
+                findings: vec![Finding::note("node", message)],
             };
         }
         Err(error) if is_invalid_response(&error) => {
@@ -58,6 +62,10 @@ pub(super) async fn examine(client: &AdminClient, chains: &[Finding]) -> NodeDia
     for coin in coins {
         let client = client.for_coin(coin);
         let coin = client.coin();
+        if let Ok(status) = client.get(paths::CLUSTER).await {
+            let own = status.nodes.iter().find(|node| node.id == status.node_id);
+            findings.extend(own.and_then(|node| capacity_finding(node, coin)));
+        }
         match client.get(paths::STATUS).await {
             Ok(At { value: status, .. }) => findings.extend(payout_findings(&status, coin)),
             Err(error) => {
@@ -98,6 +106,24 @@ fn omit_diagnosed_daemons(
     }
 }
 
+/// The direct check cannot compare a daemon with those of other nodes, so its "fine" becomes a note if
+/// the node knows better.
+fn withdraw_contradicted_verdicts(
+    causes: &[HealthFinding],
+    node_id: u64,
+    coin: &PoolCoin,
+    chains: &mut [Finding],
+) {
+    let is_contradicted = causes.iter().any(|cause| {
+        cause.node_id == Some(node_id)
+            && matches!(cause.alert(), Some(Alert::DaemonUnhealthy | Alert::DaemonsApart))
+            && cause.coin.as_ref().is_none_or(|name| *name == coin.name)
+    });
+    for checked in chains.iter_mut().filter(|it| it.subject == coin.key("daemon")) {
+        checked.is_note |= is_contradicted && checked.severity == finding::Severity::Fine;
+    }
+}
+
 fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Finding> {
     let advice =
         "run `raftpool cluster status` to see every node, and `raftpool help` for runbooks";
@@ -116,7 +142,6 @@ fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Fin
         };
         findings.extend(status.problems.iter().map(to_finding));
     }
-    findings.extend(capacity_finding(status));
     findings.extend(disk_findings(status));
     if status.health == Health::Healthy && !causes.iter().any(HealthFinding::is_outcome) {
         let message = match status.nodes.len() {
@@ -131,16 +156,23 @@ fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Fin
     findings
 }
 
-fn capacity_finding(status: &ClusterStatus) -> Option<Finding> {
-    let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
-    let gauges = &own.vitals.as_ref()?.gauges;
+/// `node` is this node, as described in the coin's status.
+fn capacity_finding(node: &ClusterNode, coin: &PoolCoin) -> Option<Finding> {
+    let gauges = &node.vitals.as_ref()?.gauges;
+    let percent = gauges.verification_percent?;
     let message = format!(
-        "{} % of capacity ({} shares per second) in use; one share every {:.1} s per worker",
-        gauges.verification_percent?,
+        "{percent} % of capacity ({} shares per second) in use; {} accepted per second, with a \
+         target of one every {:.1} s per worker",
         gauges.verification_capacity?,
+        node.shares_per_second.as_ref()?,
         gauges.share_interval_ms? as f64 / 1_000.0
     );
-    Some(Finding::fine("verification", message))
+    let subject = coin.key("verification");
+    Some(if percent > VERIFICATION_PERCENT_MAX {
+        Finding::warning(&subject, message, "see `raftpool help VerificationSlow`")
+    } else {
+        Finding::fine(&subject, message)
+    })
 }
 
 /// Lists the disk forecasts. A forecast that is too short also appears among the cluster's
@@ -150,7 +182,7 @@ fn disk_findings(status: &ClusterStatus) -> Vec<Finding> {
     let reports = own.filter_map(|node| node.vitals.as_ref());
     let forecasts = reports.flat_map(|reports| reports.gauges.disks_full_in_ms());
     let texts = forecasts.map(|(disk, left_ms)| forecast_text(disk, left_ms));
-    texts.map(|text| Finding::fine("disk forecast", text)).collect()
+    texts.map(|text| Finding::note("disk forecast", text)).collect()
 }
 
 fn convert_finding(finding: &HealthFinding) -> Finding {
@@ -161,7 +193,7 @@ fn convert_finding(finding: &HealthFinding) -> Finding {
     match finding.severity {
         Severity::Critical => Finding::problem("cluster", finding.line(), &advice),
         Severity::Warning => Finding::warning("cluster", finding.line(), &advice),
-        Severity::Info => Finding::fine("note", format!("{}; {advice}", finding.line())),
+        Severity::Info => Finding::note("status", format!("{}; {advice}", finding.line())),
     }
 }
 
@@ -209,7 +241,7 @@ fn latency_finding(status: &ClusterStatus) -> Option<Finding> {
 fn difference_finding(difference: &Difference, coin: &PoolCoin) -> Finding {
     let subject = coin.key("audit");
     if difference.kind == DifferenceKind::Surplus {
-        return Finding::fine(&subject, &difference.detail);
+        return Finding::note(&subject, &difference.detail);
     }
     let advice = format!("run {}", coin.command("payout reconcile"));
     Finding::warning(&subject, &difference.detail, &advice)
@@ -244,7 +276,7 @@ fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
             [id] => format!("payout {id}: {step}"),
             _ => format!("payouts {} are open; latest step: {step}", ids.join(", ")),
         };
-        findings.push(Finding::fine(&subject, message));
+        findings.push(Finding::note(&subject, message));
     }
     for payout in open.iter().filter(|payout| payout.awaits_approval) {
         let advice = format!("run {}", coin.approve_or_reject(payout.id, open.len()));
@@ -262,6 +294,7 @@ fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
+    use raftpool_api::health::types::{Gauges, NodeHealth};
     use serde_json::{Value, json};
 
     use super::*;
@@ -282,6 +315,42 @@ mod tests {
             "open_payout": oldest, "open_payouts": all,
         });
         payout_findings(&serde_json::from_value(status).unwrap(), coin)
+    }
+
+    #[test]
+    fn saturated_verifier_is_not_fine() {
+        for (percent, expected) in [(75, finding::Severity::Fine), (99, finding::Severity::Warning)]
+        {
+            let gauges = Gauges {
+                verification_percent: Some(percent),
+                verification_capacity: Some(200),
+                share_interval_ms: Some(5_000),
+                ..Gauges::default()
+            };
+            let vitals = NodeHealth { gauges, ..NodeHealth::default() };
+            let node = json!({
+                "id": 1, "address": "", "reachable": true, "serving": true, "role": "leader",
+                "is_voter": true, "errors": [], "shares_per_second": "12.000", "vitals": vitals,
+            });
+            let node = serde_json::from_value(node).unwrap();
+            let found = capacity_finding(&node, &PoolCoin::default()).unwrap();
+            assert_eq!(found.severity, expected);
+            assert!(found.seen.contains("12.000 accepted per second"), "{found:?}");
+        }
+    }
+
+    #[test]
+    fn daemon_is_not_fine_while_its_node_reports_it() {
+        let cause = json!({
+            "key": "1/daemon_behind", "severity": "warning", "node_id": 1, "summary": "",
+            "runbook": "DaemonsApart",
+        });
+        let causes = [serde_json::from_value(cause).unwrap()];
+        for (node_id, expected) in [(1, [true, false]), (2, [false, false])] {
+            let mut chains = [Finding::fine("daemon", ""), Finding::fine("wallet", "")];
+            withdraw_contradicted_verdicts(&causes, node_id, &PoolCoin::default(), &mut chains);
+            assert_eq!(chains.map(|finding| finding.is_note), expected);
+        }
     }
 
     #[test]

@@ -30,7 +30,7 @@ fn check_cap(coin: &PoolCoin, cap: u64, busiest_hashrate: u128) -> Finding {
     let key = coin.key(&format!("settings.{SETTING}"));
     if cap > 0 {
         let seen = format!("{cap} H/s; the busiest region reports {busiest_hashrate} H/s");
-        return Finding::fine(&key, seen);
+        return Finding::note(&key, seen);
     }
     let (value, basis) = match busiest_hashrate {
         0 => ("HASHRATE".to_owned(), "you expect of a region"),

@@ -105,7 +105,7 @@ impl Funds {
             ),
             Some(limit_atomic) => {
                 let limit = currency.amount(limit_atomic);
-                return Some(Finding::fine(key, format!("{limit} in any 24 hours")));
+                return Some(Finding::note(key, format!("{limit} in any 24 hours")));
             }
         };
         let suggested_atomic = self.suggested_atomic(now_ms);

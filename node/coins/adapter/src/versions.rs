@@ -26,7 +26,7 @@ impl TestedVersions {
         let seen = format!(
             "{program} has version {version}, which is {position}; the tests cover {range}"
         );
-        Some(Finding::fine("version", seen))
+        Some(Finding::note("version", seen))
     }
 }
 
@@ -50,6 +50,7 @@ mod tests {
         {
             let finding = tested.check("daemon", version).unwrap();
             assert_eq!(finding.severity, Severity::Fine);
+            assert!(finding.is_note);
             assert!(
                 finding.seen.contains(&format!("{version}, which is {expected}")),
                 "{finding:?}"

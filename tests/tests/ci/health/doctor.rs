@@ -58,7 +58,9 @@ async fn doctor_checks_running_and_stopped_nodes() -> Result<()> {
     }
     let config = pool.config_file();
     let output = run(&["doctor".as_ref(), config.as_os_str()])?;
-    ensure_contains(&String::from_utf8(output.stdout)?, "fine     daemon: ")
+    let printed = String::from_utf8(output.stdout)?;
+    ensure_contains(&printed, "note     node: not running")?;
+    ensure_contains(&printed, "fine     daemon: ")
 }
 
 #[tokio::test(flavor = "multi_thread")]

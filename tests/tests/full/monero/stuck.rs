@@ -1,6 +1,6 @@
 //! A stuck daemon, while that of only one other node follows the chain.
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use raftpool_monero_chain::regtest::{self, RegtestDaemon};
 use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
@@ -32,6 +32,7 @@ async fn daemon_three_blocks_behind_one_other_is_reported() -> Result<()> {
     for command in ["status", "doctor"] {
         wait::until_ok("the lag is reported", || async {
             let printed = String::from_utf8(run(&[command, &config])?.stdout)?;
+            ensure!(!printed.contains("fine     daemon"), "{printed}");
             ensure_contains(&printed, "3 blocks behind")?;
             ensure_contains(&printed, "help DaemonsApart")
         })

@@ -27,7 +27,8 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
     for member in daemons.statuses() {
         findings.push(match (&member.health, &member.info) {
             (Health::Healthy, Some(info)) => {
-                check_healthy_daemon(&member.daemon, info, &address, now_ms).await
+                let is_stalled = daemons.stalled_for().is_some();
+                check_healthy_daemon(&member.daemon, info, is_stalled, &address, now_ms).await
             }
             _ => unhealthy_daemon(config, &member),
         });
@@ -79,6 +80,7 @@ fn unreadable_config(subject: &str, error: ConfigError) -> Finding {
 async fn check_healthy_daemon(
     daemon: &Daemon,
     info: &Info,
+    is_stalled: bool,
     address: &Address,
     now_ms: fn() -> u64,
 ) -> Finding {
@@ -97,16 +99,33 @@ async fn check_healthy_daemon(
     };
     let summary = format!("{}: height {}, mined {mined}", daemon.name(), info.tip_height);
     match info.peers {
+        Some(_) if is_stalled => {
+            let summary = format!("{summary}: its peers have no newer block either");
+            Finding::warning("daemon", summary, "see `raftpool help NetworkStalled`")
+        }
         Some(peers) => {
             let peers = pluralize(peers, "peer");
             let summary = format!("{summary}, version {}, {peers}", info.version);
-            Finding::fine("daemon", summary)
+            let peers_height = daemon.peers_tip_height().await.ok().flatten();
+            compare_with_peers(&summary, info.tip_height, peers_height)
         }
         None => Finding::warning(
             "daemon",
             format!("{summary}, restricted RPC: the pool cannot tell whether it has peers"),
             "use the daemon's unrestricted RPC port, on a private network",
         ),
+    }
+}
+
+/// A daemon that was once synchronized keeps saying so, however far it falls behind.
+fn compare_with_peers(summary: &str, height: u64, peers_height: Option<u64>) -> Finding {
+    match peers_height.map(|peers_height| peers_height.saturating_sub(height)) {
+        None => Finding::note("daemon", format!("{summary}; cannot check whether it is current")),
+        Some(0..=LAG_BLOCKS_MAX) => Finding::fine("daemon", summary),
+        Some(behind) => {
+            let summary = format!("{summary}, {behind} blocks behind its peers");
+            Finding::problem("daemon", summary, "see `raftpool help DaemonUnhealthy`")
+        }
     }
 }
 
@@ -165,6 +184,8 @@ async fn check_wallet(
             "wait for the wallet to sync, or check its --daemon-address; until then it sends no \
              payouts",
         )
+    } else if tip.is_none() {
+        Finding::note("wallet", format!("{summary}; no daemon shows whether that is current"))
     } else {
         Finding::fine("wallet", summary)
     })
@@ -191,4 +212,21 @@ fn unusable_wallet(config: &ChainConfig, error: &ChainError) -> Finding {
         ),
     };
     Finding::problem("wallet", error.to_string(), advice)
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_adapter::finding::format_findings;
+
+    use super::*;
+
+    #[test]
+    fn daemon_is_fine_only_if_it_is_level_with_its_peers() {
+        for (peers_height, label) in
+            [(Some(99), "fine"), (Some(102), "fine"), (Some(103), "PROBLEM"), (None, "note")]
+        {
+            let printed = format_findings(&[compare_with_peers("", 100, peers_height)]);
+            assert!(printed.starts_with(label), "{peers_height:?}: {printed}");
+        }
+    }
 }

@@ -6,7 +6,7 @@ mod clock;
 use std::time::Duration;
 
 use raftpool_adapter::config::{ChainConfig, WalletSection};
-use raftpool_adapter::finding::{Finding, error_chain};
+use raftpool_adapter::finding::{Finding, Severity, error_chain};
 use raftpool_adapter::versions::TestedVersions;
 use raftpool_ledger::text::{duration, pluralize};
 use raftpool_xelis_chain::{
@@ -139,12 +139,15 @@ async fn check_daemon(
         let summary = format!("{summary}, pruned up to {pruned}");
         let advice = "keep at least one daemon unpruned, so that old blocks can be verified";
         Finding::warning("daemon", summary, advice)
+    } else if status.peers == 0 || block_ms.is_none() {
+        Finding::note("daemon", format!("{summary}; cannot check whether it is current"))
     } else {
         Finding::fine("daemon", summary)
     }];
     if let Err(error) = client.template(address).await {
         let summary = format!("cannot get a block template from {url}: {}", error_chain(error));
         let advice = "enable the daemon's getwork server, and wait for the daemon to sync";
+        findings.retain(|finding| finding.severity != Severity::Fine);
         findings.push(Finding::problem("daemon", summary, advice));
     }
     findings.extend(TESTED.check(&format!("daemon {url}"), version));
@@ -221,6 +224,8 @@ async fn check_wallet_state(
             "wait for the wallet to sync; until then it sends no payouts and its balance is out \
              of date",
         )
+    } else if topoheight.is_none() {
+        Finding::note("wallet", format!("{summary}; no daemon shows whether that is current"))
     } else {
         Finding::fine("wallet", summary)
     })
