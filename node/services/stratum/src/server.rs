@@ -29,6 +29,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_ledger::command::Settings;
 use raftpool_net::limit::source_of;
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -41,6 +42,7 @@ use crate::abuse::new_workers::{SourceRejections, WorkerRejections};
 use crate::client::SessionSnapshot;
 use crate::coin::Coin;
 use crate::context::{AnyContext, Context};
+use crate::difficulty::limit::limiting_window_milli;
 use crate::share::tally::ShareTally;
 use crate::shared::Shared;
 
@@ -65,6 +67,11 @@ impl StratumServer {
     /// Returns the listening addresses, with the ports that the system assigned.
     pub fn local_addresses(&self) -> &[SocketAddr] {
         &self.addresses
+    }
+
+    /// Returns the highest difficulty that a share would have under `settings`.
+    pub fn share_difficulty_max(&self, network_difficulty: u64, settings: &Settings) -> u64 {
+        self.shared.share_limit.at(network_difficulty, limiting_window_milli(settings))
     }
 
     /// Serves a connection as if the first listener had accepted it, without TLS or a PROXY header.

@@ -7,6 +7,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
+use raftpool_tests::wait;
 
 const SET: &[&str] = &["pool", "set"];
 const SHOW: &[&str] = &["pool", "show"];
@@ -36,6 +37,22 @@ async fn only_settings_written_in_the_file_are_reported_as_different() -> Result
     pool.start_node(&[("RAFTPOOL__SETTINGS__DONATION_BPS", "0")]).await?;
     ensure_contains(&pool.node_log(), "[settings] differs")?;
     ensure_contains(&pool.node_log(), "settings.donation_bps")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn window_whose_shares_the_node_cannot_verify_gets_a_warning() -> Result<()> {
+    let options = PoolOptions { network_difficulty: 81_300_000, ..PoolOptions::default() };
+    let pool = Pool::start(options).await?;
+    let node = &pool.node;
+    wait::until_ok("the node has a job, and warns", || async {
+        let preview = node.run_cli(SET, &["pplns_window", "0.05 blocks", "--dry-run"])?;
+        ensure_contains(&preview, "warning: this PPLNS window limits shares to difficulty 3969,")
+    })
+    .await?;
+    node.run_cli(SET, &["pplns_window", "0.05 blocks", "--yes"])?;
+    let unrelated = node.run_cli(SET, &["donation", "1%", "--dry-run"])?;
+    ensure!(!unrelated.contains("PPLNS window"), "{unrelated}");
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]

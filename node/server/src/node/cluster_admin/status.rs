@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health, MemberChange};
-use raftpool_api::control::{Connections, ConnectionsQuery};
+use raftpool_api::control::{Connections, ConnectionsQuery, ShareCap};
 use raftpool_api::health::{evaluate, mark_recovery};
 use raftpool_api::{ClusterControl, MemberChangeError, MemberChangeStatus};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::command::Settings;
 use raftpool_ledger::view::LedgerView;
 use raftpool_proto::node::NodeReport;
 use raftpool_raft::ChangeError;
@@ -108,6 +109,15 @@ impl ClusterControl for CoinControl {
 
     fn share_interval_ms(&self) -> u64 {
         self.coin.share_interval.lock().longest_ms()
+    }
+
+    fn share_cap(&self, settings: &Settings) -> Option<ShareCap> {
+        let serving = &self.coin.serving;
+        let template = serving.inspect(|serving| serving.chain.template())??;
+        let network = template.network_difficulty.parse().unwrap_or(u64::MAX);
+        let difficulty = serving
+            .inspect_mining(|mining| mining.stratum.share_difficulty_max(network, settings))?;
+        Some(ShareCap { difficulty, network_hashrate: template.network_hashrate.parse().ok()? })
     }
 
     fn is_mining_only(&self) -> bool {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use raftpool_ledger::cluster::BoxFuture;
+use raftpool_ledger::command::Settings;
 
 use super::types::{ClusterStatus, MemberChange};
 use crate::miners::admin_types::WorkerSource;
@@ -23,6 +24,11 @@ pub trait ClusterControl: Send + Sync + 'static {
         0
     }
 
+    /// Returns how `settings` would limit shares, or `None` while this node has no jobs.
+    fn share_cap(&self, _settings: &Settings) -> Option<ShareCap> {
+        None
+    }
+
     /// Returns whether this node is mining-only, and so serves nothing but public data.
     fn is_mining_only(&self) -> bool {
         false
@@ -34,6 +40,14 @@ pub trait ClusterControl: Send + Sync + 'static {
         change: MemberChange,
         author: String,
     ) -> BoxFuture<'_, Result<MemberChangeStatus, MemberChangeError>>;
+}
+
+/// The largest share on the current network.
+#[derive(Debug, Clone, Copy)]
+pub struct ShareCap {
+    pub difficulty: u64,
+    /// In hashes per second.
+    pub network_hashrate: u128,
 }
 
 /// Selects a page of a miner's connected workers, ordered by name.

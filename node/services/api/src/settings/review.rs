@@ -12,6 +12,8 @@ use raftpool_ledger::view::scheme_name;
 use super::admin::complete_settings;
 use crate::admin::body::{AdminResult, JsonBody, parse_body};
 use crate::admin::changes::{Admin, Peer};
+use crate::cluster::control::ShareCap;
+use crate::cluster::types::ClusterNode;
 use crate::finance::admin::{ReviewRequest, SettingError, SettingsReview};
 use crate::http::reading::At;
 
@@ -20,6 +22,8 @@ const USUAL_FEE_BPS_MAX: u32 = 1_000;
 /// Multiplying a fee by this factor triggers a warning, if the increase is at least [`JUMP_BPS`].
 const JUMP_FACTOR: u32 = 3;
 const JUMP_BPS: u32 = 200;
+/// The shares per second of one core, assumed for each node while none has verified a share.
+const ASSUMED_CAPACITY: u128 = 200;
 
 pub(crate) async fn review(
     State(admin): State<Admin>,
@@ -31,6 +35,7 @@ pub(crate) async fn review(
     let proposed = complete_settings(&admin, request.settings, Some(&current))?;
     let (is_in_panel, now_ms) = (matches!(peer, Peer::Panel(_)), admin.now_ms());
     let coin = admin.coin_id.field();
+    let overload = window_warning(&admin, &current, &proposed).await;
     admin
         .reader
         .read(None, move |view| {
@@ -38,6 +43,7 @@ pub(crate) async fn review(
             approvers.retain(|it| it.role() >= Role::Cashier && it.state() == UserState::Active);
             let mut warnings = fee_warnings(&current, &proposed);
             warnings.extend(sale_warnings(&current, &proposed));
+            warnings.extend(overload);
             if proposed.payout_two_approvals && approvers.len() < 2 {
                 warnings.push(format!(
                     "two approvals are required, but the number of active cashiers and owners is \
@@ -67,6 +73,38 @@ pub(crate) async fn review(
             Ok(SettingsReview { warnings, errors })
         })
         .await
+}
+
+/// A shorter PPLNS window caps shares at a lower difficulty, which no load can raise (guarantee P11).
+async fn window_warning(admin: &Admin, current: &Settings, proposed: &Settings) -> Option<String> {
+    let cap = admin.control.share_cap(proposed)?;
+    if cap.difficulty >= admin.control.share_cap(current)?.difficulty {
+        return None;
+    }
+    overload_warning(cap, &admin.control.status().await.nodes)
+}
+
+/// Allows for the whole network, because a window is usually set before the miners arrive.
+fn overload_warning(cap: ShareCap, nodes: &[ClusterNode]) -> Option<String> {
+    // A mining-only node could claim any capacity or hashrate.
+    let nodes = Vec::from_iter(nodes.iter().filter(|node| node.serving && !node.is_mining_only));
+    let capacities =
+        nodes.iter().map(|node| node.vitals.as_ref()?.gauges.verification_capacity.map(u128::from));
+    let lowest = capacities.clone().flatten().min();
+    let fallback = lowest.unwrap_or(ASSUMED_CAPACITY);
+    let capacity = capacities.map(|it| it.unwrap_or(fallback)).sum::<u128>().max(fallback);
+    let hashrate: u128 = nodes.iter().filter_map(|node| Some(node.hashrate.as_ref()?.0)).sum();
+    let [pool_rate, network_rate] =
+        [hashrate, cap.network_hashrate].map(|it| it / u128::from(cap.difficulty.max(1)));
+    (pool_rate.max(network_rate) > capacity).then(|| {
+        format!(
+            "this PPLNS window limits shares to difficulty {}, so the current miners would send at \
+             least {pool_rate} shares per second, and the whole network {network_rate}; the nodes \
+             can verify {} {capacity}, and reject the rest",
+            cap.difficulty,
+            if lowest.is_some() { "about" } else { "an assumed" }
+        )
+    })
 }
 
 fn fee_warnings(current: &Settings, proposed: &Settings) -> Vec<String> {
@@ -113,7 +151,38 @@ fn percent(bps: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+    use crate::health::types::{Gauges, NodeHealth};
+
+    fn node(verification_capacity: Option<u64>, hashrate: u64) -> ClusterNode {
+        let gauges = Gauges { verification_capacity, ..Gauges::default() };
+        let vitals = NodeHealth { gauges, ..NodeHealth::default() };
+        let node = json!({
+            "id": 1, "address": "", "reachable": true, "serving": true, "role": "leader",
+            "is_voter": true, "errors": [], "hashrate": hashrate.to_string(), "vitals": vitals,
+        });
+        serde_json::from_value(node).unwrap()
+    }
+
+    #[test]
+    fn warns_only_of_a_window_whose_shares_exceed_the_capacity() {
+        // The caps of XELIS's mainnet for windows of 0.05, 0.5 and 2 blocks.
+        let [short, half, usual] = [3_969, 39_697, 158_789]
+            .map(|difficulty| ShareCap { difficulty, network_hashrate: 16_300_000 });
+        let busy = node(Some(400), 2_400_000);
+        let warning = overload_warning(short, std::slice::from_ref(&busy)).unwrap();
+        assert!(
+            warning.contains("604 shares per second") && warning.contains("about 400"),
+            "{warning}"
+        );
+        assert!(overload_warning(half, &[node(None, 0)]).unwrap().contains("an assumed 200"));
+        assert_eq!(overload_warning(half, &[busy.clone(), node(None, 0)]), None);
+        assert_eq!(overload_warning(usual, &[node(None, 0)]), None);
+        let region = ClusterNode { is_mining_only: true, ..node(Some(9_000), 0) };
+        assert!(overload_warning(half, &[busy, region]).is_some());
+    }
 
     #[test]
     fn warns_about_high_sale_fees_and_worse_terms() {
