@@ -73,6 +73,8 @@ full() {
   program pebble
   # Creates the network namespaces that act as hosts.
   program ip iproute2
+  # Drops some of their packets.
+  program nft nftables
   # Run the Compose file and the Kubernetes manifest as processes.
   program bwrap bubblewrap
   program dnsmasq dnsmasq-base

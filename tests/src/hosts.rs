@@ -1,5 +1,5 @@
 //! Separate hosts on one machine: network namespaces on one bridge, each with its own address and
-//! ports. Any host can be disconnected.
+//! ports. Any host can be disconnected, or lose some of its packets.
 //!
 //! A test that needs hosts is re-executed inside the bridge's namespace. From there it can reach
 //! every host without touching the machine's own network.
@@ -23,22 +23,23 @@ pub struct Hosts {
 
 /// Absolute path of `ip`, which is not on an ordinary user's `PATH`.
 pub const PROGRAM: &str = "/usr/sbin/ip";
-
-/// Result of trying to enter the bridge's namespace.
-enum Entry {
-    /// This process is inside the namespace and should run the scenario.
-    Inside(Hosts),
-    /// The test was re-executed inside the namespace and passed.
-    Passed,
-    /// This user is not permitted to create namespaces.
-    NotAllowed,
-}
+const NFT: &str = "/usr/sbin/nft";
 
 #[derive(Debug, Clone)]
 pub struct Host {
     /// Name of the host's network namespace.
     pub namespace: String,
     pub ip: IpAddr,
+}
+
+/// The TCP packets that a host loses silently, on new and existing connections.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PacketFault {
+    /// Those above 1,400 bytes between it and other hosts, as on a link with a wrong MTU. Its
+    /// traffic with the test is unaffected.
+    LargePackets,
+    /// Those sent to this port of the host, as behind a firewall.
+    ClosedPort(u16),
 }
 
 /// Creates `count` hosts, re-executes the test with the full name `test` inside the bridge's
@@ -50,44 +51,47 @@ where
     F: FnOnce(Hosts) -> Fut,
     Fut: Future<Output = Result<()>>,
 {
-    match enter(test, count)? {
-        Entry::Passed => Ok(()),
-        Entry::NotAllowed => environment::cannot_run("this user may not create network namespaces"),
-        Entry::Inside(hosts) => tokio::runtime::Builder::new_multi_thread()
-            .enable_all()
-            .build()?
-            .block_on(scenario(hosts)),
-    }
-}
-
-fn enter(test: &str, count: u8) -> Result<Entry> {
-    if let Ok(value) = std::env::var(HOSTS_VARIABLE) {
-        let (prefix, count) = value.rsplit_once(' ').context("a prefix and a count")?;
-        return Ok(Entry::Inside(Hosts { prefix: prefix.into(), count: count.parse()? }));
+    if let Some(hosts) = Hosts::current()? {
+        let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
+        return runtime.block_on(scenario(hosts));
     }
     // A name that matches no test would pass without running anything.
-    let program = std::env::current_exe().context("this test's program")?;
-    let mut list = Command::new(&program);
+    let mut list = Command::new(std::env::current_exe().context("this test's program")?);
     let listed = list.args([test, "--exact", "--list"]).output()?.stdout;
     ensure!(listed.starts_with(test.as_bytes()), "no test is named {test}");
+    rerun_among_hosts(count, &[test, "--exact", "--nocapture"])
+}
+
+/// Creates `count` hosts, and runs this program with `arguments` inside the bridge's namespace,
+/// where [`Hosts::current`] returns them.
+pub fn rerun_among_hosts(count: u8, arguments: &[&str]) -> Result<()> {
     let hosts = Hosts { prefix: format!("raftpool-{}", std::process::id()), count };
     let Some(_guard) = NamespaceGuard::new(&hosts)? else {
-        return Ok(Entry::NotAllowed);
+        return environment::cannot_run("this user may not create network namespaces");
     };
     let status = Command::new(PROGRAM)
         .args(["netns", "exec", &hosts.bridge_namespace()])
-        .arg(program)
-        .args([test, "--exact", "--nocapture"])
+        .arg(std::env::current_exe().context("this test's program")?)
+        .args(arguments)
         .env(HOSTS_VARIABLE, format!("{} {count}", hosts.prefix))
         // A backtrace would push the cause out of the tail of the output.
         .env("RUST_LIB_BACKTRACE", "0")
         .status()
         .context("run the test among the hosts")?;
-    ensure!(status.success(), "{test} failed among the hosts: {status}");
-    Ok(Entry::Passed)
+    ensure!(status.success(), "{arguments:?} failed among the hosts: {status}");
+    Ok(())
 }
 
 impl Hosts {
+    /// Returns the hosts if this process runs inside their bridge's namespace.
+    pub fn current() -> Result<Option<Self>> {
+        let Ok(value) = std::env::var(HOSTS_VARIABLE) else {
+            return Ok(None);
+        };
+        let (prefix, count) = value.rsplit_once(' ').context("a prefix and a count")?;
+        Ok(Some(Self { prefix: prefix.into(), count: count.parse()? }))
+    }
+
     /// Returns the host with this number, counting from 1.
     pub fn host(&self, number: u64) -> Host {
         let last = u8::try_from(number).unwrap_or(u8::MAX);
@@ -131,6 +135,37 @@ impl Hosts {
     /// Undoes [`Hosts::cut_off`].
     pub fn connect(&self, number: u64) -> Result<()> {
         ip(&["link", "set", &port(number), "up"]).map(drop)
+    }
+
+    /// Makes a host lose packets, in addition to its earlier faults.
+    pub fn drop_packets(&self, number: u64, fault: PacketFault) -> Result<()> {
+        let (faulty, own) = (self.host(number).ip, self.own_ip());
+        let large = format!("iif eth0 ip saddr != {own} ip protocol tcp meta length > 1400");
+        let matches = match fault {
+            PacketFault::LargePackets => {
+                vec![format!("ip saddr {faulty} {large}"), format!("ip daddr {faulty} {large}")]
+            }
+            PacketFault::ClosedPort(port) => {
+                vec![format!("iif eth0 ip daddr {faulty} tcp dport {port}")]
+            }
+        };
+        let rules = String::from_iter(matches.iter().map(|packets| format!("{packets} drop; ")));
+        // The receiver drops them, because a sender's kernel would report its own drop to TCP.
+        let chain = format!("chain input {{ type filter hook input priority 0; {rules}}}");
+        self.configure_firewalls(&format!("table ip fault{number} {{ {chain}; }}"))
+    }
+
+    /// Undoes every [`Hosts::drop_packets`] of a host.
+    pub fn pass_packets(&self, number: u64) -> Result<()> {
+        let table = format!("table ip fault{number}");
+        self.configure_firewalls(&format!("add {table}; delete {table}"))
+    }
+
+    fn configure_firewalls(&self, commands: &str) -> Result<()> {
+        for number in 1..=u64::from(self.count) {
+            ip(&["netns", "exec", &self.host(number).namespace, NFT, commands])?;
+        }
+        Ok(())
     }
 
     fn bridge_namespace(&self) -> String {
