@@ -73,6 +73,13 @@ impl Fitness {
         self.0.borrow().voters.get(&node_id)?.recent_report().cloned()
     }
 
+    /// Returns whether a voter's report has arrived after `time`, over a link of either direction.
+    pub(crate) fn has_reported_since(&self, node_id: u64, time: Instant) -> bool {
+        let state = self.0.borrow();
+        let report = state.voters.get(&node_id).and_then(|voter| voter.report.as_ref());
+        report.is_some_and(|(received_at, _)| *received_at > time)
+    }
+
     pub(crate) fn has_failed_probe(&self, node_id: u64) -> bool {
         self.0.borrow().voters.get(&node_id).is_some_and(|voter| voter.has_failed_probe)
     }

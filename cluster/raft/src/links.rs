@@ -10,6 +10,7 @@ use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
 use crate::leader::{ChangeError, rejected};
+use crate::membership::Member;
 use crate::network::peer::{Links, StatusResponse};
 use crate::node::RaftNode;
 
@@ -17,17 +18,35 @@ use crate::node::RaftNode;
 const FIRST_PING_WITHIN: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Returns the `running` members that `node` cannot reach, except those that have just started.
-pub(crate) fn unreachable_ids(node: &StatusResponse, running: &[&StatusResponse]) -> Vec<u64> {
+/// Returns the members that have responded, unless they have just started, and those that this node
+/// hears or a responding voter reaches. There is one response for each member.
+pub(crate) fn running_ids(
+    members: &[Member],
+    responses: &[Result<StatusResponse, String>],
+    is_heard: impl Fn(u64) -> bool,
+) -> Vec<u64> {
+    let survey = || members.iter().zip(responses);
+    let is_reached = |id: u64| {
+        survey()
+            .filter(|(member, _)| member.is_voter)
+            .filter_map(|(_, response)| response.as_ref().ok()?.links.as_ref())
+            .any(|links| links.reachable_ids.contains(&id))
+    };
+    survey()
+        .filter(|(member, response)| match response {
+            Ok(status) => Duration::from_millis(status.uptime_ms) >= FIRST_PING_WITHIN,
+            Err(_) => is_heard(member.node_id) || is_reached(member.node_id),
+        })
+        .map(|(member, _)| member.node_id)
+        .collect()
+}
+
+/// Returns the `running` members that `node` cannot reach.
+pub(crate) fn unreachable_ids(node: &StatusResponse, running: &[u64]) -> Vec<u64> {
     let Some(links) = &node.links else {
         return Vec::new();
     };
-    running
-        .iter()
-        .filter(|other| Duration::from_millis(other.uptime_ms) >= FIRST_PING_WITHIN)
-        .map(|other| other.node_id)
-        .filter(|id| links.unreachable_ids.contains(id))
-        .collect()
+    running.iter().copied().filter(|id| links.unreachable_ids.contains(id)).collect()
 }
 
 impl RaftNode {

@@ -8,12 +8,16 @@ use futures_util::future::join_all;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::Command;
 use raftpool_store::Checkpoint;
+use tokio::time::Instant;
 
-use crate::links::unreachable_ids;
+use crate::links::{running_ids, unreachable_ids};
 use crate::membership::Member;
 use crate::mining_only::{denial, own_status};
-use crate::network::{Channels, Method, PeerClient, PeerRpcError, Purpose, checkpoints_of, peer};
+use crate::network::{
+    Channels, Method, PeerClient, PeerRpcError, Purpose, checkpoints_of, member_of, peer,
+};
 use crate::node::RaftNode;
+use crate::status::Role;
 use crate::version::effective_version;
 
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
@@ -71,7 +75,7 @@ pub struct NodeStatus {
 }
 
 impl NodeStatus {
-    fn new(status: &peer::StatusResponse, running: &[&peer::StatusResponse]) -> Self {
+    fn new(status: &peer::StatusResponse, running: &[u64]) -> Self {
         Self {
             term: status.term,
             leader_id: Some(status.leader_id).filter(|leader| *leader != 0),
@@ -138,14 +142,31 @@ impl RaftNode {
 
     /// Returns each member with its self-reported status, or the reason why the query failed.
     ///
-    /// The member list is the leader's, if the leader is reachable.
+    /// The member list is that of the newest leader that responds, or else this node's. The leader
+    /// is queried together with the others, so that hanging links cost one timeout.
     pub async fn member_statuses(&self) -> Vec<(Member, Result<NodeStatus, String>)> {
-        let members = self.members().await;
-        let responses = join_all(members.iter().map(|member| self.status_of(member))).await;
-        let running: Vec<_> = responses.iter().flatten().collect();
-        let statuses = responses.iter().map(|response| {
-            response.as_ref().map(|status| NodeStatus::new(status, &running)).map_err(String::clone)
-        });
+        let started_at = Instant::now();
+        let known = self.members_here();
+        let first = join_all(known.iter().map(|member| self.status_of(member))).await;
+        let leaders = first.iter().flatten().filter(|status| status.role == Role::Leader.name());
+        let members = match leaders.max_by_key(|status| status.term) {
+            Some(leader) => leader.members.iter().cloned().map(member_of).collect(),
+            None => known.clone(),
+        };
+        let (known, first) = (&known, &first);
+        let responses = join_all(members.iter().map(|member| async move {
+            let is_same =
+                |it: &Member| it.node_id == member.node_id && it.address == member.address;
+            match known.iter().position(is_same) {
+                Some(index) => first[index].clone(),
+                None => self.status_of(member).await,
+            }
+        }))
+        .await;
+        let running =
+            running_ids(&members, &responses, |id| self.fitness.has_reported_since(id, started_at));
+        let statuses =
+            responses.into_iter().map(|response| Ok(NodeStatus::new(&response?, &running)));
         members.into_iter().zip(statuses).collect()
     }
 

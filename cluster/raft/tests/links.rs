@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raftpool_raft::RaftNode;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::common::assert_rejected;
 use crate::common::cluster::Nodes;
@@ -42,6 +42,28 @@ async fn promotion_and_replacement_wait_for_every_link() {
     nodes.start(4).await;
     assert!(unreachable_ids(&leader).await.concat().is_empty());
     leader.swap(4, 3).await.unwrap();
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn both_ends_of_a_broken_link_learn_that_the_other_is_running() {
+    let network = Network::new(Duration::from_millis(10));
+    let mut nodes = Nodes::form_on(&network, &[1, 2, 3], |_| {}).await;
+    network.cut(1, &[2]);
+    sleep(SETTLING).await;
+    assert_eq!(unreachable_ids(&nodes.get(1)).await, [vec![2], vec![]]);
+    assert_eq!(unreachable_ids(&nodes.get(2)).await, [vec![1], vec![]]);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn survey_over_hanging_links_waits_for_one_timeout() {
+    let network = Network::new(Duration::from_millis(10));
+    let mut nodes = Nodes::form_on(&network, &[1, 2, 3], |_| {}).await;
+    network.cut(2, &[1, 3]);
+    let survey = timeout(Duration::from_millis(2_100), nodes.get(2).member_statuses()).await;
+    let responded = Vec::from_iter(survey.unwrap().iter().map(|(_, status)| status.is_ok()));
+    assert_eq!(responded, [false, true, false]);
     nodes.stop_all().await;
 }
 

@@ -40,7 +40,8 @@ use crate::system::wall_ms;
 use connections::own_connections;
 use status::{CoinControl, Statuses};
 
-/// Timeout for one node's report.
+/// Timeout for one node's report. With that of its status, it stays below the timeout of an API
+/// request, so that a node whose links hang can still say so.
 const REPORT_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// How long the cluster status is cached. Anyone can request it, and each refresh queries all
 /// nodes.

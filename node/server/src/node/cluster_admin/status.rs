@@ -59,7 +59,12 @@ impl ClusterAdmin {
         let mut survey = self.raft.member_statuses().await;
         discard_outdated_progress(&mut survey);
         let status = self.raft.status();
-        let requests = survey.iter().map(|(member, _)| self.report_of(member));
+        let requests = survey.iter().map(|(member, status)| async move {
+            match status {
+                Ok(_) => self.report_of(member).await,
+                Err(reason) => Err(reason.clone()),
+            }
+        });
         let reports = join_all(requests).await;
         let compared_index = newest_common_checkpoint(&survey);
         let leadership = self.raft.leadership();
@@ -127,7 +132,12 @@ impl ClusterControl for CoinControl {
 
     fn status(&self) -> BoxFuture<'_, ClusterStatus> {
         Box::pin(async {
-            let statuses = self.admin.statuses().await;
+            // A client that gives up must not cancel the survey for which others are waiting.
+            let admin = self.admin.clone();
+            let statuses = match tokio::spawn(async move { admin.statuses().await }).await {
+                Ok(statuses) => statuses,
+                Err(_) => self.admin.statuses().await,
+            };
             statuses[&self.coin.id].clone()
         })
     }
