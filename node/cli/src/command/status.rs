@@ -20,8 +20,8 @@ use report::Report;
 /// follow, and then each problem with its next step.
 ///
 /// Exit codes: 0 if the pool works; 1 if miners can mine, but payouts are delayed or a problem
-/// needs attention; 2 if a coin cannot be mined on any node, as without a quorum; 3 if this node is
-/// not running or does not respond.
+/// needs attention; 2 if a coin cannot be mined on any node that this one reaches, as without a
+/// quorum; 3 if this node is not running or does not respond.
 #[derive(Debug, Args)]
 #[command(after_help = examples::STATUS)]
 pub(crate) struct StatusArgs {

@@ -137,7 +137,9 @@ impl Drainer {
             return false;
         }
         let statuses = self.cluster_admin.refresh_statuses().await;
-        statuses.values().any(may_be_served_elsewhere)
+        let own = self.raft.status();
+        let has_leader = own.leadership.leader_id.is_some() && own.address_problem.is_none();
+        statuses.values().any(|status| may_be_served_elsewhere(status, has_leader))
     }
 
     /// Returns a handle for each coin that this node mines.
@@ -254,12 +256,12 @@ fn is_served_elsewhere(status: &ClusterStatus) -> bool {
     nodes.any(|node| node.id != status.node_id && node.serving && node.drain_phase.is_none())
 }
 
-/// Also counts a member that missed the status request, which may only be slow as long as the
-/// cluster has a leader.
-fn may_be_served_elsewhere(status: &ClusterStatus) -> bool {
+/// Also counts a member that missed the status request, which may only be slow as long as this
+/// node hears from a leader.
+fn may_be_served_elsewhere(status: &ClusterStatus, has_leader: bool) -> bool {
     let mut nodes = status.nodes.iter();
     let is_unknown = nodes.any(|node| node.id != status.node_id && node.version.is_none());
-    is_served_elsewhere(status) || is_unknown && status.leader_id.is_some()
+    is_served_elsewhere(status) || is_unknown && has_leader
 }
 
 /// Returns whether draining would leave the miners of this status's coin without a node. A coin
@@ -349,14 +351,12 @@ mod tests {
     #[test]
     fn a_stopping_node_drains_unless_no_other_node_can_be_serving() {
         let mut cluster = status(&[(1, true, None), (2, false, None), (3, false, None)]);
-        assert!(may_be_served_elsewhere(&cluster), "the peers are slow");
-        cluster.leader_id = None;
-        assert!(!may_be_served_elsewhere(&cluster), "the peers are gone");
-        cluster.leader_id = Some(1);
+        assert!(may_be_served_elsewhere(&cluster, true), "the peers are slow");
+        assert!(!may_be_served_elsewhere(&cluster, false), "the peers are gone");
         for node in &mut cluster.nodes {
             node.version = Some("0.4.0".into());
         }
-        assert!(!may_be_served_elsewhere(&cluster), "the peers are idle");
+        assert!(!may_be_served_elsewhere(&cluster, true), "the peers are idle");
     }
 
     #[test]

@@ -4,6 +4,7 @@ pub(crate) mod admin;
 pub mod connect_types;
 pub mod control;
 pub mod drain;
+mod links;
 mod miner_addresses;
 pub(crate) mod node_info;
 pub mod node_types;

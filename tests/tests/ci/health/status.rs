@@ -13,7 +13,7 @@ use raftpool_alarms::{AlarmKind, Alert, Effect};
 use raftpool_tests::command::run;
 use serde_json::Value;
 
-use Experience::{Delayed, Stopped, Unmined, Working};
+use Experience::{CutOff, Delayed, Stopped, Unmined, Working};
 use Trial::{InCluster, OnOneNode, ReportOnly};
 
 /// What miners experience while every node has the cause. A cause of a `Working` pool is on one.
@@ -32,7 +32,7 @@ pub(crate) const CASES: &[(&str, Experience, Trial)] = &[
     // Once an operator has resumed payouts. It cannot be undone, so it comes last.
     ("unexplained_nonce", Working, OnOneNode),
     ("NodeDown", Working, InCluster),
-    ("InsufficientMembers", Stopped, InCluster),
+    ("InsufficientMembers", CutOff, InCluster),
     ("NoLeader", Stopped, ReportOnly),
     ("TemplateStale", Unmined, ReportOnly),
     ("jobs_stopped", Unmined, ReportOnly),
@@ -67,6 +67,8 @@ pub(crate) enum Experience {
     /// No share is accepted, but payouts arrive.
     Unmined,
     Stopped,
+    /// The node accepts no share, and cannot tell whether the others do.
+    CutOff,
 }
 
 /// Where a cause is induced. All are also tested as reports.
@@ -88,8 +90,9 @@ impl Experience {
 
     /// Checks a response of the site or the panel, or a coin in the output of `status`.
     pub(crate) fn check(self, view: &str, shown: &Value) -> Result<()> {
-        let agrees = shown["is_mining_stopped"] == !self.can_mine()
-            && shown["are_payouts_delayed"] == !self.is_paid();
+        let agrees = shown["is_mining_stopped"] == matches!(self, Unmined | Stopped)
+            && shown["is_cut_off"] == (self == CutOff)
+            && shown["are_payouts_delayed"] == matches!(self, Delayed | Stopped);
         ensure!(agrees, "miners experience {self:?}, but {view} shows {shown}");
         Ok(())
     }

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use raftpool_alarms::AlarmKind;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::enums::{DrainPhase, Role};
+use raftpool_api::health::service::Service;
 use raftpool_api::health::types::Severity;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
@@ -143,11 +144,14 @@ fn node_table(status: &ClusterStatus) -> String {
     let health = match status.health {
         Health::Healthy => "healthy",
         Health::Degraded => "degraded",
+        Health::NoQuorum if Service::of(status).is_cut_off => {
+            "out of this node's reach (NO QUORUM here: it acknowledges no writes)"
+        }
         Health::NoQuorum => "unavailable (NO QUORUM: no writes are acknowledged)",
     };
     let leader = match status.leader_id {
         Some(id) => format!("node {id} is the leader in term {}", status.term),
-        None => format!("no leader in term {}", status.term),
+        None => format!("no leader is known in term {}", status.term),
     };
     // Writing to a string cannot fail.
     let _ = writeln!(
@@ -201,7 +205,7 @@ fn row(node: &ClusterNode) -> [String; 13] {
     let or_dash = |value: Option<String>| value.unwrap_or_else(|| "-".to_owned());
     let number = |value: Option<u64>| or_dash(value.map(|value| value.to_string()));
     let digest = node.digest.as_ref().zip(node.digest_index);
-    let is_served = node.serving || !node.reachable;
+    let is_served = node.serving || !node.has_reported();
     let is_cut_off = node.fault(AlarmKind::CutOff).is_some();
     let name = if node.is_mining_only && node.role == Role::Learner {
         "mining-only".to_owned()

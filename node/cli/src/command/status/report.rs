@@ -1,6 +1,6 @@
 //! Collects the node's reports into the result of `raftpool status`, which is also its JSON output.
 
-use raftpool_api::cluster::types::{ClusterNode, ClusterStatus};
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::Decimal;
 use raftpool_api::health::outcomes::{Outcomes, RecentBlocks};
 use raftpool_api::health::service::Service;
@@ -54,7 +54,7 @@ pub(super) struct CoinReport {
     name: String,
     #[serde(flatten)]
     pub(super) service: Service,
-    /// The nodes that admit miners.
+    /// The nodes that are known to admit miners and store their shares.
     pub(super) serving_node_ids: Vec<u64>,
     pub(super) connections: u64,
     /// `None` if no node reports them.
@@ -107,7 +107,7 @@ impl Report {
             coins.push(CoinReport::new(coin, &status, pool));
         }
         let problems = problems(&cluster, &listed);
-        let state = if coins.iter().any(|coin| coin.service.is_mining_stopped) {
+        let state = if coins.iter().any(|coin| coin.serving_node_ids.is_empty()) {
             State::Stopped
         } else if coins.iter().any(|coin| coin.service.are_payouts_delayed)
             || problems.iter().any(|problem| problem.severity < Severity::Info)
@@ -142,8 +142,10 @@ impl NodeReport {
 impl CoinReport {
     fn new(coin: &PoolCoin, status: &ClusterStatus, pool: Option<Pool>) -> Self {
         let service = Service::of_coin(status, &coin.name);
-        let serving = status.nodes.iter().filter(|node| node.admits_miners());
-        let serving = serving.filter(|_| !service.is_mining_stopped);
+        let serving = status.nodes.iter().filter(|node| {
+            let is_cut_off = service.is_cut_off && node.id == status.node_id;
+            node.admits_miners() && status.health != Health::NoQuorum && !is_cut_off
+        });
         let audit = status.latest_audit();
         Self {
             coin: coin.clone(),

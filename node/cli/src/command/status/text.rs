@@ -17,7 +17,8 @@ pub(super) fn describe(report: &Report, now_ms: u64) -> String {
         return format!("The pool's state is unknown.\n\n{}", row("Problem", error));
     }
     let mut text = String::from_iter(report.coins.iter().map(verdict));
-    for coin in &report.coins {
+    // The ledger of a node that is cut off is outdated, and its totals omit other nodes.
+    for coin in report.coins.iter().filter(|coin| !coin.service.is_cut_off) {
         text += "\n";
         if coin.coin.is_one_of_several {
             text += &row("Coin", &coin.coin.name);
@@ -34,8 +35,12 @@ pub(super) fn describe(report: &Report, now_ms: u64) -> String {
     text + &String::from_iter(report.problems.iter().map(problem))
 }
 
-fn verdict(CoinReport { coin, service, .. }: &CoinReport) -> String {
+fn verdict(CoinReport { coin, service, serving_node_ids, .. }: &CoinReport) -> String {
     let verdict = match (service.is_mining_stopped, service.are_payouts_delayed) {
+        _ if service.is_cut_off && serving_node_ids.is_empty() => {
+            "THIS NODE IS CUT OFF, and cannot tell whether the pool works. Check another node."
+        }
+        _ if service.is_cut_off => "THIS NODE IS CUT OFF, but miners can mine on other nodes.",
         (false, false) => "Miners can mine, and payouts are running.",
         (false, true) => "Miners can mine, but PAYOUTS ARE DELAYED.",
         (true, false) => "MINERS CANNOT MINE, but payouts are running.",
@@ -147,7 +152,9 @@ fn nodes(report: &Report) -> String {
         return "this node is not a member of a cluster yet".to_owned();
     }
     let count = |has: fn(&NodeReport) -> bool| report.nodes.iter().filter(|it| has(it)).count();
-    let mut text = format!("{} of {} online", count(|it| it.is_reachable), report.nodes.len());
+    let is_cut_off = report.coins.iter().any(|coin| coin.service.is_cut_off);
+    let state = if is_cut_off { "reachable from this node" } else { "online" };
+    let mut text = format!("{} of {} {state}", count(|it| it.is_reachable), report.nodes.len());
     let drained = count(|it| it.is_under_maintenance);
     if drained > 0 {
         text += &format!(", {drained} under maintenance");
@@ -155,7 +162,7 @@ fn nodes(report: &Report) -> String {
     match report.leader_id {
         _ if report.nodes.len() == 1 => text,
         Some(id) => format!("{text}; node {id} is the leader"),
-        None => format!("{text}; there is no leader"),
+        None => format!("{text}; no leader is known"),
     }
 }
 

@@ -3,9 +3,9 @@
 mod screen;
 
 use raftpool_alarms::{Alarm, AlarmKind};
-use raftpool_api::cluster::types::{ClusterNode, Endpoint, PublicInfo};
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Endpoint, PublicInfo};
 use raftpool_api::dto::Decimal;
-use raftpool_api::dto::enums::{DrainPhaseName, SchemeName};
+use raftpool_api::dto::enums::{DrainPhaseName, Role, SchemeName};
 use raftpool_proto::node::{MinerEndpoint, NodeReport, PublicInfo as PublicReport};
 use raftpool_raft::{Member, NodeStatus};
 
@@ -29,6 +29,29 @@ pub(super) fn discard_outdated_progress(survey: &mut [(Member, Result<NodeStatus
             member.lag = None;
             member.is_stalled = false;
         }
+    }
+}
+
+/// Sets the newest leader that a voter names and that is known to be working, and its term.
+///
+/// A node names its last leader until it hears from another, even if that one has died or is itself.
+pub(super) fn name_leader(
+    cluster: &mut ClusterStatus,
+    survey: &[(Member, Result<NodeStatus, String>)],
+) {
+    let claims = survey.iter().filter_map(|(member, status)| {
+        let (voter, status) = (cluster.node(member.node_id)?, status.as_ref().ok()?);
+        let leader = cluster.node(status.leader_id?)?;
+        let is_witness = voter.is_voter && voter.fault(AlarmKind::CutOff).is_none();
+        let is_leading = if leader.reachable {
+            leader.role == Role::Leader && leader.fault(AlarmKind::CutOff).is_none()
+        } else {
+            cluster.is_running(leader) && !voter.unreachable_ids.contains(&leader.id)
+        };
+        (is_witness && is_leading).then_some((status.term, leader.id))
+    });
+    if let Some((term, id)) = claims.max() {
+        (cluster.term, cluster.leader_id) = (term, Some(id));
     }
 }
 
@@ -198,6 +221,35 @@ mod tests {
             let member = Member { matched_index, lag: Some(known_lag), ..member(2) };
             let node = describe(member, Ok(status(1, None)), Ok(NodeReport::default()), None);
             assert_eq!(node.lag, Some(lag));
+        }
+    }
+
+    #[test]
+    fn leader_is_named_only_while_it_is_known_to_work() {
+        let follows = |term, id| Some(status(term, Some(id)));
+        let leads = |term, id| Some(NodeStatus { role: "leader".into(), ..status(term, Some(id)) });
+        let lacks_link = Some(NodeStatus { unreachable_ids: vec![2], ..status(5, Some(2)) });
+        let cases = [
+            ("healthy", [follows(5, 2), leads(5, 2), follows(5, 2)], Some(2)),
+            ("two dead voters", [follows(5, 2), None, None], None),
+            ("a dead leader", [follows(5, 2), None, follows(5, 2)], None),
+            ("a broken link", [lacks_link, None, follows(5, 2)], Some(2)),
+            ("a replaced leader", [leads(5, 1), follows(6, 3), leads(6, 3)], Some(3)),
+            ("a new address", [Some(status(5, None)), follows(6, 3), leads(6, 3)], Some(3)),
+        ];
+        for (case, statuses, expected) in cases {
+            let statuses = statuses.map(|status| status.ok_or_else(String::new));
+            let survey = Vec::from_iter((1..).map(member).zip(statuses));
+            let nodes = survey.iter().map(|(member, status)| {
+                describe(member.clone(), status.clone(), Ok(NodeReport::default()), None)
+            });
+            let cluster = serde_json::json!({
+                "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy", "term": 5,
+                "next_node_id": 4, "problems": [], "nodes": Vec::from_iter(nodes),
+            });
+            let mut cluster = serde_json::from_value(cluster).unwrap();
+            name_leader(&mut cluster, &survey);
+            assert_eq!(cluster.leader_id, expected, "{case}");
         }
     }
 

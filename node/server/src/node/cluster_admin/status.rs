@@ -17,7 +17,7 @@ use raftpool_proto::node::NodeReport;
 use raftpool_raft::ChangeError;
 use tokio::time::Instant;
 
-use super::describe::{describe, discard_outdated_progress};
+use super::describe::{describe, discard_outdated_progress, name_leader};
 use super::{ClusterAdmin, STATUS_CACHE_TTL, ceil_ms, newest_common_checkpoint};
 use crate::node::coin::NodeCoin;
 use crate::node::live_info::wait_reason;
@@ -68,15 +68,13 @@ impl ClusterAdmin {
         let reports = join_all(requests).await;
         let compared_index = newest_common_checkpoint(&survey);
         let leadership = self.raft.leadership();
-        // A leader that is cut off cannot learn that it has been replaced.
-        let is_deposed = leadership.is_leader() && status.address_problem.is_some();
         let common = ClusterStatus {
             cluster_id: hex::encode(self.raft.identity().cluster_id),
             node_id: leadership.node_id,
             is_member: status.joined,
             waiting_for: (!status.joined).then(|| wait_reason(&self.raft)),
             health: Health::Healthy,
-            leader_id: leadership.leader_id.filter(|_| !is_deposed),
+            leader_id: None,
             term: leadership.term,
             next_node_id: self.raft.ids_up_to() + 1,
             round_trip_max_ms: Some(ceil_ms(self.raft.round_trip_max())),
@@ -98,6 +96,7 @@ impl ClusterAdmin {
                 node.round_trip_ms = status.round_trips.get(&node.id).copied().map(ceil_ms);
                 cluster.nodes.push(node);
             }
+            name_leader(&mut cluster, &survey);
             if coin.is_added() {
                 evaluate_coin(&mut cluster, coin, &unconfigured);
             }

@@ -11,7 +11,7 @@ use crate::http::parameters::QueryParams;
 use crate::http::problem::Problem;
 
 pub(crate) async fn nodes(State(app): State<App>, _: QueryParams) -> Result<Json<Nodes>, Problem> {
-    Ok(Json(app.control.status().await.into()))
+    Ok(Json(app.hub.public_nodes(app.control.status().await)))
 }
 
 pub(crate) async fn connect(

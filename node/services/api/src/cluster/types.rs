@@ -19,7 +19,7 @@ pub enum Health {
     Healthy,
     /// The pool works, but has at least one problem.
     Degraded,
-    /// There is no quorum, so no share is acknowledged.
+    /// The responding node finds no quorum, so it acknowledges no share.
     NoQuorum,
 }
 
@@ -138,43 +138,6 @@ impl ClusterStatus {
     pub fn trusted_nodes(&self) -> impl Iterator<Item = &ClusterNode> {
         self.nodes.iter().filter(|node| !node.is_mining_only)
     }
-
-    /// Returns whether the responding voters that satisfy `counts` could elect a leader and commit:
-    /// one of them must reach enough of the others for a majority of all voters.
-    pub fn has_quorum(&self, counts: impl Fn(&ClusterNode) -> bool) -> bool {
-        let voters = || self.nodes.iter().filter(|node| node.is_voter);
-        let counted = || voters().filter(|node| node.reachable && counts(node));
-        counted().any(|leader| {
-            let reached = counted().filter(|node| !leader.unreachable_ids.contains(&node.id));
-            reached.count() > voters().count() / 2
-        })
-    }
-
-    /// Describes the missing links between running nodes that satisfy `matters`.
-    pub fn missing_links(
-        &self,
-        matters: impl Fn(&ClusterNode, &ClusterNode) -> bool,
-    ) -> Option<String> {
-        let mut links = Vec::new();
-        for from in &self.nodes {
-            let unreachable = self.nodes.iter().filter(|to| from.unreachable_ids.contains(&to.id));
-            for to in unreachable.filter(|to| matters(from, to)) {
-                links.push(format!(
-                    "node {} cannot reach node {} at {}",
-                    from.id, to.id, to.address
-                ));
-            }
-        }
-        (!links.is_empty()).then(|| links.join("; "))
-    }
-
-    /// Describes the missing links, if the voters other than `node_id` have some and no quorum.
-    pub fn links_needed_without(&self, node_id: u64) -> Option<String> {
-        let remains = |node: &ClusterNode| node.is_voter && node.id != node_id;
-        let links = self.missing_links(|from, to| remains(from) && remains(to))?;
-        (!self.has_quorum(remains))
-            .then(|| format!("the other voters would have no quorum: {links}"))
-    }
 }
 
 impl ClusterNode {
@@ -183,6 +146,11 @@ impl ClusterNode {
         let is_open =
             |phase: &DrainPhaseName| *phase == DrainPhase::Asking || *phase == DrainPhase::Waiting;
         self.reachable && self.serving && self.drain_phase.as_ref().is_none_or(is_open)
+    }
+
+    /// Returns whether the node's report has arrived. If not, it may or may not be serving.
+    pub fn has_reported(&self) -> bool {
+        self.reachable && self.connections.is_some()
     }
 
     /// Returns the first fault of this kind that the node reports.
@@ -241,6 +209,10 @@ pub struct Nodes {
     /// Whether no node accepts this coin's shares, for any reason.
     #[serde(default)]
     pub is_mining_stopped: bool,
+    /// Whether the responding node lacks contact with the pool, which may be working. Use another
+    /// node.
+    #[serde(default)]
+    pub is_cut_off: bool,
     /// Whether payouts are paused, waiting for an operator, or stuck. Balances are not affected.
     #[serde(default)]
     pub are_payouts_delayed: bool,
@@ -292,10 +264,11 @@ pub struct PublicNode {
 
 impl From<ClusterStatus> for Nodes {
     fn from(status: ClusterStatus) -> Self {
-        let Service { is_mining_stopped, are_payouts_delayed } = Service::of(&status);
+        let Service { is_mining_stopped, is_cut_off, are_payouts_delayed } = Service::of(&status);
         Self {
-            health: crate::health::public_health(&status, is_mining_stopped),
+            health: crate::health::public_health(&status, is_mining_stopped || is_cut_off),
             is_mining_stopped,
+            is_cut_off,
             are_payouts_delayed,
             leader_id: status.leader_id,
             items: status.nodes.into_iter().map(PublicNode::from).collect(),

@@ -102,12 +102,12 @@ fn parse(json: &str) -> Value {
     serde_json::from_str(json).unwrap_or_default()
 }
 
-/// Returns the cluster's health, whether payouts are delayed, and whether each node is serving.
+/// Returns the cluster's health and verdict, and whether each node is serving.
 fn availability(nodes: &Value) -> Vec<&Value> {
     let items = nodes["items"].as_array().into_iter().flatten();
     items
         .map(|node| &node["serving"])
-        .chain([&nodes["health"], &nodes["are_payouts_delayed"]])
+        .chain([&nodes["health"], &nodes["is_cut_off"], &nodes["are_payouts_delayed"]])
         .collect()
 }
 

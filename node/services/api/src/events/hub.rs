@@ -16,7 +16,7 @@ use super::changes::{Change, changes_after};
 use super::miners::WatchedMiner;
 use super::types::MinerUpdate;
 use crate::cluster::control::ClusterControl;
-use crate::cluster::types::Nodes;
+use crate::cluster::types::{ClusterStatus, Nodes};
 use crate::http::json::to_text;
 use crate::http::reading::{At, Reader};
 use crate::pool::summary::PoolCache;
@@ -44,8 +44,8 @@ pub(crate) struct Hub {
     watched: Mutex<HashMap<String, usize>>,
     /// The latest node list as JSON; empty before the first poll.
     pub(super) nodes: watch::Sender<Arc<str>>,
-    /// Base URLs of the nodes' APIs.
-    api_urls: watch::Sender<Vec<String>>,
+    /// Base URLs of the nodes' APIs, each with its node's ID.
+    api_urls: watch::Sender<BTreeSet<(String, u64)>>,
     /// Empty before the first poll.
     cluster_id: watch::Sender<String>,
     /// Limits the number of open streams.
@@ -104,7 +104,23 @@ impl Hub {
 
     /// Returns the known base URLs at which browsers reach the nodes' APIs.
     pub(crate) fn api_urls(&self) -> Vec<String> {
-        self.api_urls.borrow().clone()
+        let mut urls = Vec::from_iter(self.api_urls.borrow().iter().map(|(url, _)| url.clone()));
+        urls.dedup();
+        urls
+    }
+
+    /// Describes the nodes to the public. A node that is cut off adds the URLs that it remembers, so
+    /// that its site can offer the other servers.
+    pub(crate) fn public_nodes(&self, status: ClusterStatus) -> Nodes {
+        let mut nodes = Nodes::from(status);
+        if nodes.is_cut_off {
+            let known = self.api_urls.borrow();
+            for node in nodes.items.iter_mut().filter(|node| node.api_url.is_none()) {
+                node.api_url =
+                    known.iter().find(|(_, id)| *id == node.id).map(|(url, _)| url.clone());
+            }
+        }
+        nodes
     }
 
     /// Returns the cluster ID, waiting for the first poll of the nodes if necessary.
@@ -254,10 +270,8 @@ impl Hub {
                 urls.extend(url.map(|url| (url, node.id)));
                 urls.retain(|(_, id)| *id != node.id || !node.is_mining_only);
             }
-            let mut known = Vec::from_iter(urls.iter().map(|(url, _)| url.clone()));
-            known.dedup();
-            self.api_urls.send_replace(known);
-            let nodes = Nodes::from(status);
+            self.api_urls.send_replace(urls.clone());
+            let nodes = self.public_nodes(status);
             // Set this last, so that tasks waiting for the cluster ID also see the URLs.
             self.cluster_id.send_replace(cluster_id);
             if let Ok(text) = to_text(&nodes) {

@@ -62,11 +62,11 @@ pub(super) fn derive_health(cluster: &mut ClusterStatus) {
 }
 
 /// Returns the part of the health that concerns connections and shares.
-pub(crate) fn public_health(cluster: &ClusterStatus, is_mining_stopped: bool) -> Health {
+pub(crate) fn public_health(cluster: &ClusterStatus, is_unavailable: bool) -> Health {
     let are_all_serving = cluster.nodes.iter().all(|node| node.serving);
     let is_service_intact = are_all_serving && !has_effect(cluster, Effect::DegradesService);
     match cluster.health {
-        Health::Healthy | Health::Degraded if is_mining_stopped => Health::Degraded,
+        Health::Healthy | Health::Degraded if is_unavailable => Health::Degraded,
         Health::Degraded if is_service_intact => Health::Healthy,
         health => health,
     }
@@ -127,19 +127,23 @@ impl FindingCollector {
         let all = voters.clone().count();
         let reachable = voters.filter(|node| node.reachable);
         let is_replicating = |node: &ClusterNode| node.fault(AlarmKind::NotReplicating).is_none();
-        // A node keeps reporting its last leader until it learns of a new one.
-        let leader = nodes().find(|node| Some(node.id) == cluster.leader_id);
+        let leads = |node: &ClusterNode| {
+            if node.reachable { node.role == Role::Leader } else { cluster.is_running(node) }
+        };
         if !cluster.is_member {
             self.add(Alert::InsufficientMembers, "this node is waiting to be added to a cluster");
-        } else if !cluster.has_quorum(|_| true) {
+        } else if !cluster.has_running_quorum(|_| true) {
             let reachable = reachable.count();
-            let summary = format!("only {reachable} of {all} voters are reachable");
+            let summary = format!(
+                "only {reachable} of {all} voters are reachable from this node: its network has \
+                 failed, or the others are down"
+            );
             self.add(Alert::InsufficientMembers, summary);
-        } else if !cluster.has_quorum(is_replicating) {
+        } else if !cluster.has_running_quorum(is_replicating) {
             let replicating = reachable.filter(|node| is_replicating(node)).count();
             let summary = format!("only {replicating} of {all} voters are replicating the log");
             self.add(Alert::InsufficientMembers, summary);
-        } else if leader.is_none_or(|leader| leader.role != Role::Leader) {
+        } else if !cluster.leader().is_some_and(leads) {
             self.add(Alert::NoLeader, "no leader is known");
         }
         if let Some(links) = cluster.missing_links(|from, to| from.is_voter || to.is_voter) {
@@ -194,7 +198,7 @@ impl FindingCollector {
         let has_stopped_jobs = node.fault(AlarmKind::JobsStopped).is_some();
         if let Some(phase) = &node.drain_phase {
             self.add(Alert::DrainedTooLong, format!("out of service ({phase})"));
-        } else if !node.serving && !has_stopped_jobs {
+        } else if node.has_reported() && !node.serving && !has_stopped_jobs {
             let cause = node.errors.first().filter(|_| node.vitals.is_some());
             let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
             let summary = format!("not serving miners{cause}");

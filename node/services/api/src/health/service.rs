@@ -10,15 +10,17 @@ use crate::cluster::types::{ClusterNode, ClusterStatus, Health};
 /// What a coin's miners experience.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Service {
-    /// Whether no node accepts shares.
+    /// Whether no node accepts shares. A node that is cut off cannot know, and does not claim it.
     pub is_mining_stopped: bool,
+    /// Whether the responding node lacks contact with the pool, which may be working.
+    pub is_cut_off: bool,
     /// Whether payouts on the chain are paused, waiting for an operator, or stuck.
     pub are_payouts_delayed: bool,
 }
 
 impl Service {
     /// Judges the status of a coin that has no other coin's findings.
-    pub(crate) fn of(cluster: &ClusterStatus) -> Self {
+    pub fn of(cluster: &ClusterStatus) -> Self {
         Self::judge(cluster, |_| true)
     }
 
@@ -33,15 +35,34 @@ impl Service {
         let voters = cluster.nodes.iter().filter(|node| node.is_voter && node.reachable);
         let all_have = |effect| voters.clone().all(|node| has_fault_with(node, effect));
         let is_disabled = all_have(Effect::DisablesWallet) || all_have(Effect::DisablesDaemons);
+        // The nodes' own state decides, so that a cause without an alarm counts too.
+        let seems_stopped = cannot_commit || !cluster.nodes.iter().any(ClusterNode::admits_miners);
+        let is_cut_off =
+            if seems_stopped { may_work_unseen(cluster) } else { is_left_out(cluster) };
         Self {
-            // The nodes' own state decides, so that a cause without an alarm counts too.
-            is_mining_stopped: cannot_commit
-                || !cluster.nodes.iter().any(ClusterNode::admits_miners),
-            are_payouts_delayed: cannot_commit
-                || is_disabled
+            is_mining_stopped: seems_stopped && !is_cut_off,
+            is_cut_off,
+            are_payouts_delayed: !is_cut_off && (cannot_commit || is_disabled)
                 || findings.any(|finding| finding.effect() == Effect::DelaysPayouts),
         }
     }
+}
+
+/// Returns whether the voters that have not reported may be accepting shares: by themselves, or
+/// because one of them leads those that still hear from a leader.
+fn may_work_unseen(cluster: &ClusterStatus) -> bool {
+    let may_have_unseen_leader = !cluster.leader().is_some_and(ClusterNode::has_reported)
+        && !cluster.voters().all(ClusterNode::has_reported)
+        && cluster.is_majority(|node| node.fault(AlarmKind::CutOff).is_none());
+    may_have_unseen_leader || cluster.is_majority(|node| !node.has_reported())
+}
+
+/// Returns whether the responding node lacks the leader of a working pool.
+fn is_left_out(cluster: &ClusterStatus) -> bool {
+    cluster.node(cluster.node_id).is_some_and(|own| {
+        own.fault(AlarmKind::CutOff).is_some()
+            || !own.serving && cluster.leader().is_some_and(|leader| !leader.has_reported())
+    })
 }
 
 fn has_fault_with(node: &ClusterNode, effect: Effect) -> bool {

@@ -20,6 +20,10 @@ pub struct PoolHealth {
     /// Whether no node accepts this coin's shares, for any reason.
     #[serde(default)]
     pub is_mining_stopped: bool,
+    /// Whether the responding node lacks contact with the pool, which may be working. Use another
+    /// node.
+    #[serde(default)]
+    pub is_cut_off: bool,
     /// Whether this coin's payouts are paused, waiting for an operator, or stuck.
     #[serde(default)]
     pub are_payouts_delayed: bool,
@@ -35,10 +39,18 @@ pub struct PoolHealth {
 impl PoolHealth {
     /// Describes the status of the named coin, which has the findings of all coins.
     pub fn new(cluster: ClusterStatus, coin: &str) -> Self {
-        let Service { is_mining_stopped, are_payouts_delayed } = Service::of_coin(&cluster, coin);
+        let Service { is_mining_stopped, is_cut_off, are_payouts_delayed } =
+            Service::of_coin(&cluster, coin);
         let findings = merge_outcomes(cluster.findings.clone(), HealthFinding::causes);
         let public_name_problems = cluster.public_name_problems();
-        Self { is_mining_stopped, are_payouts_delayed, findings, cluster, public_name_problems }
+        Self {
+            is_mining_stopped,
+            is_cut_off,
+            are_payouts_delayed,
+            findings,
+            cluster,
+            public_name_problems,
+        }
     }
 }
 

@@ -37,7 +37,11 @@ impl PayoutOutlook<'_> {
 
     fn verdict(&self, view: &LedgerView<'_>) -> Result<Verdict, StateError> {
         if let Some(finding) = self.finding_with(Effect::StopsCluster) {
-            let text = format!("Nothing is paid until the cluster recovers: {}", finding.summary);
+            let text = if Service::of(self.cluster).is_cut_off {
+                format!("Unknown, because this node cannot reach the pool: {}", finding.summary)
+            } else {
+                format!("Nothing is paid until the cluster recovers: {}", finding.summary)
+            };
             return Ok((State::Outage, text));
         }
         if let Some(hold) = &self.terms.hold {

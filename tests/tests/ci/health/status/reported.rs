@@ -1,6 +1,8 @@
 //! Gives the three views the reports of a simulated cluster. `raftpool status` reads them from a mock
 //! of the admin socket.
 
+mod links;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};

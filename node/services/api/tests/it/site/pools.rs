@@ -288,7 +288,7 @@ fn node_on(chain: Chain, now_ms: u64) -> Result<TestNodeInfo> {
     Ok(TestNodeInfo { node: Some(node), ..TestNodeInfo::default() })
 }
 
-/// Returns three nodes. Without a quorum, only the first is reachable.
+/// Returns three nodes. Without a quorum, they respond but have no leader.
 async fn cluster_with(health: Health, started_at_ms: u64) -> TestControl {
     let mut status = TestControl::default().status().await;
     let has_quorum = health != Health::NoQuorum;
@@ -298,7 +298,6 @@ async fn cluster_with(health: Health, started_at_ms: u64) -> TestControl {
     status.nodes.extend((1..=3).map(|id| ClusterNode {
         id,
         serving: has_quorum,
-        reachable: has_quorum || id == 1,
         started_at_ms: Some(started_at_ms),
         public: first.public.clone().filter(|_| id == 1),
         ..first.clone()
