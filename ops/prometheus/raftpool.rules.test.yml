@@ -769,6 +769,7 @@ tests:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="DiskFull"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="DiskDamaged"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CommandRejected"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="LinkFaulty"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NoBackup"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CertificateFaulty"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NoticesStuck"}', values: '1x400' }
@@ -902,6 +903,13 @@ tests:
             exp_annotations:
               summary: 'node-1:9100 rejected a command that would stop every node'
               runbook: raftpool help CommandRejected
+      - alertname: LinkFaulty
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'node-1:9100 reports a host whose links to several nodes fail'
+              runbook: raftpool help LinkFaulty
       - alertname: NoBackup
         eval_time: 361m
         exp_alerts:
@@ -1093,6 +1101,7 @@ tests:
       - { alertname: DiskDamaged, eval_time: 2h, exp_alerts: [] }
       - { alertname: DiskFillingUp, eval_time: 2h, exp_alerts: [] }
       - { alertname: DiskFull, eval_time: 2h, exp_alerts: [] }
+      - { alertname: LinkFaulty, eval_time: 2h, exp_alerts: [] }
       - { alertname: CommandRejected, eval_time: 2h, exp_alerts: [] }
       - { alertname: NoBackup, eval_time: 2h, exp_alerts: [] }
       - { alertname: BackupOld, eval_time: 2h, exp_alerts: [] }

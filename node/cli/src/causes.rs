@@ -39,6 +39,12 @@ fn explains(cause: &HealthFinding, finding: &HealthFinding, all: &[HealthFinding
             );
     }
     let is_same_node = cause.node_id == finding.node_id;
+    if cause.alert() == Some(Alert::LinkFaulty) {
+        let is_symptom = finding.is_not_serving()
+            || finding.kind() == Some(AlarmKind::CutOff)
+            || matches!(finding.alert(), Some(Alert::FollowerLags | Alert::NodeDown));
+        return is_same_node && is_symptom || finding.effect() == Effect::StopsCluster;
+    }
     // The finding about the daemon itself has the error, so it stands for the node's lack of one.
     if cause.alert() == Some(Alert::DaemonUnhealthy) && cause.fault.is_none() {
         let has = |is_wanted: fn(&HealthFinding) -> bool| {

@@ -34,7 +34,7 @@ pub(crate) enum NodeCommand {
     ///
     /// The command shows the progress and exits when all miners have left. The drain continues if
     /// the command is interrupted. The request is rejected while another member is draining or not
-    /// responding.
+    /// responding, unless this node's own network explains the missing responses.
     #[command(after_help = examples::NODE_DRAIN)]
     Drain(DrainArgs),
     /// Return a draining or drained node to service

@@ -162,7 +162,11 @@ impl Drainer {
     /// Returns the reason why the node cannot be drained now, if any.
     async fn blocker(&self) -> Option<String> {
         let statuses = self.cluster_admin.refresh_statuses().await;
-        drain_blocker(&statuses[&CoinId::DEFAULT]).or_else(|| {
+        let status = &statuses[&CoinId::DEFAULT];
+        drain_blocker(status).or_else(|| {
+            if status.is_expendable(status.node_id) {
+                return None;
+            }
             let mut coins = self.cluster_admin.coins.iter();
             let coin = coins.find(|coin| is_served_only_here(&statuses[&coin.id]))?;
             Some(format!("no other node serves {} miners", coin.name()))
@@ -290,6 +294,9 @@ fn drain_blocker(status: &ClusterStatus) -> Option<String> {
             _ => format!("node {} is being drained: drain one node at a time", node.id),
         })
     });
+    if status.is_expendable(status.node_id) {
+        return expired.or(busy);
+    }
     let absent = others().find(|node| !node.reachable);
     let absent = absent.map(|node| format!("node {} is unreachable", node.id));
     // A node that serves nobody has no miners to lose, as when every daemon is down.
@@ -371,6 +378,22 @@ mod tests {
         assert!(prevents([true, false]));
         assert!(!prevents([true, true]));
         assert!(!prevents([false, false]), "an outage on every node");
+    }
+
+    #[test]
+    fn node_with_a_faulty_network_is_drained_although_the_others_seem_to_fail() {
+        let mut cluster = status(&[(1, true, Some("asking")), (2, false, None), (3, false, None)]);
+        assert!(drain_blocker(&cluster).is_some(), "it commits, so its peers are only slow");
+        cluster.nodes[0].serving = false;
+        assert_eq!(drain_blocker(&cluster), None, "it is isolated");
+
+        cluster.nodes[0].serving = true;
+        for node in &mut cluster.nodes[1..] {
+            (node.reachable, node.connections, node.unreachable_ids) = (true, Some(0), vec![1]);
+        }
+        assert_eq!(drain_blocker(&cluster), None, "its port is closed");
+        cluster.nodes[1].unreachable_ids.push(3);
+        assert!(drain_blocker(&cluster).is_some(), "it does not explain that link");
     }
 
     #[test]

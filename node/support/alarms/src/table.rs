@@ -23,6 +23,8 @@ alerts! {
                 "the clock of {instance} disagrees with the chain, its peers or the ledger");
         NodeStoppedBefore: Info, Node, NoEffect, Handwritten;
         NodeDown: Warning, Node, DegradesService, Handwritten;
+        LinkFaulty: Warning, Node, NoEffect,
+            Generated("1m", "{instance} reports a host whose links to several nodes fail");
         LeaderChangesOften: Warning, Node, NoEffect, Handwritten;
         FollowerLags: Warning, Node, DegradesService, Handwritten;
         MixedVersions: Info, Pool, NoEffect, Handwritten;

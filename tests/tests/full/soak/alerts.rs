@@ -32,8 +32,16 @@ const NODE_LAG: Duration = Duration::from_secs(3);
 const PROMETHEUS_LAG: Duration = Duration::from_secs(30);
 /// An election, or a late response of a busy node, shows as one of these findings. Nobody is alerted
 /// before they have lasted a minute, and here they count after [`BLIP`].
-const BLIPS: [&str; 7] =
-    ["NoLeader", "NodeDown", "error", "InsufficientMembers", "links", "not_serving", "cut_off"];
+const BLIPS: [&str; 8] = [
+    "NoLeader",
+    "NodeDown",
+    "error",
+    "InsufficientMembers",
+    "links",
+    "LinkFaulty",
+    "not_serving",
+    "cut_off",
+];
 const BLIP: Duration = Duration::from_secs(5);
 /// The period over which Prometheus counts elections.
 const ELECTION_WINDOW: Duration = Duration::from_secs(15 * 60);

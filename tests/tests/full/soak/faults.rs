@@ -169,7 +169,7 @@ impl Incident {
     async fn await_alert(&self, stage: &Stage, cause: CauseId) -> Result<()> {
         let names: &[&str] = match self.fault {
             Fault::Kill | Fault::Pause | Fault::Damage => &["NodeDown"],
-            Fault::Partition => &["NodeDown", "links", "cut_off"],
+            Fault::Partition => &["NodeDown", "links", "LinkFaulty", "cut_off"],
             // A flush may free a preallocated file right after the disk has filled.
             Fault::FullDisk => &["disk_full", "disk_low", "NodeDown"],
             Fault::ClosedPort | Fault::LargePackets => &["NodeDown", "LinkFaulty"],

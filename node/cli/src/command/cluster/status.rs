@@ -251,7 +251,13 @@ fn mebibytes(bytes: u64) -> String {
 fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
     let voters = status.nodes.iter().filter(|node| node.is_voter).count();
     let blocker = |node: &ClusterNode| {
-        if !node.is_voter || !node.reachable {
+        if !node.is_voter {
+            return None;
+        }
+        if node.id != status.node_id && !node.has_reported() && Service::of(status).is_cut_off {
+            return Some("this node is cut off, and cannot tell; check on another node".into());
+        }
+        if !status.is_running(node) {
             return None;
         }
         if let Some(blocker) =
@@ -266,8 +272,15 @@ fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
                 other.id
             ));
         }
+        if status.is_expendable(node.id) {
+            return None;
+        }
         let remains = |other: &ClusterNode| {
-            other.id != node.id && other.lag.is_some_and(|lag| lag <= LAG_MAX)
+            other.id != node.id
+                && other.lag.is_some_and(|lag| lag <= LAG_MAX)
+                && other.has_reported()
+                && other.fault(AlarmKind::NotReplicating).is_none()
+                && !status.is_expendable(other.id)
         };
         let others = status.nodes.iter().filter(|it| it.is_voter && it.reachable && remains(it));
         let others = others.count();

@@ -1,5 +1,9 @@
 //! What the responding node can conclude from the links between the members.
 
+use std::collections::BTreeSet;
+
+use raftpool_alarms::AlarmKind;
+
 use super::types::{ClusterNode, ClusterStatus};
 
 impl ClusterStatus {
@@ -43,6 +47,43 @@ impl ClusterStatus {
         })
     }
 
+    /// Returns the one member whose network explains why several links fail.
+    pub(crate) fn faulty_host(&self) -> Option<&ClusterNode> {
+        let links = self.failing_links();
+        let explains_all = |node: &&ClusterNode| links.iter().all(|ends| ends.contains(&node.id));
+        self.nodes.iter().find(explains_all).filter(|_| links.len() > 1)
+    }
+
+    /// Returns whether a member's own network is at fault, and the others lose nothing if it stops.
+    /// Their lag and idleness are then symptoms, and no reason to keep it running.
+    pub fn is_expendable(&self, node_id: u64) -> bool {
+        let is_faulty = self.faulty_host().is_some_and(|node| node.id == node_id);
+        let mut others = self.voters().filter(|node| node.id != node_id);
+        let is_isolated = node_id == self.node_id
+            && self.is_majority(|node| !node.has_reported())
+            && !others.any(ClusterNode::has_reported);
+        is_faulty && self.has_quorum(|node| node.id != node_id && node.has_reported())
+            || is_isolated && self.node(node_id).is_some_and(cannot_commit)
+    }
+
+    /// Returns the pairs of running members between which pings, reports or log entries are lost.
+    /// Another mining-only node's word blames nobody.
+    fn failing_links(&self) -> BTreeSet<[u64; 2]> {
+        let members = || self.nodes.iter().filter(|it| !it.is_mining_only || it.id == self.node_id);
+        let mut links = BTreeSet::new();
+        for from in members() {
+            for to in members().filter(|to| to.id != from.id && (from.is_voter || to.is_voter)) {
+                let loses_report = from.id == self.node_id && to.reachable && !to.has_reported();
+                let loses_entries = Some(from.id) == self.leader_id
+                    && to.fault(AlarmKind::NotReplicating).is_some();
+                if from.unreachable_ids.contains(&to.id) || loses_report || loses_entries {
+                    links.insert([from.id.min(to.id), from.id.max(to.id)]);
+                }
+            }
+        }
+        links
+    }
+
     /// Describes the missing links between running nodes that satisfy `matters`.
     pub fn missing_links(
         &self,
@@ -68,4 +109,11 @@ impl ClusterStatus {
         (!self.has_quorum(remains))
             .then(|| format!("the other voters would have no quorum: {links}"))
     }
+}
+
+/// Returns whether a node has lost the leader, or has released its miners although it has jobs.
+fn cannot_commit(node: &ClusterNode) -> bool {
+    let has = |kind| node.fault(kind).is_some();
+    has(AlarmKind::CutOff)
+        || !node.serving && !has(AlarmKind::JobsStopped) && !has(AlarmKind::NoDaemon)
 }

@@ -28,6 +28,8 @@ const NOTIFICATION_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 pub(super) const NOT_SERVING: &str = "not_serving";
 /// The same for the pause of a restored ledger.
 pub(super) const AWAITS_RECOVERY: &str = "awaits_recovery";
+/// The key of the finding that lists the missing links.
+const LINKS: &str = "links";
 
 /// Sets a status's findings and derives its health and problems from them.
 pub fn evaluate(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>, now_ms: u64) {
@@ -96,6 +98,9 @@ pub fn findings(
         found.check_node(node, now_ms);
         found.check_dns(cluster, node.id);
     }
+    if let Some(host) = cluster.faulty_host() {
+        found.blame(cluster, host);
+    }
     found.all.extend(outcome_findings(cluster));
     found.all.sort_by_key(|finding| finding.severity);
     found.all
@@ -147,7 +152,7 @@ impl FindingCollector {
             self.add(Alert::NoLeader, "no leader is known");
         }
         if let Some(links) = cluster.missing_links(|from, to| from.is_voter || to.is_voter) {
-            self.add_keyed("links", None, format!("{links}; open the peer port between them"));
+            self.add_keyed(LINKS, None, format!("{links}; open the peer port between them"));
         }
         if all == 2 {
             let summary = "a cluster with two voters stops if either one fails; add a third voter";
@@ -172,6 +177,23 @@ impl FindingCollector {
                 format!("nodes are running different versions: {versions}"),
             );
         }
+    }
+
+    /// Names the host whose network is at fault, in place of the findings that accuse the others.
+    fn blame(&mut self, cluster: &ClusterStatus, host: &ClusterNode) {
+        self.all.retain(|finding| match finding.node_id.and_then(|id| cluster.node(id)) {
+            None => finding.key != LINKS,
+            Some(node) if node.id == host.id => node.has_reported() || finding.runbook.is_some(),
+            Some(node) => {
+                let is_hidden =
+                    host.id == cluster.node_id && cluster.is_running(node) && !node.has_reported();
+                !is_hidden && finding.kind() != Some(AlarmKind::NotReplicating)
+            }
+        });
+        let symptoms = cluster.missing_links(|from, to| from.id == host.id || to.id == host.id);
+        let symptoms = symptoms.as_deref().unwrap_or("small messages arrive, but others do not");
+        self.node_id = Some(host.id);
+        self.add(Alert::LinkFaulty, format!("its links to several nodes fail: {symptoms}"));
     }
 
     /// Adds one finding for the whole pool, preferably from the leader, which knows the state of

@@ -5,6 +5,7 @@ use super::Sighting;
 /// What is reported about a node that does not respond, is starting or is catching up.
 const STARTING: &[&str] = &[
     "NodeDown",
+    "LinkFaulty",
     "error",
     "not_serving",
     "jobs_stopped",

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Nodes};
 use raftpool_api::health::evaluate;
 use raftpool_server::system::now_ms;
-use raftpool_tests::command::ensure_contains;
+use raftpool_tests::command::{ensure_contains, run};
 use serde_json::json;
 
 use super::{Experience, MockNode, healthy, report, status};
@@ -54,10 +54,55 @@ fn pool_is_stopped_only_once_the_hidden_voter_cannot_be_leading() -> Result<()> 
     Experience::Stopped.check("a majority without heartbeats", &site(cluster))
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn host_that_explains_all_symptoms_is_the_only_problem_and_can_be_stopped() -> Result<()> {
+    let (mut stalled, mut closed, mut lossy) = (healthy()?, led_by(Some(2))?, led_by(Some(2))?);
+    for node in &mut stalled.nodes[1..] {
+        node.serving = false;
+        report(node, "not_replicating")?;
+    }
+    cut_off(&mut closed.nodes[0])?;
+    closed.nodes[1..].iter_mut().for_each(|node| node.unreachable_ids = vec![1]);
+    lossy.nodes[0].serving = false;
+    lossy.nodes[1..].iter_mut().for_each(lose_report);
+    for cluster in [stalled, closed, lossy] {
+        let node = serve(cluster)?;
+        let (_, printed) = status(&node.config, &[])?;
+        ensure!(printed.matches("-> ").count() == 1, "{printed}");
+        ensure_contains(&printed, "node 1: its links to several nodes fail")?;
+        ensure_contains(&printed, "raftpool help LinkFaulty")?;
+        let printed = check(&node)?;
+        ensure_contains(&printed, "node 1  can be stopped")?;
+        ensure!(printed.matches("must not be stopped").count() == 2, "{printed}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn leader_is_not_blamed_for_a_dead_voter_nor_on_the_word_of_mining_only_nodes() -> Result<()>
+{
+    let mut cluster = healthy()?;
+    for id in [4, 5] {
+        let voter = ClusterNode { id, unreachable_ids: vec![1], ..cluster.nodes[1].clone() };
+        cluster.nodes.push(ClusterNode { is_voter: false, is_mining_only: true, ..voter });
+    }
+    report(&mut cluster.nodes[1], "not_replicating")?;
+    hide(&mut cluster.nodes[2]);
+    let printed = check(&serve(cluster)?)?;
+    ensure!(!printed.contains("its links"), "{printed}");
+    ensure_contains(&printed, "node 1  must not be stopped")
+}
+
+fn check(node: &MockNode) -> Result<String> {
+    let output = run(&["cluster", "check", &node.config.display().to_string()])?;
+    Ok(String::from_utf8(output.stdout)?)
+}
+
 fn led_by(leader_id: Option<u64>) -> Result<ClusterStatus> {
     let mut cluster = ClusterStatus { leader_id, ..healthy()? };
     for node in &mut cluster.nodes {
         node.role = if Some(node.id) == leader_id { "leader" } else { "follower" }.into();
+        node.lag = leader_id.map(|_| 0);
     }
     Ok(cluster)
 }
