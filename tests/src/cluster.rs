@@ -6,6 +6,7 @@
 mod commands;
 mod faults;
 mod in_process;
+mod link_faults;
 mod member;
 
 use std::collections::BTreeMap;
@@ -26,6 +27,7 @@ use crate::proxy::Links;
 use crate::wait;
 
 pub use commands::Health;
+pub use link_faults::LinkFault;
 pub use member::Member;
 
 /// Maximum time for a cluster to become healthy after all faults have ended.

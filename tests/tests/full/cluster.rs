@@ -4,5 +4,6 @@ mod certificates;
 mod clocks;
 mod damaged_ca;
 mod failover_by_dns;
+mod links;
 mod pool_name;
 mod regions;
