@@ -92,6 +92,12 @@ impl Hosts {
         Ok(Some(Self { prefix: prefix.into(), count: count.parse()? }))
     }
 
+    /// Returns whether this user can create hosts and drop their packets.
+    pub fn are_permitted() -> bool {
+        let trial = Command::new("unshare").args(["--net", NFT, "list tables"]).output();
+        trial.is_ok_and(|output| output.status.success())
+    }
+
     /// Returns the host with this number, counting from 1.
     pub fn host(&self, number: u64) -> Host {
         let last = u8::try_from(number).unwrap_or(u8::MAX);

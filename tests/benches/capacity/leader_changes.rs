@@ -1,14 +1,16 @@
 //! Measures the longest time without an accepted share during a leader change, with the default
 //! timing.
 //!
-//! `RAFTPOOL_BENCH_KILLS` (default 50) sets the number of repetitions.
+//! `RAFTPOOL_BENCH_KILLS` (default 50) sets the number of transfers and kills, and
+//! `RAFTPOOL_BENCH_LINK_FAULTS` (default 10) that of each fault of the network.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use raftpool_tests::cluster::{ClusterPool, HEALING_DEADLINE, Member};
-use raftpool_tests::environment::number;
+use raftpool_tests::cluster::{ClusterPool, HEALING_DEADLINE, LinkFault, Member};
+use raftpool_tests::environment::{number, seeded};
+use raftpool_tests::hosts::Hosts;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{MINERS, PoolOptions};
 use raftpool_tests::wait;
@@ -16,17 +18,46 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 pub async fn run() -> Result<()> {
-    let pool = crate::start_cluster(PoolOptions::default()).await?;
+    let pool = crate::start_cluster(PoolOptions::default(), None).await?;
     let count = number("RAFTPOOL_BENCH_KILLS", 50)?;
     transfers(&pool, count).await?;
     kills(&pool, count).await
 }
 
+/// Breaks the network of the leader's host. Each run has a new cluster, because a node that has
+/// given way avoids leadership for a while.
+pub async fn link_faults(hosts: Hosts) -> Result<()> {
+    let (count, mut random) = (number("RAFTPOOL_BENCH_LINK_FAULTS", 10)?, seeded());
+    for (fault, event) in [
+        (LinkFault::Vanished, "host vanishes"),
+        (LinkFault::LargePackets, "large packets are lost"),
+        (LinkFault::ClosedPeerPort, "peer port is closed"),
+    ] {
+        let mut gaps_us = Vec::new();
+        for _ in 0..count {
+            let options = PoolOptions { network_host: hosts.own_ip(), ..PoolOptions::default() };
+            let pool = crate::start_cluster(options, Some(hosts.clone())).await?;
+            let leader = pool.member(pool.leader().await?)?;
+            let watchers = watch_all(&pool, Some(leader.id)).await?;
+            pool.break_leader(&leader, fault, &mut random).await?;
+            gaps_us.extend(longest_gaps(watchers).await?);
+            pool.repair_link(&leader)?;
+            for member in pool.members() {
+                member.process.kill().await;
+            }
+        }
+        print(&format!("the leader's {event}, {count} times"), gaps_us);
+    }
+    Ok(())
+}
+
 fn print(event: &str, mut gaps_us: Vec<u64>) {
     gaps_us.sort_unstable();
     let at = |percent: usize| gaps_us.get(gaps_us.len().saturating_sub(1) * percent / 100);
-    let [p50, p99] = [50, 99].map(|percent| at(percent).map_or(0, |gap_us| gap_us / 1_000));
-    println!("| time without an accepted share when {event} | p50 {p50} ms, p99 {p99} ms |");
+    let [p50, p99, max] =
+        [50, 99, 100].map(|percent| at(percent).map_or(0, |gap_us| gap_us / 1_000));
+    let result = format!("p50 {p50} ms, p99 {p99} ms, longest {max} ms");
+    println!("| time without an accepted share when {event} | {result} |");
 }
 
 /// Transfers leadership `count` times.

@@ -3,7 +3,7 @@
 //! hash for each share and then accepts it regardless.
 //!
 //! `RAFTPOOL_BENCH_WORKERS` (default 17,000) sets the number of workers. Arguments select rows:
-//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `flood`, `failover`, `leader`.
+//! `hash`, `idle`, `cost`, `fan-out`, `crowd`, `flood`, `failover`, `leader`, `links` (needs root).
 //! `RAFTPOOL_BENCH_BINARY` names the binary to run; with a release build, only `hash` and `cost`
 //! need an optimised benchmark.
 
@@ -19,6 +19,7 @@ use anyhow::{Context, Result};
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::environment::number;
+use raftpool_tests::hosts::{Hosts, rerun_among_hosts};
 use raftpool_tests::loadgen::Loadgen;
 use raftpool_tests::logins::{NAME, logins_during_flood};
 use raftpool_tests::node::NodeProcess;
@@ -38,6 +39,9 @@ const COST_ONLY: (&str, &str) = ("RAFTPOOL__STRATUM__VERIFICATION", "cost-only")
 
 #[tokio::main]
 async fn main() -> Result<()> {
+    if let Some(hosts) = Hosts::current()? {
+        return leader_changes::link_faults(hosts).await;
+    }
     let workers = usize::try_from(number("RAFTPOOL_BENCH_WORKERS", 17_000)?)?;
     let chosen: Vec<_> = std::env::args().skip(1).filter(|it| !it.starts_with('-')).collect();
     let wants = |name: &str| chosen.is_empty() || chosen.iter().any(|it| it == name);
@@ -68,6 +72,13 @@ async fn main() -> Result<()> {
     if wants("leader") {
         leader_changes::run().await?;
     }
+    if wants("links") {
+        if Hosts::are_permitted() {
+            rerun_among_hosts(3, &[])?;
+        } else {
+            println!("| faults of the leader's network | not measured: needs root and nftables |");
+        }
+    }
     Ok(())
 }
 
@@ -77,10 +88,11 @@ fn median(mut values: Vec<f64>) -> f64 {
 }
 
 /// Starts three nodes with production timing instead of test timing.
-async fn start_cluster(pool: PoolOptions) -> Result<Arc<ClusterPool>> {
+async fn start_cluster(pool: PoolOptions, hosts: Option<Hosts>) -> Result<Arc<ClusterPool>> {
     let defaults = raftpool_raft::Timing::default();
     ClusterPool::start(ClusterOptions {
         pool,
+        hosts,
         heartbeat_ms: defaults.heartbeat_ms,
         election_timeout_ms: defaults.election_timeout_ms,
         snapshot_entries: 100_000,
@@ -222,7 +234,7 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
 
 async fn failover(workers: usize) -> Result<()> {
     const BEFORE_S: usize = 50;
-    let pool = start_cluster(options(workers, 1)).await?;
+    let pool = start_cluster(options(workers, 1), None).await?;
     let mut nodes = Vec::new();
     for member in pool.members() {
         nodes.push(restart(&member.process, &[COST_ONLY]).await?);
