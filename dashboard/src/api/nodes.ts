@@ -16,6 +16,11 @@ export function learnBases(urls: readonly string[]): void {
   bases = [...new Set(["", currentBase.get(), ...known])];
 }
 
+/** The distinct origins of the web URLs among `urls`, except for the page's own. */
+export function otherOrigins(urls: readonly (string | null)[]): string[] {
+  return [...new Set(urls.flatMap((url) => normalise(url ?? "") || []))];
+}
+
 function normalise(url: string): string | null {
   try {
     const { origin, protocol } = new URL(url);

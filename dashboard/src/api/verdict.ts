@@ -3,10 +3,16 @@
 
 import type { Nodes } from "./types";
 
-export type Service = Pick<Nodes, "health" | "is_mining_stopped" | "are_payouts_delayed">;
+export type Service = Pick<
+  Nodes,
+  "health" | "is_mining_stopped" | "is_cut_off" | "are_payouts_delayed"
+>;
+
+const hasLostQuorum = (nodes: Service | undefined) =>
+  nodes?.health === "no_quorum" && !nodes.is_cut_off;
 
 export const isMiningStopped = (nodes: Service | undefined) =>
-  Boolean(nodes?.is_mining_stopped || nodes?.health === "no_quorum");
+  Boolean(nodes?.is_mining_stopped || hasLostQuorum(nodes));
 
 export const arePayoutsDelayed = (nodes: Service | undefined) =>
-  Boolean(nodes?.are_payouts_delayed || nodes?.health === "no_quorum");
+  Boolean(nodes?.are_payouts_delayed || hasLostQuorum(nodes));

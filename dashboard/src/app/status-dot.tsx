@@ -4,7 +4,7 @@ import { connectionStore } from "@/api/connection";
 import { nodesQuery } from "@/api/queries";
 import { useStore } from "@/api/store";
 import { isMiningStopped } from "@/api/verdict";
-import { connection as messages, navigation } from "@/lib/messages";
+import { connection as messages, navigation, trouble } from "@/lib/messages";
 import { formatClock } from "@/lib/time";
 import { cx } from "@/ui/cx";
 import { Popover } from "@/ui/popover";
@@ -20,12 +20,16 @@ export function StatusDot() {
   useNow();
   const isCurrent = state === "live" || state === "connecting";
   const updates = !isCurrent && Date.now() - receivedAt_ms > OLD_MS ? "offline" : state;
+  const isCutOff = nodes?.is_cut_off;
   const isDegraded = nodes?.health === "degraded" || nodes?.items.some((node) => node.drain_phase);
-  const health = isMiningStopped(nodes) ? "stopped" : isDegraded ? "degraded" : "healthy";
+  const health =
+    isCutOff || isMiningStopped(nodes) ? "stopped" : isDegraded ? "degraded" : "healthy";
   const isCluster = nodes !== undefined && nodes.items.length > 1;
-  const poolText = isCluster
+  const summary = isCluster
     ? messages.cluster(nodes.items.filter(({ serving }) => serving).length, nodes.items.length)
     : messages.singleNodeStates[health];
+  const poolText = isCutOff ? messages.cutOff : summary;
+  const clusterText = isCutOff ? trouble.cutOff.title : messages.clusterStates[health];
   const colour =
     updates === "offline" || health === "stopped"
       ? "bg-bad"
@@ -53,10 +57,8 @@ export function StatusDot() {
       }
     >
       <div className="flex max-w-64 flex-col gap-1.5">
-        {nodes && (
-          <p className="font-medium">{isCluster ? messages.clusterStates[health] : poolText}</p>
-        )}
-        <p>{messages.about[updates]}</p>
+        {nodes && <p className="font-medium">{isCluster ? clusterText : poolText}</p>}
+        {!isCutOff && <p>{messages.about[updates]}</p>}
         {isCluster && nodeId !== null && (
           <p className="text-muted">{messages.servedBy(messages.node(nodeId))}</p>
         )}

@@ -24,7 +24,7 @@ import { Fiat } from "@/ui/pool/fiat";
 import { fundsOf } from "@/ui/pool/funds";
 import { Stat } from "@/ui/stat";
 import { schemeOf } from "./next-payout";
-import { PoolTrouble, useTrouble } from "./pool-trouble";
+import { type Interruption, liveFigure, PoolTrouble, useTrouble } from "./pool-trouble";
 import { UnpaidCard } from "./unpaid-card";
 
 type Props = { miners: readonly Miner[]; pool: Pool | undefined };
@@ -46,14 +46,14 @@ export function MinerSummary({
   chart: ReactNode;
 }) {
   const pool = useQuery(poolQuery).data;
-  const isOutage = useTrouble().trouble === "outage";
+  const { interruption } = useTrouble();
   const usesReserve = miners.some(
     (miner) => miner.fallback_from || isPaidPerShare(schemeOf(miner)),
   );
   return (
     <>
       <PoolTrouble usesReserve={usesReserve} />
-      {!isOutage && alerts}
+      {!interruption && alerts}
       {miners.map(({ address, wallet_payouts_from_ms: from_ms }) =>
         from_ms ? (
           <Banner key={address} tone="warn">
@@ -63,7 +63,7 @@ export function MinerSummary({
       )}
       <div className="grid gap-4 max-sm:gap-3 md:grid-cols-2 lg:grid-cols-[2fr_minmax(24rem,1fr)]">
         <UnpaidCard miners={miners} pool={pool} className="lg:col-start-2" />
-        <HashrateCard miners={miners} isOutage={isOutage} chart={chart} />
+        <HashrateCard miners={miners} interruption={interruption} chart={chart} />
         <EarnedCard miners={miners} pool={pool} />
       </div>
     </>
@@ -72,11 +72,11 @@ export function MinerSummary({
 
 function HashrateCard({
   miners,
-  isOutage,
+  interruption,
   chart,
 }: {
   miners: readonly Miner[];
-  isOutage: boolean;
+  interruption: Interruption;
   chart: ReactNode;
 }) {
   const { label, hint, online, hour, day, rejected } = messages.hashrate;
@@ -109,10 +109,15 @@ function HashrateCard({
             size="lg"
             label={label}
             hint={hint}
-            {...hashrate(isOutage ? 0 : sum(({ hashrates }) => hashrates.ten_minutes))}
+            {...hashrate(
+              liveFigure(
+                sum(({ hashrates }) => hashrates.ten_minutes),
+                interruption,
+              ),
+            )}
             note={
-              isOutage
-                ? workerStates.outage
+              interruption
+                ? workerStates[interruption]
                 : online(active, active + sum(({ workers }) => workers.offline))
             }
           />

@@ -33,6 +33,7 @@ const IDLE = { workers: { ...base.workers, active: 0 } };
 const WORKING: Service = {
   health: "healthy",
   is_mining_stopped: false,
+  is_cut_off: false,
   are_payouts_delayed: false,
 };
 
@@ -108,6 +109,7 @@ test("an outage, a pause or an open payout is stated instead of a time", () => {
   expect(next(open, stateWith({ open_payouts }))).toEqual({ kind: "approval", amount: 5000n });
   const kindIn = (change: Partial<Service>, miner: Partial<Miner> = open) =>
     next(miner, { ...state, nodes: { ...WORKING, ...change } }).kind;
+  expect(kindIn({ health: "no_quorum", is_cut_off: true })).toBe("unknown");
   expect(kindIn({ health: "no_quorum" })).toBe("outage");
   expect(kindIn({ is_mining_stopped: true, are_payouts_delayed: true })).toBe("outage");
   expect(kindIn({ is_mining_stopped: true })).toBe("sending");

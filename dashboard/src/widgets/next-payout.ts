@@ -87,6 +87,7 @@ function incomePerMs(miner: Miner, { nodes, isReserveStopped }: PoolState): numb
 }
 
 function obstacleOf(miner: Miner, { pool: { payouts }, nodes }: PoolState): NextPayout | null {
+  if (nodes?.is_cut_off) return { kind: "unknown" };
   // Payouts continue while a drained pool, for example, admits no miners.
   const isDelayed = arePayoutsDelayed(nodes);
   if (isDelayed && isMiningStopped(nodes)) return { kind: "outage" };

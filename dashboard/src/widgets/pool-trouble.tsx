@@ -1,12 +1,19 @@
 // What keeps the pool from working as its terms promise.
 
 import { useQuery } from "@tanstack/react-query";
+import { connectionStore } from "@/api/connection";
+import { useLinks } from "@/api/links";
+import { otherOrigins } from "@/api/nodes";
 import { nodesQuery, poolQuery, reserveQuery } from "@/api/queries";
+import { useStore } from "@/api/store";
 import { arePayoutsDelayed, isMiningStopped } from "@/api/verdict";
 import { isPaidPerShare } from "@/lib/earnings";
 import { trouble as messages } from "@/lib/messages";
 import { Banner } from "@/ui/banner";
+import { NodeLinks } from "@/ui/node-links";
 
+/** Why the figures say nothing about who is mining now. */
+export type Interruption = "outage" | "cutOff" | null;
 type Trouble = keyof typeof messages | null;
 
 /** `notice` is the most specific message for the `trouble`. */
@@ -18,20 +25,36 @@ export function useTrouble() {
   const isFetched = nodes.isFetched && pool.isFetched && (reserve.isFetched || !enabled);
   const level = enabled ? reserve.data?.reserve?.level : null;
   const ofReserve = level === "exhausted" || level === "stopped" ? level : null;
-  const trouble: Trouble = isMiningStopped(nodes.data) ? "outage" : ofReserve;
-  const isOnlyReserve = level === "stopped" && nodes.data?.health !== "no_quorum";
+  const outage = isMiningStopped(nodes.data) ? "outage" : null;
+  const interruption: Interruption = nodes.data?.is_cut_off ? "cutOff" : outage;
+  const trouble: Trouble = interruption ?? ofReserve;
+  const isOnlyReserve = level === "stopped" && outage && nodes.data?.health !== "no_quorum";
   const notice = trouble && messages[isOnlyReserve ? "stopped" : trouble];
-  return { trouble, notice, isDelayed: arePayoutsDelayed(nodes.data), isFetched };
+  return { trouble, interruption, notice, isDelayed: arePayoutsDelayed(nodes.data), isFetched };
+}
+
+/** A figure of current mining. The ledger keeps its last value while no shares arrive. */
+export function liveFigure(value: number, interruption: Interruption): number | null {
+  if (interruption === "cutOff") return null;
+  return interruption === "outage" ? 0 : value;
 }
 
 /** `usesReserve` is false for miners whom the reserve does not concern. */
 export function PoolTrouble({ usesReserve = true }: { usesReserve?: boolean }) {
-  const { trouble, notice } = useTrouble();
-  if (!notice || (trouble !== "outage" && !usesReserve)) return null;
+  const { trouble, interruption, notice } = useTrouble();
+  if (!notice || (!interruption && !usesReserve)) return null;
   return (
     <Banner tone={trouble === "exhausted" ? "warn" : "bad"}>
       <p className="font-semibold">{notice.title}</p>
       <p className="text-sm">{notice.text}</p>
+      {trouble === "cutOff" && <OtherServers />}
     </Banner>
   );
+}
+
+function OtherServers() {
+  const { nodeId } = useStore(connectionStore);
+  const others = useQuery(nodesQuery).data?.items.filter(({ id }) => id !== nodeId) ?? [];
+  const origins = otherOrigins([useLinks().mainSite, ...others.map(({ api_url }) => api_url)]);
+  return origins.length > 0 && <NodeLinks origins={origins} className="mt-1 text-sm" />;
 }

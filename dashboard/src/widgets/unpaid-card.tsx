@@ -90,7 +90,7 @@ function Outlook({ miners, pool }: Props & { pool: Pool }) {
           label={strings.progress}
         />
       )}
-      {next.kind !== "outage" && (
+      {next.kind !== "outage" && !state.nodes?.is_cut_off && (
         <p className="text-sm empty:hidden">{nextBlock(miners, state).filter(Boolean).join(" ")}</p>
       )}
     </div>

@@ -3,13 +3,20 @@ import { schemeName } from "@/lib/worker";
 import type { ListedWorker } from "@/lib/worker-order";
 import { State } from "@/ui/badge";
 import { WorkerState } from "@/ui/pool/worker-state";
+import type { Interruption } from "./pool-trouble";
 
-/** A worker's state and reward scheme. During an outage, the state says nothing about the rig. */
-export function WorkerStatus({ worker, isOutage }: { worker: ListedWorker; isOutage: boolean }) {
+/** A worker's state and reward scheme. During an interruption, the state says nothing about the rig. */
+export function WorkerStatus({
+  worker,
+  interruption,
+}: {
+  worker: ListedWorker;
+  interruption: Interruption;
+}) {
   return (
     <span className="inline-flex flex-wrap items-center gap-x-2 max-sm:justify-end">
-      {isOutage ? (
-        <State tone="warn">{workerStates.outage}</State>
+      {interruption ? (
+        <State tone="warn">{workerStates[interruption]}</State>
       ) : (
         <WorkerState state={worker.state} lastShare_ms={worker.last_share_at_ms} />
       )}

@@ -48,10 +48,10 @@ export function WorkerTable<T extends ListedWorker>({
   keyOf: (worker: T) => string;
   nameCell: (worker: T) => ReactNode;
 }) {
-  const isOutage = useTrouble().trouble === "outage";
+  const { interruption } = useTrouble();
   const cellsOf = (worker: T): Record<SortKey, ReactNode> => ({
     name: nameCell(worker),
-    state: <WorkerStatus worker={worker} isOutage={isOutage} />,
+    state: <WorkerStatus worker={worker} interruption={interruption} />,
     rate: formatHashrate(worker.hashrates.ten_minutes),
     day: <AverageRate hashrates={worker.hashrates} period="day" />,
     rejected: formatPercent(rejectedOf(worker.shares, worker.rejects).part),

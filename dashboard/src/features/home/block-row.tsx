@@ -52,14 +52,14 @@ export function BlockRow({ pool }: { pool: Pool | undefined }) {
 
 function Round({ pool }: { pool: Pool | undefined }) {
   const difficulty = toNumber(pool?.node.template?.network_difficulty);
-  const isOutage = useTrouble().trouble === "outage";
+  const { interruption } = useTrouble();
   const wait_ms = expectedBlockTime(pool?.hashrate ?? null, difficulty);
   return (
     <li className={cx(TILE, "border-dashed border-line-strong text-muted")}>
       <span className="figure mb-1 text-[1.1rem] text-ink">{home.round.next}</span>
       <span>{home.round.effort(formatPercent(pool?.round_effort, { digits: 0 }))}</span>
       <span className="min-h-lh">
-        {!isOutage && Number.isFinite(wait_ms) && home.round.expected(formatRoughly(wait_ms))}
+        {!interruption && Number.isFinite(wait_ms) && home.round.expected(formatRoughly(wait_ms))}
       </span>
     </li>
   );

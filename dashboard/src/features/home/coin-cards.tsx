@@ -6,6 +6,7 @@ import { currentPrice, formatPrice } from "@/lib/fiat";
 import { coins as coinWords, home } from "@/lib/messages";
 import { formatBasisPoints, formatHashrate } from "@/lib/number";
 import { useNow } from "@/ui/when";
+import { useTrouble } from "@/widgets/pool-trouble";
 
 const MARKS = import.meta.glob<string>("/src/coins/*/mark.svg", { import: "default", eager: true });
 
@@ -62,8 +63,10 @@ function CoinCard({ coin }: { coin: Coin }) {
   const pool = (isCurrent ? own : other).data;
   const price = currentPrice(pool?.price, useNow());
   const scheme = pool?.settings?.schemes.find(({ is_default }) => is_default);
+  const { interruption } = useTrouble();
+  const isLive = isCurrent ? !interruption : interruption !== "cutOff";
   const facts = [
-    pool && formatHashrate(pool.hashrate),
+    pool && isLive && formatHashrate(pool.hashrate),
     scheme && home.terms.fee(formatBasisPoints(scheme.fee_bps)),
     price && formatPrice(price),
   ];

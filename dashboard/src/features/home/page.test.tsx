@@ -103,3 +103,13 @@ test("the terms name only the providers that the pool offers", async () => {
   await open({}, { has_gateways: true, providers: ["paypal"] });
   await screen.findByText(/Optional payouts by PayPal$/);
 });
+
+test.each([
+  [{ is_mining_stopped: true }, /^The pool is offline/, "0"],
+  [{ is_cut_off: true }, /^This server cannot reach/, "–"],
+])("no miners are online beneath the notice of %j", async (verdict, notice, count) => {
+  const nodes = { ...recorded("/api/v1/nodes"), ...verdict };
+  await open({ active: { ...POOL.active, miners: 2 } }, {}, { "/api/v1/nodes": nodes });
+  await screen.findByText(notice);
+  await waitFor(() => expect(figure(home.stats.miners)?.trim()).toBe(home.stats.miners + count));
+});

@@ -10,13 +10,15 @@ import { formatCount, formatPercent, hashrate, toNumber } from "@/lib/number";
 import { Fiat } from "@/ui/pool/fiat";
 import { StatSheet, type StatValue } from "@/ui/stat";
 import { useNow, When } from "@/ui/when";
+import { liveFigure, useTrouble } from "@/widgets/pool-trouble";
 
 /** Always five figures, so that the columns do not move when the data arrives. */
 export function PoolStats({ pool }: { pool: Pool | undefined }) {
   const { data: network, isPending } = useQuery(networkQuery);
   const price = currentPrice(pool?.price, useNow());
   const { stats } = home;
-  const rate = pool && hashrate(pool.hashrate);
+  const { interruption } = useTrouble();
+  const rate = pool && hashrate(liveFigure(pool.hashrate, interruption));
   const whole = toNumber(network?.hashrate);
   const paid = pool && BigInt(pool.accounts.paid_atomic) + BigInt(pool.accounts.sold_atomic);
   return (
@@ -26,12 +28,15 @@ export function PoolStats({ pool }: { pool: Pool | undefined }) {
           label: stats.hashrate,
           value: rate?.value,
           unit: rate?.unit,
-          note: pool && whole ? stats.share(formatPercent(Math.min(1, pool.hashrate / whole))) : "",
+          note:
+            pool && whole && !interruption
+              ? stats.share(formatPercent(Math.min(1, pool.hashrate / whole)))
+              : "",
         },
         {
           label: stats.miners,
-          value: pool && formatCount(pool.active.miners),
-          note: pool ? stats.workersNote(pool.active.workers) : "",
+          value: pool && formatCount(liveFigure(pool.active.miners, interruption)),
+          note: pool && !interruption ? stats.workersNote(pool.active.workers) : "",
         },
         {
           label: stats.lastBlock,

@@ -30,7 +30,7 @@ export default function WorkerPage() {
   const { address, worker: name } = route.useParams();
   const query = useQuery(workerQuery(address, name));
   useTopic(`miner:${address}`);
-  const isOutage = useTrouble().trouble === "outage";
+  const { interruption } = useTrouble();
   const isGone = query.data === undefined && isMissing(query.error);
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
@@ -42,7 +42,7 @@ export default function WorkerPage() {
         <ArrowLeft size={15} aria-hidden /> {messages.back}
       </Link>
       <PageTitle title={messages.title(name)} aside={query.data?.label}>
-        {query.data && <WorkerStatus worker={query.data} isOutage={isOutage} />}
+        {query.data && <WorkerStatus worker={query.data} interruption={interruption} />}
       </PageTitle>
       {isGone ? (
         <div className="panel">

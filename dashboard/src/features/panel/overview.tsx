@@ -13,10 +13,11 @@ import { Todo } from "./todo";
 export function Overview() {
   const others = useQuery(panelCoinsQuery).data?.coins.filter(({ name }) => name !== coin.name);
   const coins = [coin, ...(others ?? [])];
-  const cluster = useRead("/health").data?.cluster;
+  const { cluster, is_cut_off } = useRead("/health").data ?? {};
   return (
     <>
       <PageTitle title={messages.title} />
+      {is_cut_off && <Banner tone="bad">{messages.cutOff}</Banner>}
       {coins.map((each) => (
         <Outage key={each.name} of={each} />
       ))}

@@ -50,14 +50,19 @@ const TARGETS: Record<string, Target> = {
   WalletLimitReached: PAYOUTS,
 };
 
-export function findingTasks({ findings, cluster, is_mining_stopped }: Read<"/health">): Task[] {
+export function findingTasks({
+  findings,
+  cluster,
+  is_mining_stopped,
+  is_cut_off,
+}: Read<"/health">): Task[] {
   const isMining = !is_mining_stopped && cluster.health !== "no_quorum";
   const tasks: Task[] = findings
     .filter(({ runbook }) => !READ_FROM_LEDGER.includes(runbook ?? ""))
     .map(({ key, severity, node_id, summary, runbook, coin }) => {
       const text = node_id === null ? summary : `${nodes.node(node_id)}: ${summary}`;
       const plain =
-        runbook === "NodeDown" && node_id !== null
+        runbook === "NodeDown" && node_id !== null && !is_cut_off
           ? messages.offline(node_id, isMining)
           : messages.findings[runbook ?? ""];
       const texts = plain ? { title: plain, detail: text } : { title: text.replace(/\.?$/, ".") };

@@ -10,7 +10,7 @@ import { Since } from "@/ui/when";
 import { pingQuery } from "./ping";
 
 /** Every node, as seen by the responding one. */
-export function NodesTable({ items }: { items: readonly PoolNode[] }) {
+export function NodesTable({ items, isCutOff }: { items: readonly PoolNode[]; isCutOff: boolean }) {
   const { nodeId } = useStore(connectionStore);
   const { columns } = status;
   return (
@@ -35,7 +35,7 @@ export function NodesTable({ items }: { items: readonly PoolNode[] }) {
               </span>
             </td>
             <td>
-              <NodeState node={node} />
+              <NodeState node={node} isCutOff={isCutOff} />
             </td>
             <td data-detail data-align="right">
               <Since at_ms={node.started_at_ms} />
@@ -56,10 +56,14 @@ function nameOf(node: PoolNode): string {
   return messages.charAt(0).toUpperCase() + messages.slice(1);
 }
 
-function NodeState({ node }: { node: PoolNode }) {
+function NodeState({ node, isCutOff }: { node: PoolNode; isCutOff: boolean }) {
+  const isOwn = useStore(connectionStore).nodeId === node.id;
+  const hasReported = node.connections !== null;
+  if (isCutOff && !hasReported) return <State tone="warn">{status.unknown}</State>;
   if (!node.reachable) return <State tone="bad">{status.away}</State>;
   if (node.drain_phase) return <State tone="busy">{status.maintenance}</State>;
-  if (node.serving) return <State tone="good">{status.serving}</State>;
+  // A node keeps its miners for some seconds after it has lost contact.
+  if (node.serving && !(isCutOff && isOwn)) return <State tone="good">{status.serving}</State>;
   return <State tone="warn">{status.notServing}</State>;
 }
 

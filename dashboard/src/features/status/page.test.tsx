@@ -60,3 +60,18 @@ test("an outage names the reserve if that is its cause", async () => {
   const titles = ["Pay per share has stopped: shares are not accepted"];
   expect(await open({ ...STOPPED, items: [IDLE] }, responses)).toEqual({ titles, isRed: true });
 });
+
+test("a node that is cut off offers the other servers, and calls nothing offline", async () => {
+  const hidden = { ...IDLE, reachable: false, connections: null };
+  const items = [
+    { ...IDLE, api_url: location.origin },
+    { ...hidden, id: 8, api_url: "https://eu.pool.example" },
+    { ...hidden, id: 9, api_url: "javascript:alert(1)" },
+  ];
+  await open({ health: "no_quorum", is_cut_off: true, items });
+  const banner = screen.getByText("This server cannot reach the pool").parentElement;
+  const links = [...(banner?.querySelectorAll("a") ?? [])];
+  expect(links.map((link) => link.origin)).toEqual(["https://eu.pool.example"]);
+  expect(screen.getAllByText("Unknown")).toHaveLength(2);
+  expect(screen.queryByText(/offline|delayed|Mining continues/i)).toBeNull();
+});

@@ -6,22 +6,26 @@ import { status } from "@/lib/messages";
 import { cx } from "@/ui/cx";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel } from "@/ui/panel";
-import { useTrouble } from "@/widgets/pool-trouble";
+import { PoolTrouble, useTrouble } from "@/widgets/pool-trouble";
 import { IncidentsPanel } from "./incidents-panel";
 import { NodesTable } from "./nodes-table";
 
 export default function StatusPage() {
   const nodes = useQuery(nodesQuery);
-  const { isFetched } = useTrouble();
+  const { isFetched, trouble } = useTrouble();
   return (
     <div className="flex min-h-dvh flex-col gap-5 max-sm:gap-4">
       <PageTitle title={status.title} intro={status.intro} />
-      <Health nodes={isFetched ? nodes.data : undefined} />
+      {trouble === "cutOff" ? (
+        <PoolTrouble />
+      ) : (
+        <Health nodes={isFetched ? nodes.data : undefined} />
+      )}
       {/* Nothing is drawn below content of unknown height until that has loaded, or it would move. */}
       {isFetched && (
         <Panel title={status.nodes} flush>
           <Loaded query={nodes} skeleton={null}>
-            {({ items }) => <NodesTable items={items} />}
+            {({ items, is_cut_off }) => <NodesTable items={items} isCutOff={is_cut_off} />}
           </Loaded>
         </Panel>
       )}

@@ -96,6 +96,7 @@ export const connection = {
   servedBy: (node: string) => `Served by ${node}`,
   node: (id: number) => `node ${id}`,
   cluster: (up: number, all: number) => `${up}/${all} nodes`,
+  cutOff: "Cut off",
   singleNodeStates: { healthy: "Online", degraded: "Degraded", stopped: "Offline" },
   clusterStates: {
     healthy: "All nodes are healthy.",

@@ -5,6 +5,7 @@ import { count } from "./panel";
 export const overview = {
   title: "Overview",
   stopped: (coin: string) => `No node admits ${coin} miners.`,
+  cutOff: "This node is cut off. Open the admin panel on another node.",
   delayed: (coin: string) => `${coin} payouts are delayed.`,
   hashrate: "Hashrate",
   miners: "Active miners",

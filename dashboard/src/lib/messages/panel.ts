@@ -11,7 +11,7 @@ export const frame = {
   logOut: "Log out",
   elsewhere: "The admin panel is served at a separate address. Ask the pool owner for it.",
   noMajority:
-    "The admin panel requires a majority of the nodes to be available. Run “raftpool cluster status” on a node to diagnose the problem.",
+    "This node cannot reach a majority of the nodes. Open the admin panel on another node, or run “raftpool status” to diagnose the problem.",
   unknown: "Section not found.",
   search: "Search",
   cancel: "Cancel",

@@ -30,6 +30,7 @@ export const status = {
   notServing: "Not serving",
   maintenance: "Under maintenance",
   away: "Offline",
+  unknown: "Unknown",
   thisNode: "serves this page",
   milliseconds: (ms: string) => `${ms} ms`,
   pingHint: "Round-trip time from your browser to the node.",
@@ -73,6 +74,10 @@ export const trouble = {
   outage: {
     title: "The pool is offline: shares are not credited",
     text: "No node can accept shares at the moment. Miners are disconnected, so that they switch to their backup pool until this one is back. Balances are not affected.",
+  },
+  cutOff: {
+    title: "This server cannot reach the pool",
+    text: "It accepts no shares, and its figures may be out of date. The pool’s other servers may be working, so point your miner at one of them. Balances are not affected.",
   },
   exhausted: {
     title: "Pay per share is suspended: PPLNS applies",

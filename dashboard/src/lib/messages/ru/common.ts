@@ -95,6 +95,7 @@ export const connection = {
   servedBy: (node) => `Источник данных: ${node}`,
   node: (id) => `узел ${id}`,
   cluster: (up, all) => `${up}/${all} узлов`,
+  cutOff: "Нет связи",
   singleNodeStates: { healthy: "Работает", degraded: "Сбои", stopped: "Офлайн" },
   clusterStates: {
     healthy: "Все узлы исправны.",

@@ -92,6 +92,7 @@ export const connection = {
   servedBy: (node) => `数据来源：${node}`,
   node: (id) => `节点 ${id}`,
   cluster: (up, all) => `${up}/${all} 节点`,
+  cutOff: "已失联",
   singleNodeStates: { healthy: "在线", degraded: "部分异常", stopped: "离线" },
   clusterStates: {
     healthy: "所有节点运行正常。",

@@ -31,6 +31,7 @@ export const status = {
   notServing: "未服务",
   maintenance: "维护中",
   away: "离线",
+  unknown: "未知",
   thisNode: "当前节点",
   milliseconds: (ms) => `${ms} 毫秒`,
   pingHint: "从您的浏览器到该节点的往返时间。",
@@ -74,6 +75,10 @@ export const trouble = {
   outage: {
     title: "矿池离线：份额不会计入",
     text: "目前没有节点能够接受份额。矿池会断开矿机，使其切换到备用矿池，直到本矿池恢复。余额不受影响。",
+  },
+  cutOff: {
+    title: "此服务器无法连接矿池",
+    text: "它目前不接受份额，显示的数据可能已过时。矿池的其他服务器可能仍在运行，请将矿机连接到其中一台。余额不受影响。",
   },
   exhausted: {
     title: "按份额付费已暂停：改用 PPLNS",
