@@ -67,6 +67,21 @@ pub struct Info {
     pub version: String,
 }
 
+/// The fields of `get_info` that other nodes get: the status, and those of [`RawInfo`] in any release.
+const LENT_INFO_FIELDS: &[&str] = &[
+    "status",
+    "nettype",
+    "height",
+    "top_block_hash",
+    "wide_difficulty",
+    "synchronized",
+    "busy_syncing",
+    "incoming_connections_count",
+    "outgoing_connections_count",
+    "restricted",
+    "version",
+];
+
 #[derive(Deserialize)]
 struct RawInfo {
     nettype: String,
@@ -191,7 +206,11 @@ impl Daemon {
         }
         // Re-encode the body, so that the daemon cannot interpret a duplicate key differently.
         let body = request.to_string().into();
-        self.rpc.transport.post(path, body).await
+        let response = self.rpc.transport.post(path, body).await?;
+        Ok(match call {
+            Some("get_info") => trim_info(&response).unwrap_or(response),
+            _ => response,
+        })
     }
 
     pub(crate) async fn call<T: DeserializeOwned>(
@@ -232,4 +251,13 @@ impl fmt::Debug for Daemon {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "daemon {}", self.name())
     }
+}
+
+/// Removes the unused fields, which would be much of an idle cluster's traffic. Returns `None` if the
+/// response has no result.
+fn trim_info(response: &[u8]) -> Option<Bytes> {
+    let mut response: Value = serde_json::from_slice(response).ok()?;
+    let result = response.get_mut("result")?.as_object_mut()?;
+    result.retain(|name, _| LENT_INFO_FIELDS.contains(&name.as_str()));
+    Some(response.to_string().into())
 }

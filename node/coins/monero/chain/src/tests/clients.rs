@@ -116,6 +116,18 @@ async fn only_allowed_calls_are_forwarded() {
 }
 
 #[tokio::test]
+async fn forwarded_status_is_shorter_and_means_the_same() {
+    let daemon = |reply: &Value| Daemon::new(ScriptedTransport::new("a", [reply.clone()]));
+    let mut whole = response("01/1");
+    whole["result"]["busy_syncing"] = json!(true);
+    whole["result"]["restricted"] = json!(true);
+    let lent = daemon(&whole).forward("/json_rpc", br#"{"method":"get_info"}"#).await.unwrap();
+    assert!(lent.len() < whole.to_string().len() / 2, "{lent:?}");
+    let lent: Value = serde_json::from_slice(&lent).unwrap();
+    assert_eq!(daemon(&lent).info().await.unwrap(), daemon(&whole).info().await.unwrap());
+}
+
+#[tokio::test]
 async fn the_wallet_builds_without_sending() {
     let script = ScriptedTransport::new("w", ["11/1", "11/1", "14/3"].map(response));
     let wallet = Wallet::new(script.clone(), Network::Regtest);
