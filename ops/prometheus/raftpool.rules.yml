@@ -268,6 +268,20 @@ groups:
         annotations:
           summary: 'the clock of {{ $labels.instance }} disagrees with the chain, its peers or the ledger'
           runbook: raftpool help ClockWrong
+      - alert: LinkFaulty
+        expr: 'max by (instance) (raftpool_health_findings{alert="LinkFaulty"}) > 0'
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $labels.instance }} reports a host whose links to several nodes fail'
+          runbook: raftpool help LinkFaulty
+      - alert: RegionRejected
+        expr: 'max(raftpool_health_findings{alert="RegionRejected"}) > 0'
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'the leader rejects the work of a mining-only node'
+          runbook: raftpool help RegionRejected
       - alert: DiskFull
         expr: 'max by (instance) (raftpool_health_findings{alert="DiskFull"}) > 0'
         for: 1m
