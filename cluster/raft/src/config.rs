@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy, StepDownPolicy};
 use raftpool_ledger::{COMMAND_VERSION, Clock};
-use raftpool_store::{Fault, FreeBytes, Identity, OnFatal};
+use raftpool_store::{BUFFER_BYTES_MAX, Fault, FreeBytes, Identity, OnFatal};
 
 use crate::error::RaftNodeError;
 use crate::network::Transport;
@@ -57,6 +57,8 @@ pub struct RaftNodeConfig {
     /// state takes up to a week.
     pub scrub_interval: Duration,
     pub free_bytes: FreeBytes,
+    /// See [`raftpool_store::StoreOptions::with_buffers`].
+    pub buffer_bytes: usize,
     /// Where a node with a damaged state looks for backups.
     pub backup_directory: Option<PathBuf>,
     /// The newest command version that this node advertises. Tests lower it to simulate an older
@@ -98,6 +100,7 @@ impl RaftNodeConfig {
             digest_interval: Duration::from_secs(2),
             scrub_interval: SCRUB_INTERVAL,
             free_bytes: |_| None,
+            buffer_bytes: BUFFER_BYTES_MAX,
             backup_directory: None,
             command_version: COMMAND_VERSION,
             finalize_after: None,

@@ -203,7 +203,7 @@ fn store_options(config: &RaftNodeConfig) -> StoreOptions {
     let mut options = StoreOptions::new(directory, config.identity, config.on_fatal.clone());
     options.free_bytes = config.free_bytes;
     options.fault = config.fault.clone();
-    options
+    options.with_buffers(config.buffer_bytes)
 }
 
 /// Runs `work` on a blocking thread.

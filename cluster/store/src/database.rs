@@ -51,14 +51,14 @@ impl Database {
         claim: DirectoryClaim,
     ) -> Result<Self, StoreError> {
         let mut database = base_options(options);
-        database.set_max_total_wal_size(wal_bytes_max(options) as u64);
+        database.set_max_total_wal_size(wal_bytes_max(options.memtable_bytes) as u64);
         // The default mode silently drops everything after the first corrupt record. Losing log
         // entries or a vote that way would break Raft's guarantees, so tolerate only a torn tail.
         database.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
         database.set_track_and_verify_wals_in_manifest(true);
         database.set_recycle_log_file_num(0);
         let mut family = database.clone();
-        family.set_block_based_table_factory(&table_format::options(8 * MIB));
+        family.set_block_based_table_factory(&table_format::options(options.memtable_bytes / 4));
         family.set_compression_type(DBCompressionType::Zstd);
         let families = [family::LOG, family::META];
         let open = || Self::open(path, &database, &family, &families, claim.clone());
@@ -224,8 +224,8 @@ impl Database {
 }
 
 /// Returns the approximate maximum size of the log data that is only in write-ahead files.
-pub(crate) fn wal_bytes_max(options: &StoreOptions) -> usize {
-    4 * options.memtable_bytes
+pub(crate) fn wal_bytes_max(memtable_bytes: usize) -> usize {
+    4 * memtable_bytes
 }
 
 /// Names of the column families.

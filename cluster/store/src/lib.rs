@@ -99,7 +99,7 @@ pub use header::{FORMAT_VERSION, Identity, stored_identity};
 pub use log::{LogReader, LogStore};
 pub use metrics::{LatencyHistogram, LogStatus, StateStatus};
 pub use offline::OfflineLedger;
-pub use options::{Fault, FreeBytes, OnFatal, StoreOptions};
+pub use options::{BUFFER_BYTES_MAX, Fault, FreeBytes, OnFatal, StoreOptions};
 pub use progress::{DiskOperation, DiskProgress};
 pub use record::{
     decode_entry, decode_log_id, decode_vote, encode_entry, encode_log_id, encode_vote,

@@ -14,6 +14,9 @@ use crate::header::Identity;
 /// Free space that even the smallest snapshot must leave.
 const SPARE_BYTES: u64 = 4 << 20;
 
+/// The default and largest value for [`StoreOptions::with_buffers`].
+pub const BUFFER_BYTES_MAX: usize = 32 << 20;
+
 /// Called once with the reason when the store stops permanently. The process must then exit.
 pub type OnFatal = Arc<dyn Fn(&str) + Send + Sync>;
 
@@ -49,13 +52,19 @@ impl StoreOptions {
             directory: directory.into(),
             identity,
             on_fatal,
-            tail_bytes_max: 32 << 20,
-            memtable_bytes: 32 << 20,
-            state_cache_bytes: 64 << 20,
+            tail_bytes_max: BUFFER_BYTES_MAX,
+            memtable_bytes: BUFFER_BYTES_MAX,
+            state_cache_bytes: 2 * BUFFER_BYTES_MAX,
             snapshots_kept: 2,
             free_bytes: |_| None,
             fault: None,
         }
+    }
+
+    /// Sets the size of a memtable, and scales the other buffers with it.
+    #[must_use]
+    pub fn with_buffers(self, bytes: usize) -> Self {
+        Self { tail_bytes_max: bytes, memtable_bytes: bytes, state_cache_bytes: 2 * bytes, ..self }
     }
 
     /// Fails unless a snapshot of this size fits, and leaves room for the log to grow meanwhile.

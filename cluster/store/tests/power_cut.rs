@@ -112,7 +112,8 @@ async fn log_resumes_at_the_end_of_a_truncated_older_wal() {
     let error = Store::open(&options(&synced)).err().unwrap();
     assert_contains(error, &format!("synced entry {SURVIVING} is missing"));
 
-    let store = open(&copy);
+    // The gap must be found even if the buffers have been reduced since.
+    let store = Store::open(&options(&copy).with_buffers(1)).unwrap();
     let mut log = store.log();
     let last = log.get_log_state().await.unwrap().last_log_id.unwrap();
     assert_eq!(last.index(), SURVIVING - 1);

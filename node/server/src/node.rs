@@ -444,6 +444,7 @@ pub fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNod
     raft.instance = rand::random();
     raft.free_bytes = |directory| Space::of(directory).ok().map(|space| space.free_bytes);
     raft.backup_directory = config.raw.backup.as_ref().map(|backup| backup.directory.clone());
+    raft.buffer_bytes = storage.buffer_bytes;
     raft.log_policy = storage.log_policy();
     raft.snapshot_bytes_per_second = storage.snapshot_bytes_per_second;
     raft.sync_stall_limit = storage.sync_stall_limit();

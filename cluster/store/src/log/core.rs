@@ -11,7 +11,7 @@ use crate::database::{Database, family, wal_bytes_max};
 use crate::error::StoreError;
 use crate::fail_stop::FailStop;
 use crate::metrics::{LogMetrics, LogStatus};
-use crate::options::{Fault, StoreOptions};
+use crate::options::{BUFFER_BYTES_MAX, Fault, StoreOptions};
 use crate::record;
 use crate::synced::SyncedMark;
 use crate::types::{Entry, LogId, Vote};
@@ -72,7 +72,9 @@ impl Extent {
         let purged = position(database, PURGED, "purged position")?;
         let purged = purged.map(|purged| effective_purged(database, purged)).transpose()?;
         let start = purged.map(|purged| purged.index() + 1);
-        let incomplete = find_gap(database, start, 2 * wal_bytes_max(options))?;
+        // The process that wrote the log may have had larger buffers than this one.
+        let memtable_bytes = options.memtable_bytes.max(BUFFER_BYTES_MAX);
+        let incomplete = find_gap(database, start, 2 * wal_bytes_max(memtable_bytes))?;
         // Each entry takes one sequence number.
         if let Some(lost) = incomplete.as_ref().filter(|it| it.end - it.start > unsynced) {
             let problem = format!("synced entry {} is missing", lost.start);

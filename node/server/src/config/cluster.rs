@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use raftpool_config::require;
 use raftpool_raft::{LogPolicy, PeerAddress, Timing};
+use raftpool_store::BUFFER_BYTES_MAX;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -130,6 +131,9 @@ pub struct StorageSection {
     /// Maximum duration of a write or an `fsync`. If one takes longer, the node treats the disk as
     /// failed and stops.
     pub sync_stall_ms: u64,
+    /// Size of one write buffer of the databases, from 256 KiB to the default. All buffers and caches
+    /// together take about seven times this much. Smaller ones cause more disk reads and writes.
+    pub buffer_bytes: usize,
 }
 
 impl Default for StorageSection {
@@ -141,6 +145,7 @@ impl Default for StorageSection {
             log_entries_kept: policy.entries_kept,
             snapshot_bytes_per_second: 100 << 20,
             sync_stall_ms: 30_000,
+            buffer_bytes: BUFFER_BYTES_MAX,
         }
     }
 }
@@ -177,6 +182,11 @@ impl StorageSection {
             "storage.snapshot_bytes_per_second",
             "must be at least 65536 (64 KiB), or snapshot transfers exceed their 30-minute timeout"
                 .into(),
+        )?;
+        require(
+            (256 << 10..=BUFFER_BYTES_MAX).contains(&self.buffer_bytes),
+            "storage.buffer_bytes",
+            format!("must be between 262144 (256 KiB) and {BUFFER_BYTES_MAX}"),
         )?;
         require(
             self.sync_stall_ms >= 1_000,

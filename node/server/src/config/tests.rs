@@ -91,6 +91,10 @@ fn cluster_section_is_validated_and_paths_are_resolved() {
     }
     let storage = format!("{MINIMAL}\n[storage]\nsync_stall_ms = 1\n");
     check_error(&storage, &[], "storage.sync_stall_ms: must be at least 1000");
+    for bytes in [262_143, 33_554_433] {
+        let storage = format!("{MINIMAL}\n[storage]\nbuffer_bytes = {bytes}\n");
+        check_error(&storage, &[], "storage.buffer_bytes: must be between");
+    }
 }
 
 #[test]
