@@ -40,7 +40,7 @@ pub const RESUME_BLOCKS: u64 = 10;
 pub enum ReserveLevel {
     /// The balance above the floor is at least 1.5 times the required amount.
     Safe,
-    /// Below the safe level, or no amount is sufficient because the scheme has no fee.
+    /// Below the safe level, or no amount is sufficient.
     Low,
     /// Exhausted. New PPS and FPPS work is credited under PPLNS.
     Exhausted,
@@ -190,7 +190,15 @@ impl LedgerView<'_> {
             return Ok(None);
         };
         let reserve = read(self.state, &settings)?;
-        let is_used = settings.pps_offered || settings.fpps_offered || reserve.held_atomic > 0;
-        Ok(is_used.then_some(reserve))
+        if settings.pps_offered || settings.fpps_offered {
+            return Ok(Some(reserve));
+        }
+        // No share draws on it, so it cannot run out.
+        Ok((reserve.held_atomic > 0).then_some(Reserve {
+            required_atomic: Some(0),
+            ruin_per_million: 0,
+            level: ReserveLevel::Safe,
+            ..reserve
+        }))
     }
 }

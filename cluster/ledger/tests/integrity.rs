@@ -5,6 +5,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     Account, Command, OrphanBlock, ReopenBlock, Scheme, Settings, Share, WorkerReport,
 };
+use raftpool_ledger::reserve::ReserveLevel;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{
     apply_entry, ban_worker, change_settings, create_token, credit_shares, distribute_block,
@@ -400,6 +401,18 @@ fn immature_balance_is_share_of_expected_reward() {
     assert_eq!(immature("nobody"), 0);
     let accounts = ledger.view().accounts().unwrap();
     assert_eq!(accounts.immature_atomic, 20_000);
+}
+
+#[test]
+fn reserve_is_safe_while_no_scheme_draws_on_it() {
+    let mut ledger = Ledger::default();
+    let settings = Settings { pps_offered: false, fpps_offered: false, ..sample_settings() };
+    ledger.apply(change_settings(settings));
+    assert_eq!(ledger.view().reserve_in_use().unwrap(), None);
+    ledger.apply(move_funds(Account::Deposits, Account::Reserve, 5));
+    let reserve = ledger.view().reserve_in_use().unwrap().unwrap();
+    assert_eq!((reserve.held_atomic, reserve.required_atomic), (5, Some(0)));
+    assert_eq!((reserve.level, reserve.ruin_per_million), (ReserveLevel::Safe, 0));
 }
 
 /// Work is paid whether or not its block reaches the chain.

@@ -82,7 +82,8 @@ fn warnings(response: &AccountsAndReserve, coin: &PoolCoin) -> String {
     let mut text = String::new();
     if let Some(reserve) = &response.reserve {
         let required = match reserve.required_atomic {
-            None => "no reserve is sufficient because a scheme has no fee".to_owned(),
+            None => "no amount is sufficient, because blocks earn no more than shares are paid"
+                .to_owned(),
             Some(required) => format!("{} required", coin.amount(required)),
         };
         // Writing to a string cannot fail.
