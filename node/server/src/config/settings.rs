@@ -29,7 +29,7 @@ impl CoinConfig {
         let addresses = self.kind.addresses(&pool.network).map_err(invalid)?;
         let section = self.sections.settings.clone();
         let mut settings = section.held(pool.network, pool.address);
-        let canonical = |input: &str| addresses.canonical(trimmed(input));
+        let canonical = |input: &str| addresses.canonical_input(trimmed(input));
         canonicalize_addresses(&mut settings, canonical)
             .map_err(|error| invalid(error.to_string()))?;
         for recipient in settings.fee_recipients_bps.keys() {

@@ -16,7 +16,7 @@ impl TokenIssuer for Issuer {
     }
 
     fn canonical_address(&self, text: &str) -> Result<String, String> {
-        self.0.addresses()?.canonical(trimmed(text))
+        self.0.addresses()?.canonical_input(trimmed(text))
     }
 
     fn pool_address(&self, network: &str, text: &str) -> Result<(String, String), String> {

@@ -6,6 +6,17 @@ pub trait Addresses: Send + Sync + 'static {
     /// is not an address of this network.
     fn canonical(&self, text: &str) -> Result<String, String>;
 
+    /// Like [`Self::canonical`], for text that a person may have copied from a miner's login. It
+    /// rejects a worker name, because an action on the address would affect all of its workers.
+    fn canonical_input(&self, text: &str) -> Result<String, String> {
+        self.canonical(text).map_err(|error| match text.split_once(['.', '+', '/']) {
+            Some((address, _)) if self.canonical(address).is_ok() => {
+                "a worker name or an option follows the address; enter the address alone".into()
+            }
+            _ => error,
+        })
+    }
+
     /// Checks that a canonical address may be credited.
     ///
     /// Fails if no wallet can pay the address, or if it has the same keys as `pool_address`. Such

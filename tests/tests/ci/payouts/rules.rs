@@ -85,6 +85,8 @@ async fn held_address_is_not_paid_and_custom_threshold_is_shown() -> Result<()> 
     ensure_contains(&shown, "scheme      pplns (pool default)")?;
     ensure_contains(&shown, "held        by otto")?;
     ensure_contains(&shown, "next payout Payouts to this address are on hold: a key was lost.")?;
+    let login = format!("{}.rig1", MINERS[0]);
+    ensure_contains(&node.cli_error(&["miner", "show"], &[&login])?, "enter the address alone")?;
     node.run_cli(&["payout", "unhold"], &[MINERS[0]])?;
     mine_until_paid(&pool).await?;
     let paid = pool.api(&miner).await?;

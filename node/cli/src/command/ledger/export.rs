@@ -219,7 +219,7 @@ fn selection(args: &ExportArgs, config: &Config, coin: &PoolCoin) -> anyhow::Res
     let canonical = |text: &str| -> anyhow::Result<String> {
         let coin = config.coin(Some(&coin.name))?;
         let addresses = coin.kind.addresses(&coin.sections.pool.network);
-        let address = addresses.and_then(|addresses| addresses.canonical(text));
+        let address = addresses.and_then(|addresses| addresses.canonical_input(text));
         address.map_err(anyhow::Error::msg)
     };
     let miner = args.miner.as_deref().map(canonical).transpose();

@@ -111,4 +111,16 @@ mod tests {
         let error = check("raftpool", &SIGNATURE[2..]).unwrap_err();
         assert!(error.contains("128 hex digits"), "{error}");
     }
+
+    #[test]
+    fn login_is_not_reported_as_a_mistyped_address() {
+        let addresses = XelisAddresses::new(Network::Devnet);
+        assert_eq!(addresses.canonical_input(ADDRESS).as_deref(), Ok(ADDRESS));
+        for suffix in [".rig1", "+5000", "/rig1", ".rig1+5000"] {
+            let error = addresses.canonical_input(&format!("{ADDRESS}{suffix}")).unwrap_err();
+            assert!(error.contains("worker name"), "{error}");
+        }
+        let mistyped = format!("{ADDRESS}q.rig1");
+        assert_eq!(addresses.canonical_input(&mistyped), addresses.canonical(&mistyped));
+    }
 }
