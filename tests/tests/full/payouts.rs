@@ -1,5 +1,6 @@
 //! Credits, imports, sales and payouts under faults.
 
+mod closing;
 mod credits;
 mod migration;
 mod sales;

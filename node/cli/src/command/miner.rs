@@ -50,8 +50,8 @@ pub(crate) enum MinerAction {
     Show(ShowMinerArgs),
     /// Set a miner's payout threshold and payout scheme
     ///
-    /// Omitted options keep their current value. The threshold cannot be lower than the pool's. The
-    /// scheme applies to shares that do not specify one.
+    /// Omitted options keep their current value, except a scheme that is no longer offered. The
+    /// threshold cannot be lower than the pool's. The scheme applies to shares that do not specify one.
     Set(SetMinerArgs),
     /// Credit or debit a miner's balance
     ///

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use anyhow::ensure;
 use clap::Args;
 use raftpool_api::blocks::effort_types::Luck;
 use raftpool_api::dto::Decimal;
@@ -9,7 +10,7 @@ use raftpool_api::miners::admin_types::MinerFunds;
 use raftpool_api::payouts::admin_types::{MinerTerms, PreferencesRequest};
 use raftpool_api::payouts::types::MinerPayout;
 use raftpool_api::{At, paths};
-use raftpool_client::admin_client::encode_path_segment;
+use raftpool_client::admin_client::{AdminClient, encode_path_segment};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::system::{now_ms, user_name};
@@ -35,7 +36,8 @@ pub(crate) struct ShowMinerArgs {
 pub(crate) struct SetMinerArgs {
     #[command(flatten)]
     node: ConfigArgs,
-    /// The miner's address
+    /// The miner's address, or `all` with `--threshold-atomic 0` to clear every miner's own
+    /// threshold
     #[arg(value_parser = crate::arguments::address)]
     address: String,
     /// Payout threshold, in atomic units or with the coin's symbol; 0 uses the pool's threshold
@@ -56,29 +58,71 @@ pub(super) async fn show(args: &ShowMinerArgs, option: &CoinOption) -> anyhow::R
     client.show(request, args.output, text).await
 }
 
-/// Updates the specified preferences and keeps the others.
 pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = args.node.coin_client(option, Access::Financial).await?;
     let coin = client.coin();
-    let terms = || client.get(paths::MINER_TERMS.with_segment(&encode_path_segment(&args.address)));
-    let own = terms().await?.value.preferences;
     let threshold = args.threshold_atomic.as_ref();
     let threshold = threshold.map(|amount| amount.atomic(coin.currency));
     let threshold = threshold.transpose()?.map(Decimal::from);
-    let request = PreferencesRequest {
+    if args.address.eq_ignore_ascii_case("all") {
+        ensure!(
+            threshold == Some(Decimal(0)) && args.scheme.is_none(),
+            "`all` only clears the miners' own thresholds: use --threshold-atomic 0, without --scheme"
+        );
+        return clear_thresholds(&client, args).await;
+    }
+    let terms = read_terms(&client, &args.address).await?;
+    client.post(paths::SET_PREFERENCES, &request(args, &terms, threshold)).await?;
+    print!("{}", describe(&read_terms(&client, &args.address).await?, now_ms(), coin));
+    Ok(())
+}
+
+/// Prints each threshold as it is cleared, so that the operator can restore it.
+async fn clear_thresholds(client: &AdminClient, args: &SetMinerArgs) -> anyhow::Result<()> {
+    let mut cleared = 0;
+    let mut next_page = Some(paths::MINERS);
+    while let Some(path) = next_page {
+        let page = client.get(path).await?.value.miners;
+        for miner in page.items {
+            let terms = read_terms(client, &miner.address).await?;
+            let Some(threshold) = terms.preferences.own_threshold_atomic else {
+                continue;
+            };
+            client.post(paths::SET_PREFERENCES, &request(args, &terms, Some(Decimal(0)))).await?;
+            println!("{} had a threshold of {}", miner.address, client.coin().amount(threshold));
+            cleared += 1;
+        }
+        next_page = page.next_after.map(|after| paths::MINERS.with("after", after));
+    }
+    println!("thresholds cleared: {cleared}; the pool's threshold applies to every miner");
+    Ok(())
+}
+
+async fn read_terms(client: &AdminClient, address: &str) -> anyhow::Result<MinerTerms> {
+    let path = paths::MINER_TERMS.with_segment(&encode_path_segment(address));
+    Ok(client.get(path).await?.value)
+}
+
+/// Builds a request that changes the specified preferences and keeps the others.
+fn request(
+    args: &SetMinerArgs,
+    terms: &MinerTerms,
+    threshold: Option<Decimal>,
+) -> PreferencesRequest {
+    let own = &terms.preferences;
+    // The ledger would reject a saved scheme that the pool no longer offers.
+    let saved_scheme = own.own_scheme.as_ref().filter(|scheme| **scheme == own.scheme);
+    PreferencesRequest {
         author: user_name(),
         reason: args.reason.text("preferences changed"),
-        address: args.address.clone(),
+        address: terms.address.clone(),
         payout_threshold_atomic: threshold.or(own.own_threshold_atomic).unwrap_or_default(),
         scheme: match args.scheme.as_deref() {
             Some("default") => None,
             Some(scheme) => Some(scheme.to_owned()),
-            None => own.own_scheme.map(|scheme| scheme.to_string()),
+            None => saved_scheme.map(ToString::to_string),
         },
-    };
-    client.post(paths::SET_PREFERENCES, &request).await?;
-    print!("{}", describe(&terms().await?.value, now_ms(), coin));
-    Ok(())
+    }
 }
 
 /// Formats a miner's funds under the site's names, then its settings and its recent payouts.
