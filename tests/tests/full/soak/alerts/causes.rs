@@ -32,6 +32,8 @@ struct Effect {
 enum Scope {
     About(u64),
     ReportedBy(u64),
+    /// Labelled with the node that exports the finding, which may be about a peer.
+    Prometheus,
     /// About no single node.
     Pool,
     /// Raised by whichever node leads.
@@ -61,6 +63,7 @@ impl Cause {
     pub fn faulty_links(node_id: u64) -> Self {
         Self::absence("faulty links", node_id)
             .with(&["error", "not_replicating"], Scope::ReportedBy(node_id))
+            .with(&["LinkFaulty"], Scope::Prometheus)
     }
 
     pub fn departure() -> Self {
@@ -119,6 +122,7 @@ impl Cause {
             let is_in_scope = match effect.scope {
                 Scope::About(node_id) => sighting.about == Some(node_id),
                 Scope::ReportedBy(node_id) => sighting.reporter == Some(node_id),
+                Scope::Prometheus => sighting.reporter.is_none(),
                 Scope::Pool => sighting.about.is_none(),
                 Scope::Coin(coin) => sighting.coin.as_deref().is_none_or(|name| name == coin),
                 Scope::Anywhere => true,
