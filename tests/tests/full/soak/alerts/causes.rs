@@ -12,7 +12,6 @@ const STARTING: &[&str] = &[
     "cut_off",
     "not_replicating",
     "FollowerLags",
-    "wallet_check",
 ];
 /// What a node reports while it hears from no other node.
 const ALONE: &[&str] = &["NodeDown", "InsufficientMembers", "NoLeader"];
@@ -51,12 +50,14 @@ impl Cause {
             .with(&["DrainedTooLong"], Scope::About(node_id))
     }
 
-    /// A node is stopped, frozen or disconnected, and then returns.
+    /// A node is stopped, frozen or disconnected, and then returns. The leader may be borrowing its
+    /// wallet.
     pub fn absence(what: &str, node_id: u64) -> Self {
         Self::new(format!("the {what} of node {node_id}"))
             .with(STARTING, Scope::About(node_id))
             .with(ALONE, Scope::ReportedBy(node_id))
             .with(&["links"], Scope::Pool)
+            .with(&["wallet_check"], Scope::Anywhere)
     }
 
     /// The node still exchanges some messages, so it sees the others fail in turn.
