@@ -7,7 +7,7 @@
 //! duplicates or gaps. Pool, node and miner events are snapshots: each supersedes the previous one,
 //! so they are never replayed.
 //!
-//! One task ([`hub`]) reads for all streams, and each stream ([`stream`]) keeps only its position.
+//! One task (`hub`) reads for all streams, and each stream (`stream`) keeps only its position.
 //! Pending updates are stored once, in a ring buffer. A client that falls behind the buffer
 //! receives a `reset` event and must fetch its data again.
 
