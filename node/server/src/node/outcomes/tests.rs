@@ -138,6 +138,17 @@ const QUIET: [(&str, usize, Script); 11] = [
 ];
 
 #[test]
+fn suspended_node_does_not_report_its_miners_as_vanished() {
+    let mut node = Node::new(10);
+    assert!(node.stays(None, 30));
+    node.now_ms += 120_000;
+    for rig in &mut node.rigs {
+        rig.absence = Some(Presence::Connected);
+    }
+    assert!(node.stays(None, 5));
+}
+
+#[test]
 fn healthy_pools_raise_no_false_alarm() {
     let minutes = 60 * setting("RAFTPOOL_TEST_HOURS", 2);
     for (case, rigs, script) in QUIET {

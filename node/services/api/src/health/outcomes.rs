@@ -28,9 +28,13 @@ use shares::Shares;
 pub struct WorkMonitor {
     shares: Shares,
     miners: Miners,
+    recorded_at_ms: u64,
 }
 
 impl WorkMonitor {
+    /// A longer gap between samples means that the process was suspended.
+    const SAMPLE_GAP_MS_MAX: u64 = 30_000;
+
     /// Adds the shares since the previous call, which should be a few seconds ago.
     pub fn record(
         &mut self,
@@ -38,6 +42,11 @@ impl WorkMonitor {
         shares: ShareSample,
         miners: impl IntoIterator<Item = MinerSample>,
     ) {
+        // The miners have moved to other nodes meanwhile, which this node's ledger does not show yet.
+        if now_ms.saturating_sub(self.recorded_at_ms) > Self::SAMPLE_GAP_MS_MAX {
+            self.release_miners();
+        }
+        self.recorded_at_ms = now_ms;
         self.shares.record(now_ms, shares);
         for miner in miners {
             self.miners.record(now_ms, miner);
