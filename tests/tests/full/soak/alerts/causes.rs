@@ -71,9 +71,10 @@ impl Cause {
         Self::new("the departure of all rigs").with(&["HashrateDrop"], Scope::Anywhere)
     }
 
-    /// When a frozen node continues, its requests to its daemon have timed out.
+    /// When a frozen node continues, its requests to its daemon have timed out, and its heights
+    /// are old.
     pub fn freeze(node_id: u64) -> Self {
-        let names = &["no_daemon", "DaemonUnhealthy", "TemplateStale"];
+        let names = &["no_daemon", "DaemonUnhealthy", "DaemonsApart", "TemplateStale"];
         Self::absence("pause", node_id).with(names, Scope::About(node_id))
     }
 
