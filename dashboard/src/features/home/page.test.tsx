@@ -1,6 +1,6 @@
 import { screen, waitFor, within } from "@testing-library/react";
 import { expect, test } from "vitest";
-import type { Pool, PoolSettings } from "@/api/types";
+import type { Nodes, Pool, PoolSettings } from "@/api/types";
 import { home } from "@/lib/messages";
 import { DOZEN, openSite } from "@/testing/coins";
 import { recorded } from "@/testing/recorded";
@@ -112,4 +112,67 @@ test.each([
   await open({ active: { ...POOL.active, miners: 2 } }, {}, { "/api/v1/nodes": nodes });
   await screen.findByText(notice);
   await waitFor(() => expect(figure(home.stats.miners)?.trim()).toBe(home.stats.miners + count));
+});
+
+const VOTER = { is_voter: true, reachable: true };
+const OFFLINE_VOTER = { is_voter: true, reachable: false };
+const LEARNER = { is_voter: false, reachable: true };
+
+/** The guarantee that has a link with this name, once all of its data has loaded. */
+async function guarantee(name: string) {
+  const list = await screen.findByRole("list", { name: home.guarantees.label });
+  await waitFor(() => expect(list.querySelector(".skeleton")).toBeNull());
+  const link = within(list).getByRole("link", { name });
+  return { text: link.closest("li")?.textContent, href: link.getAttribute("href") };
+}
+
+function openCluster(members: object[], verdict: Partial<Nodes> = {}) {
+  const nodes = recorded("/api/v1/nodes");
+  const items = members.map((member, index) => ({ ...nodes.items[0], ...member, id: index + 1 }));
+  const totals = { ...POOL.totals, shares: 1_200 };
+  return open({ totals }, {}, { "/api/v1/nodes": { ...nodes, ...verdict, items } });
+}
+
+test.each([
+  [2, "2 of 2", [VOTER, VOTER]],
+  [2, "3 of 3", [VOTER, VOTER, VOTER, LEARNER]],
+  [3, "3 of 5", [VOTER, VOTER, VOTER, OFFLINE_VOTER, OFFLINE_VOTER]],
+])("a share has %i copies with %s voters online", async (copies, online, members) => {
+  await openCluster(members);
+  const { text } = await guarantee(`Main servers online: ${online}`);
+  expect(text).toContain(`after ${copies} servers`);
+});
+
+test.each([
+  ["a single node", [VOTER]],
+  ["one voter with learners", [VOTER, LEARNER, LEARNER]],
+  ["a pool whose nodes are unknown", []],
+])("%s claims no redundancy", async (_, members) => {
+  await openCluster(members);
+  expect((await guarantee("Shares stored: 1,200")).text).not.toContain("servers");
+});
+
+test.each([{ is_mining_stopped: true }, { is_cut_off: true }])(
+  "no servers are counted as online with %j",
+  async (verdict) => {
+    await openCluster([VOTER, VOTER, VOTER], verdict);
+    expect((await guarantee("Shares stored: 1,200")).text).not.toContain("online");
+  },
+);
+
+test("the guarantees link to the blocks and payouts that they count", async () => {
+  await open({ totals: { ...POOL.totals, blocks: 9, blocks_settled: 7, payouts: 3 } });
+  expect((await guarantee("Blocks credited: 7")).href).toBe("/blocks?state=settled");
+  expect((await guarantee("Payouts confirmed: 3")).href).toBe("/payouts");
+});
+
+test("a new pool's guarantees link to explanations", async () => {
+  await open({ totals: { ...POOL.totals, blocks_settled: 0, payouts: 0 } });
+  expect((await guarantee("How to check a reward")).href).toBe("/rules#proof");
+  expect((await guarantee("Payout schedule")).href).toBe("/payouts");
+});
+
+test("a pool that pays per share promises no check of a block", async () => {
+  await open({ totals: { ...POOL.totals, shares: 5 } }, { schemes: [{ ...PPLNS, name: "pps" }] });
+  expect((await guarantee("Shares credited: 5")).text).not.toContain("block");
 });

@@ -14,6 +14,7 @@ import { PoolTrouble } from "@/widgets/pool-trouble";
 import { BlockRow } from "./block-row";
 import { CoinCards, CoinNames } from "./coin-cards";
 import { Server } from "./connect";
+import { Guarantees } from "./guarantees";
 import { HashratePanel } from "./hashrate-panel";
 import { NetworkRow } from "./network-row";
 import { PoolStats } from "./pool-stats";
@@ -53,6 +54,7 @@ export default function HomePage() {
         </div>
       </div>
       <PoolStats pool={pool} />
+      <Guarantees pool={pool} />
       <NetworkRow pool={pool} />
       {/* The cards would push down whatever is drawn before the coins are known. */}
       {!list.isPending && (

@@ -28,6 +28,36 @@ export const home = {
     earnings: "Daily earnings",
     perRate: (unit: string) => `per ${unit}`,
   },
+  guarantees: {
+    label: "Guarantees",
+    shares: {
+      replicated: {
+        title: "Shares are stored on several servers",
+        text: (copies: number) =>
+          `A share is accepted only after ${copies} servers have it on disk, so a crash cannot lose it.`,
+      },
+      single: {
+        title: "Accepted shares are stored on disk",
+        text: "A share is accepted only after it is written to disk, so a restart cannot lose it.",
+      },
+      online: (online: number, all: number) => `Main servers online: ${online} of ${all}`,
+      stored: (count: string) => `Shares stored: ${count}`,
+    },
+    rewards: {
+      title: "Every reward can be checked",
+      perBlock: "Open a recent block, and your browser recomputes your part of its reward.",
+      perShare: "Your statement lists every credit, and the API exports the figures behind it.",
+      blocks: (count: string) => `Blocks credited: ${count}`,
+      shares: (count: string) => `Shares credited: ${count}`,
+      help: "How to check a reward",
+    },
+    payouts: {
+      title: "Each payout is sent once",
+      text: "A crash halfway through a payout neither loses it nor sends it twice.",
+      confirmed: (count: string) => `Payouts confirmed: ${count}`,
+      schedule: "Payout schedule",
+    },
+  },
   network: {
     hashrate: "Network hashrate",
     difficulty: "Network difficulty",

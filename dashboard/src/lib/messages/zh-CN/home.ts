@@ -30,6 +30,35 @@ export const home = {
     earnings: "日收益",
     perRate: (unit) => `每 ${unit}`,
   },
+  guarantees: {
+    label: "矿池保障",
+    shares: {
+      replicated: {
+        title: "份额保存在多台服务器上",
+        text: (copies) => `份额写入 ${copies} 台服务器的磁盘后才会被接受，宕机也不会丢失。`,
+      },
+      single: {
+        title: "已接受的份额保存在磁盘上",
+        text: "份额写入磁盘后才会被接受，即使矿池重启也不会丢失。",
+      },
+      online: (online, all) => `在线主服务器：${online}/${all}`,
+      stored: (count) => `已保存份额：${count}`,
+    },
+    rewards: {
+      title: "每笔奖励均可核验",
+      perBlock: "打开近期的区块，浏览器会重新计算您应得的那部分奖励。",
+      perShare: "账单列出每笔入账，API 提供其计算依据。",
+      blocks: (count) => `已入账区块：${count}`,
+      shares: (count) => `已计入份额：${count}`,
+      help: "如何核验奖励",
+    },
+    payouts: {
+      title: "每笔支付只发送一次",
+      text: "即使支付中途宕机，也不会丢失或重复发送。",
+      confirmed: (count) => `已确认支付：${count}`,
+      schedule: "支付安排",
+    },
+  },
   network: {
     hashrate: "全网算力",
     difficulty: "全网难度",
