@@ -33,7 +33,7 @@ const EXPECTS_NOT_FOUND = new Set(["unknown_miner", "not_found"]);
 const FIRST_THEMES = { desktop: "light", phone: "dark" };
 
 export function pageTests(fixture) {
-  test("a new pool has a chart", () => drawChart(fixture));
+  test("a new pool has a chart, with text only on its axes", () => drawChart(fixture));
   test("the start page stays still when the list of nodes arrives last", () => lateNodes(fixture));
   for (const [name, path] of Object.entries(PAGES)) {
     for (const [view, theme] of Object.entries(FIRST_THEMES)) {
@@ -46,13 +46,37 @@ export function pageTests(fixture) {
 async function drawChart(fixture) {
   const { page, browserErrors, close } = await openPage(fixture.browser);
   try {
+    await page.addInitScript(recordChartLabels);
     await page.goto(fixture.pool.api(1));
-    await page.locator("main canvas").waitFor();
+    await page.waitForFunction(() => window.raftpoolLabels?.some(({ text }) => /H\/s/.test(text)));
+    assert.deepEqual(await page.locator("main .u-over").evaluate(misplacedLabels), []);
     await inspectEveryView(page, "chart");
     assert.deepEqual(browserErrors, []);
   } finally {
     await close();
   }
+}
+
+/** Runs before the page's scripts. Records the text of the latest drawing on a canvas. */
+function recordChartLabels() {
+  const { prototype } = CanvasRenderingContext2D;
+  const { clearRect, fillText } = prototype;
+  prototype.clearRect = function (...area) {
+    window.raftpoolLabels = [];
+    clearRect.apply(this, area);
+  };
+  prototype.fillText = function (text, x, y) {
+    const right = x + this.measureText(text).actualBoundingBoxRight;
+    window.raftpoolLabels.push({ text, right, y });
+    fillText.call(this, text, x, y);
+  };
+}
+
+/** Runs in the page. Returns the labels that are neither left of the curve's area nor below it. */
+function misplacedLabels({ offsetLeft, offsetTop, offsetHeight }) {
+  return window.raftpoolLabels.filter(
+    ({ right, y }) => right > offsetLeft && y < offsetTop + offsetHeight,
+  );
 }
 
 async function lateNodes(fixture) {

@@ -15,12 +15,14 @@ type Colours = { accent: string; muted: string; line: string; surface: string };
 type Pointer = { index: number; at: number };
 
 const MARKERS_LISTED = 3;
+/** Half of a marker's height, in pixels. */
 const MARKER_SIZE = 3.5;
-/** Markers that are closer than this many pixels, plus the width of their count, are drawn as one. */
-const MARKER_GAP = 20;
-/** In pixels. A time label that is closer to an edge than half of its width would be cut. */
+const MARKER_STROKE = 1.5;
+const PAYOUT_ROW_Y = 7;
+const BLOCK_ROW_Y = 20;
+/** In pixels. A time label that is closer to the right edge than half of its width would be cut. */
 const TIME_LABEL_WIDTH = 56;
-const LABEL_HEIGHT = 14;
+const VALUE_LABEL_GAP = 6;
 
 export default function Plot({ data }: { data: ChartData }) {
   const host = useRef<HTMLDivElement>(null);
@@ -132,7 +134,6 @@ function optionsFor(
       ? new Date(at_s * 1000).toLocaleTimeString(LOCALE)
       : formatClock(at_s * 1000);
   };
-  let levels: number[] = [];
   return {
     width: element.clientWidth,
     height: element.clientHeight,
@@ -157,21 +158,20 @@ function optionsFor(
         size: 30,
         values: (plot, splits, _axis, _space, step_s) =>
           splits.map((at) => {
-            const x = plot.valToPos(at, "x");
-            const isCut = Math.min(x, plot.width - x) < TIME_LABEL_WIDTH / 2;
+            const isCut = plot.width - xOf(plot, at * 1000) < TIME_LABEL_WIDTH / 2;
             return isCut ? null : timeLabel(at, step_s);
           }),
       },
       {
-        // Its labels are drawn inside the plot, which leaves a phone's whole width to the line.
-        size: 0,
+        stroke: colours.muted,
+        font,
+        gap: VALUE_LABEL_GAP,
+        // The labels are null in the first pass of the layout.
+        size: (plot, labels) => widthOf(plot, labels ?? [], font) + VALUE_LABEL_GAP,
         space: 46,
         grid: { stroke: colours.line, width: 1 },
         ticks: { show: false },
-        values: (_, splits) => {
-          levels = splits;
-          return [];
-        },
+        values: (_, levels) => levels.map((level) => (level === 0 ? "0" : format(level))),
       },
     ],
     series: [
@@ -185,16 +185,7 @@ function optionsFor(
     ],
     hooks: {
       setCursor: [(plot) => onHover(pointerOf(plot))],
-      draw: [
-        (plot) => {
-          plot.ctx.save();
-          plot.ctx.scale(devicePixelRatio, devicePixelRatio);
-          Object.assign(plot.ctx, { font, textAlign: "left", fillStyle: colours.muted });
-          drawLevels(plot, levels, format, colours);
-          drawMarkers(plot, data().markers ?? [], colours);
-          plot.ctx.restore();
-        },
-      ],
+      draw: [(plot) => drawMarkers(plot, data().markers ?? [], colours.muted)],
     },
   };
 }
@@ -212,71 +203,54 @@ function fade(plot: uPlot, colour: string): CanvasGradient {
   return gradient;
 }
 
-/** Labels each grid line above its left end, with an outline that keeps it legible on the line. */
-function drawLevels(
-  plot: uPlot,
-  levels: number[],
-  format: (value: number) => string,
-  colours: Colours,
-): void {
-  const { ctx } = plot;
-  Object.assign(ctx, {
-    textBaseline: "bottom",
-    strokeStyle: colours.surface,
-    lineWidth: 3,
-    lineJoin: "round",
-  });
-  for (const level of levels) {
-    if (level === 0 || plot.valToPos(level, "y") < LABEL_HEIGHT) continue;
-    const y = plot.valToPos(level, "y", true) / devicePixelRatio - 2;
-    ctx.strokeText(format(level), 0, y);
-    ctx.fillText(format(level), 0, y);
-  }
+/** The width of the widest label, so that a phone leaves as much as possible to the line. */
+function widthOf({ ctx }: uPlot, labels: string[], font: string): number {
+  ctx.save();
+  ctx.font = font;
+  const widths = labels.map((label) => ctx.measureText(label).width);
+  ctx.restore();
+  return Math.ceil(Math.max(0, ...widths));
 }
 
-/** The positions of the markers, inside the plot and with those that would overlap merged. */
-function groupsOf(plot: uPlot, markers: Marker[]) {
-  const total = markers.reduce((sum, { count }) => sum + count, 0);
-  const gap = MARKER_GAP + plot.ctx.measureText(String(total)).width;
-  const groups: { x: number; count: number }[] = [];
-  for (const { at_ms, count } of markers.toSorted((a, b) => a.at_ms - b.at_ms)) {
-    const position = plot.valToPos(at_ms / 1000, "x");
-    const x = Math.max(MARKER_SIZE + 1, Math.min(position, plot.width - gap + MARKER_GAP / 2));
-    const last = groups.at(-1);
-    if (last && x - last.x < gap) last.count += count;
-    else groups.push({ x, count });
-  }
-  return groups;
+/** The distance of a time from the left edge of the canvas, in CSS pixels. */
+function xOf(plot: uPlot, at_ms: number): number {
+  return plot.valToPos(at_ms / 1000, "x", true) / devicePixelRatio;
 }
 
-/** Blocks are dots and payouts diamonds, each on a line of its own above the values. */
-function drawMarkers(plot: uPlot, markers: Marker[], colours: Colours): void {
-  const { ctx } = plot;
-  const size = MARKER_SIZE;
-  Object.assign(ctx, { textBaseline: "middle", strokeStyle: colours.muted, lineWidth: 1.5 });
-  for (const [kind, y] of [
-    ["payout", 7],
-    ["block", 20],
-  ] as const) {
-    for (const { x, count } of groupsOf(
-      plot,
-      markers.filter((marker) => marker.kind === kind),
-    )) {
-      ctx.beginPath();
-      if (kind === "block") {
-        ctx.arc(x, y, size, 0, 2 * Math.PI);
-        ctx.fill();
-      } else {
-        ctx.moveTo(x, y - size);
-        ctx.lineTo(x + size, y);
-        ctx.lineTo(x, y + size);
-        ctx.lineTo(x - size, y);
-        ctx.closePath();
-        ctx.stroke();
-      }
-      if (count > 1) ctx.fillText(String(count), x + size + 2, y);
-    }
+/** Where to draw the markers of one kind, without those that would touch the previous one. */
+function positionsOf(plot: uPlot, markers: Marker[], kind: Marker["kind"], width: number) {
+  const all = markers
+    .filter((marker) => marker.kind === kind)
+    .map(({ at_ms }) => Math.min(xOf(plot, at_ms), plot.width - width))
+    .sort((a, b) => a - b);
+  const positions: number[] = [];
+  for (const x of all) {
+    const previous = positions.at(-1);
+    if (previous === undefined || x - previous >= 1.5 * width) positions.push(x);
   }
+  return positions;
+}
+
+/** Blocks are ticks and payouts diamonds, each in a row of its own above the values. */
+function drawMarkers(plot: uPlot, markers: Marker[], colour: string): void {
+  const { ctx } = plot;
+  ctx.save();
+  ctx.scale(devicePixelRatio, devicePixelRatio);
+  Object.assign(ctx, { strokeStyle: colour, lineWidth: MARKER_STROKE });
+  ctx.beginPath();
+  for (const x of positionsOf(plot, markers, "block", MARKER_STROKE)) {
+    ctx.moveTo(x, BLOCK_ROW_Y - MARKER_SIZE);
+    ctx.lineTo(x, BLOCK_ROW_Y + MARKER_SIZE);
+  }
+  for (const x of positionsOf(plot, markers, "payout", 2 * MARKER_SIZE)) {
+    ctx.moveTo(x, PAYOUT_ROW_Y - MARKER_SIZE);
+    ctx.lineTo(x + MARKER_SIZE, PAYOUT_ROW_Y);
+    ctx.lineTo(x, PAYOUT_ROW_Y + MARKER_SIZE);
+    ctx.lineTo(x - MARKER_SIZE, PAYOUT_ROW_Y);
+    ctx.closePath();
+  }
+  ctx.stroke();
+  ctx.restore();
 }
 
 /** One finger moves the crosshair; moving it up or down still scrolls the page. */

@@ -1,6 +1,7 @@
 import { ChartLine, Table2 } from "lucide-react";
 import { lazy, Suspense, useId, useState } from "react";
 import { charts } from "@/lib/messages";
+import { formatCount } from "@/lib/number";
 import { preloadable } from "@/lib/preload";
 import { formatMoment } from "@/lib/time";
 import { Button } from "../button";
@@ -46,7 +47,9 @@ export function TimeSeries({
           {summary}
         </span>
         <span className="flex items-center gap-3">
-          <Legend markers={data.markers} />
+          <span className="flex flex-wrap gap-x-3">
+            <Legend markers={data.markers} />
+          </span>
           <Button
             kind="quiet"
             className="min-h-8 shrink-0 px-2"
@@ -89,18 +92,20 @@ function ChartNote({ children }: { children: string }) {
 }
 
 const SYMBOLS = {
-  block: "rounded-full bg-muted",
-  payout: "rotate-45 border-[1.5px] border-muted",
+  block: "h-2 w-0.5 bg-muted",
+  payout: "size-2 rotate-45 border-[1.5px] border-muted",
 };
 
 function Legend({ markers = [] }: { markers: Marker[] | undefined }) {
   return (["block", "payout"] as const).map((kind) => {
     const shown = markers.filter((marker) => marker.kind === kind);
     if (shown.length === 0) return null;
+    const total = shown.reduce((sum, { count }) => sum + count, 0);
+    const name = kind === "block" ? charts.blocksFound(formatCount(total)) : charts.payout;
     return (
       <span key={kind} className="flex items-center gap-1.5 text-[0.8rem] leading-tight text-muted">
-        <span aria-hidden className={`size-2 shrink-0 ${SYMBOLS[kind]}`} />
-        {shown.find(({ legend }) => legend)?.legend ?? charts[kind]}
+        <span aria-hidden className={`shrink-0 ${SYMBOLS[kind]}`} />
+        {shown.find(({ legend }) => legend)?.legend ?? name}
       </span>
     );
   });

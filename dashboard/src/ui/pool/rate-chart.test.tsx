@@ -56,12 +56,13 @@ test("every interval's blocks are marked on the line, also those of the newest",
   vi.useRealTimers();
   await act(() => vi.dynamicImportSettled());
   screen.getByText("150 at 300000, 151 at 900000, 152 at 900000");
+  screen.getByText("Pool blocks: 453");
 });
 
 test.each([
-  ["latest 2 payouts", true, [NOW, NOW]],
-  ["payout", false, [NOW]],
-  ["payout", true, [NOW, 0]],
+  ["Latest 2 payouts", true, [NOW, NOW]],
+  ["Payouts", false, [NOW]],
+  ["Payouts", true, [NOW, 0]],
 ])("the legend reads %s (older payouts: %s)", (legend, hasOlder, times) => {
   const [newest] = recorded("/api/v1/miners/{address}/payouts").items;
   const payouts = times.flatMap((reserved_at_ms) =>

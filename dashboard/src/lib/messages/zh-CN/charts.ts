@@ -8,7 +8,6 @@ export const charts = {
   asTable: "显示表格",
   asChart: "显示图表",
   time: "时间",
-  block: "区块",
   payout: "支付",
   latestPayouts: (count) => `最近 ${count} 笔支付`,
   hashrate: "算力",
