@@ -66,3 +66,13 @@ export async function violations(page, rules = RULES) {
     rule.nodes.map((node) => `${rule.id}: ${node.target.join(" ")}: ${node.failureSummary}`),
   );
 }
+
+/** Runs in the page. Being inside the viewport is not enough: a phone's bottom bar covers a part. */
+export function isUncovered(element) {
+  const { left, right, top, bottom } = element.getBoundingClientRect();
+  const corners = [
+    document.elementFromPoint(left + 1, top + 1),
+    document.elementFromPoint(right - 1, bottom - 1),
+  ];
+  return scrollY === 0 && corners.every((corner) => element.contains(corner));
+}

@@ -1,8 +1,9 @@
-// The pool's address on the first screen, and a block reward that can be verified.
+// The pool's address on the first screen, lists that fit a phone, and a block reward that can be verified.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { settled } from "./browser.mjs";
-import { inspectPage } from "./inspect.mjs";
+import { inspectPage, isUncovered } from "./inspect.mjs";
+import { PAGES } from "./pages.mjs";
 import { json } from "./pool.mjs";
 import { visit } from "./user.mjs";
 
@@ -14,6 +15,8 @@ export function publicTests(fixture) {
     test(`Home shows the pool's address without scrolling at ${size.width} x ${size.height}`, () =>
       visit(fixture, (page) => seeAddress(page, fixture, size), { view }));
   }
+  test("lists fit their cards on a narrow phone with a wide font", () =>
+    visit(fixture, fitLists, { view: "phone" }));
   test("a real block's row matches what the ledger credited, and a tampered one does not", () =>
     visit(fixture, verifyBlock));
 }
@@ -30,14 +33,26 @@ async function seeAddress(page, { pool }, size) {
   assert.ok(await address.evaluate(isUncovered), "the address is not on the first screen");
 }
 
-/** Runs in the page. Being inside the viewport is not enough: a phone's bottom bar covers a part. */
-function isUncovered(element) {
-  const { left, right, top, bottom } = element.getBoundingClientRect();
-  const corners = [
-    document.elementFromPoint(left + 1, top + 1),
-    document.elementFromPoint(right - 1, bottom - 1),
-  ];
-  return scrollY === 0 && corners.every((corner) => element.contains(corner));
+async function fitLists(page, { pool }) {
+  await page.setViewportSize({ width: 375, height: 812 });
+  for (const name of ["payouts", "blocks", "status", "payouts_of_miner", "earnings_of_miner"]) {
+    await page.goto(pool.api(1) + PAGES[name]);
+    await settled(page);
+    await page.evaluate(() => {
+      document.documentElement.style.fontFamily = '"DejaVu Sans", Verdana, sans-serif';
+    });
+    assert.deepEqual(await page.locator("main tbody tr").evaluateAll(overflowingRows), [], name);
+  }
+}
+
+/** Runs in the page. Returns the text of the rows whose content reaches into their padding. */
+function overflowingRows(rows) {
+  const rightOf = (element) => element.getBoundingClientRect().right;
+  const overflows = (row) => {
+    const edge = rightOf(row) - Number.parseFloat(getComputedStyle(row).paddingRight);
+    return [...row.querySelectorAll("td, td > *")].some((part) => rightOf(part) > edge + 1);
+  };
+  return rows.filter((row) => row.checkVisibility() && overflows(row)).map((row) => row.innerText);
 }
 
 /** A statement line of a block: the amount that the ledger credited, which the proof does not read. */

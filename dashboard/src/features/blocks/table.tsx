@@ -57,10 +57,10 @@ export function BlocksTable({
               <td data-align="right">
                 <Reward block={block} />
               </td>
-              <td className="w-44">
+              <td className="sm:w-44">
                 <BlockState block={block} top={top} />
               </td>
-              <td data-align="right" className="text-muted">
+              <td data-align="right" className="text-muted *:text-right">
                 <Moment at_ms={block.found_at_ms} />
               </td>
             </tr>

@@ -57,8 +57,7 @@ export function PayoutsTable({
               <td>
                 <PayoutState payout={payout} />
               </td>
-              {/* On a phone, the date is wider than the amount above it. */}
-              <td data-align="right" className="text-muted max-sm:-ml-8">
+              <td data-align="right" className="text-muted *:text-right">
                 <Moment at_ms={payout.reserved_at_ms} />
               </td>
             </tr>

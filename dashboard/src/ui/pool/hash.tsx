@@ -4,6 +4,7 @@ import { CopyButton } from "../copy";
 
 /**
  * A shortened block or transaction hash with a copy button, and an explorer link if there is one.
+ * A phone has room only for its beginning.
  */
 export function Hash({
   hash,
@@ -14,7 +15,11 @@ export function Hash({
   url: string | null;
   kind: "block" | "transaction";
 }) {
-  const short = `${hash.slice(0, 8)}…${hash.slice(-6)}`;
+  const short = (
+    <span>
+      {hash.slice(0, 8)}…<span className="max-sm:hidden">{hash.slice(-6)}</span>
+    </span>
+  );
   return (
     <span className="inline-flex items-center gap-1">
       {url ? (
