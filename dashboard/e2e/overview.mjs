@@ -1,12 +1,13 @@
 // On a phone: an account's overview and workers, and a flight sheet on the start page.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { inspectPage } from "./inspect.mjs";
+import { inspectPage, isUncovered } from "./inspect.mjs";
 import { json, until } from "./pool.mjs";
 import { button, link, register, visit } from "./user.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const ROW_HEIGHT_MAX = 90;
+const FIRST_SCREEN_WORKERS_MIN = 3;
 const TABS_HEIGHT_MAX = 60;
 
 export function overviewTests(fixture) {
@@ -41,7 +42,39 @@ async function overview(page, fixture) {
   const { height } = await rows.first().boundingBox();
   assert.ok(height <= ROW_HEIGHT_MAX, `a worker takes ${height} px`);
   await inspectPage(page, "account_workers");
+  await seeWorkersOfFarm(page);
   assert.deepEqual(denied, []);
+}
+
+/** Neither many groups nor long labels push the workers off the first screen. */
+async function seeWorkersOfFarm(page) {
+  const ids = [1, 2, 3, 4, 5, 6];
+  const replaceItems = (path, itemOf) =>
+    page.route(
+      ({ pathname }) => pathname === `/api/v1/account/${path}`,
+      async (route) => {
+        const body = await (await route.fetch()).json();
+        await route.fulfill({ json: { ...body, items: ids.map((id) => itemOf(id, body)) } });
+      },
+    );
+  await replaceItems("groups", (id, { ungrouped }) => ({
+    id,
+    name: `Warehouse ${id}`,
+    prefixes: [],
+    figures: ungrouped,
+  }));
+  await replaceItems("workers", (id, { items }) => ({
+    ...items[0],
+    name: `rig-${id}`,
+    group: id,
+    label: "Top shelf, next to the window",
+  }));
+  await page.reload();
+  await link(page, "rig-1").waitFor();
+  const rows = region(page, "Workers").locator("tbody tr");
+  const isShown = await rows.nth(FIRST_SCREEN_WORKERS_MIN - 1).evaluate(isUncovered);
+  assert.ok(isShown, `the first screen has fewer than ${FIRST_SCREEN_WORKERS_MIN} workers`);
+  await page.unrouteAll({ behavior: "ignoreErrors" });
 }
 
 async function flightSheet(page, fixture) {

@@ -36,7 +36,7 @@ export function useWorkerFilter(states: readonly NonNullable<WorkerFilter["only"
   };
   const controls = (
     <>
-      <div className="max-sm:w-full">
+      <div className="min-w-0 max-sm:grow max-sm:basis-44">
         <TextField
           type="search"
           label={messages.search}

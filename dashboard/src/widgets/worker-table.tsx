@@ -19,8 +19,9 @@ const CELL = "max-sm:block max-sm:border-0 max-sm:p-0 max-sm:before:content-none
 const FIGURE = "text-right max-sm:text-[0.8rem] sm:whitespace-nowrap";
 const DETAIL = "text-right max-lg:hidden";
 const LAYOUT: Record<SortKey, string> = {
-  name: "max-sm:w-[52%] max-sm:text-left",
-  state: "max-sm:w-[48%] max-sm:text-right",
+  name: "max-sm:w-[52%] max-sm:grow max-sm:text-left",
+  // It leaves spare width to the name, but never enough for the next cell to move up.
+  state: "max-sm:max-w-[48%] max-sm:min-w-[25%] max-sm:text-right",
   rate: cx(FIGURE, "max-sm:w-[24%] max-sm:text-left"),
   day: cx(FIGURE, "max-sm:w-[24%] max-sm:text-left"),
   rejected: cx(FIGURE, "max-sm:w-[21%] max-sm:text-left"),
@@ -61,7 +62,7 @@ export function WorkerTable<T extends ListedWorker>({
     <div className="sm:overflow-x-auto">
       <table className="table">
         <thead className="max-sm:static max-sm:block max-sm:size-auto max-sm:[clip-path:none]">
-          <tr className={cx(ROW, "border-line max-sm:border-b max-sm:py-1")}>
+          <tr className={cx(ROW, "border-line max-sm:border-b")}>
             {KEYS.map((key) => (
               <SortHeader key={key} column={key} list={list} />
             ))}
@@ -76,7 +77,7 @@ export function WorkerTable<T extends ListedWorker>({
           {list.workers.map((worker) => {
             const cells = cellsOf(worker);
             return (
-              <tr key={keyOf(worker)} className={cx(ROW, "max-sm:gap-y-1 max-sm:py-2")}>
+              <tr key={keyOf(worker)} className={cx(ROW, "max-sm:gap-y-0.5 max-sm:py-1.5")}>
                 {KEYS.map((key) => (
                   <td
                     key={key}

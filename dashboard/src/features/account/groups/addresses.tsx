@@ -28,7 +28,7 @@ export function AddressFilter({
 }) {
   if (useAddresses().length < 2) return null;
   return (
-    <div className="ml-auto">
+    <div className="ml-auto min-w-0 max-sm:grow max-sm:basis-36">
       <SelectField
         label={messages.address}
         labelHidden

@@ -57,19 +57,22 @@ export default function GroupDetail({
         </div>
         {canChange && <Changes group={group} />}
       </div>
-      <StatSheet
-        stats={[
-          { label: columns.rate, ...hashrate(figures.hashrate) },
-          { label: columns.working, value: <Working workers={figures.workers} /> },
-          { label: columns.shares, value: formatCount(figures.shares) },
-          {
-            label: columns.refused,
-            value: formatPercent(rejectedOf(figures.shares, figures.rejects).part),
-          },
-          { label: columns.last, value: <When at_ms={figures.last_share_at_ms} /> },
-        ]}
-      />
-      {children}
+      {/* On a phone, the figures would push the workers off the first screen. */}
+      <div className="flex flex-col gap-5 max-sm:flex-col-reverse max-sm:gap-4">
+        <StatSheet
+          stats={[
+            { label: columns.rate, ...hashrate(figures.hashrate) },
+            { label: columns.working, value: <Working workers={figures.workers} /> },
+            { label: columns.shares, value: formatCount(figures.shares) },
+            {
+              label: columns.refused,
+              value: formatPercent(rejectedOf(figures.shares, figures.rejects).part),
+            },
+            { label: columns.last, value: <When at_ms={figures.last_share_at_ms} /> },
+          ]}
+        />
+        {children}
+      </div>
       <Chart group={group} within={within} />
       <div className="grid gap-5 max-sm:gap-4 md:grid-cols-2">
         <EarningsPanel query={earnings} note={messages.earnings.note} />

@@ -16,17 +16,23 @@ const CHIP = {
   hash: true,
   resetScroll: false,
   className:
-    "flex min-h-10 max-w-full items-center gap-2.5 rounded-lg border border-line bg-surface px-3 text-sm font-medium hover:border-line-strong aria-[current]:border-accent aria-[current]:bg-accent-soft",
+    "flex min-h-10 max-w-full shrink-0 items-center gap-2.5 rounded-lg border border-line bg-surface px-3 text-sm font-medium outline-offset-[-2px] hover:border-line-strong aria-[current]:border-accent aria-[current]:bg-accent-soft",
 } as const;
 
-/** One link for each group. `groups` ends with the workers that are in none. */
+/**
+ * One link for each group, in a single scrolling row on a phone. `groups` ends with the workers that
+ * are in none.
+ */
 export function GroupFilter({ groups }: { groups: Group[] }) {
   const [isCreating, setCreating] = useState(false);
   const isReadOnly = useIsReadOnly();
   const close = () => setCreating(false);
   return (
     <>
-      <nav aria-label={messages.title} className="flex min-w-0 flex-1 basis-64 flex-wrap gap-2">
+      <nav
+        aria-label={messages.title}
+        className="flex min-w-0 gap-2 max-sm:overflow-x-auto sm:flex-wrap"
+      >
         <Link {...CHIP} search={{ group: undefined }} activeOptions={{ explicitUndefined: true }}>
           {messages.all}
         </Link>
@@ -39,12 +45,12 @@ export function GroupFilter({ groups }: { groups: Group[] }) {
               </span>
             </Link>
           ))}
-        {!isReadOnly && (
-          <Button kind="quiet" onClick={() => setCreating(true)}>
-            <Plus size={16} aria-hidden /> {messages.form.make}
-          </Button>
-        )}
       </nav>
+      {!isReadOnly && (
+        <Button kind="quiet" onClick={() => setCreating(true)}>
+          <Plus size={16} aria-hidden /> {messages.form.make}
+        </Button>
+      )}
       <Dialog open={isCreating} onClose={close} title={messages.form.make}>
         <p className="mb-3 text-sm text-muted">{messages.note}</p>
         <GroupForm onDone={close} />

@@ -35,7 +35,7 @@ export function SelectionBar({ workers, selected, groups, onSelect }: Props) {
   const move = () =>
     action.run(target === BY_PREFIX ? { by_prefix: true } : { group: Number(target) });
   return (
-    <div className="flex flex-wrap items-center gap-x-4 gap-y-1 border-b border-line bg-raised px-5 py-2 text-sm max-sm:px-4">
+    <div className="flex flex-wrap items-center gap-x-4 gap-y-1 border-b border-line bg-raised px-5 py-2 text-sm max-sm:px-4 max-sm:py-0">
       <label className="flex min-h-10 cursor-pointer items-center gap-3">
         <input
           ref={all}
@@ -50,7 +50,7 @@ export function SelectionBar({ workers, selected, groups, onSelect }: Props) {
         {!isNone && strings.selected(formatCount(selected.length))}
       </span>
       {!isNone && (
-        <div className="grid grid-cols-[minmax(0,14rem)_auto_auto] gap-2">
+        <div className="grid grid-cols-[minmax(0,14rem)_auto_auto] gap-2 max-sm:pb-2">
           <SelectField
             label={strings.moveTo}
             labelHidden

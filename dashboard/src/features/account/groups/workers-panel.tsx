@@ -9,7 +9,6 @@ import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { SelectField } from "@/ui/field";
 import { Form } from "@/ui/form";
-import { Panel } from "@/ui/panel";
 import { useWorkerFilter, WorkerList } from "@/widgets/worker-list";
 import { WorkersTable } from "./workers-table";
 
@@ -37,18 +36,19 @@ export function WorkersPanel({
   );
   const canClear = !useIsReadOnly() && group === undefined;
   const unfiltered = group ? strings.noneInGroup : strings.noneYet;
-  const actions = (
-    <>
-      {controls}
-      {canClear && <ClearOld within={within} />}
-    </>
-  );
   return (
-    <Panel title={strings.title} actions={actions} flush>
+    <section aria-label={strings.title} className="panel min-w-0">
+      {/* Unlike in a Panel, the controls wrap one by one, so the search stays beside the title. */}
+      <header className="flex flex-wrap items-center gap-2 border-b border-line px-5 py-3 max-sm:px-4 max-sm:py-2">
+        <h2 className="mr-auto pr-2 text-[1.02rem] font-semibold">{strings.title}</h2>
+        {controls}
+      </header>
       <WorkerList query={query} filter={filter} emptyText={unfiltered}>
         {(list) => <WorkersTable list={list} groups={groups} />}
       </WorkerList>
-    </Panel>
+      {/* The arriving rows would push it down. */}
+      {canClear && !query.isPending && <ClearOld within={within} />}
+    </section>
   );
 }
 
@@ -57,7 +57,7 @@ function ClearOld({ within }: { within: AddressScope }) {
   const [silent_ms, setSilent] = useState(7 * SPAN.DAY);
   const action = useAction(() => clearWorkers(within, silent_ms), { onDone: () => setOpen(false) });
   return (
-    <>
+    <div className="border-t border-line px-5 py-3 max-sm:px-4">
       <Button onClick={() => setOpen(true)}>{clear.title}</Button>
       <Dialog open={isOpen} onClose={() => setOpen(false)} title={clear.title}>
         <Form action={action} submit={strings.clear} onSubmit={() => action.run()}>
@@ -75,6 +75,6 @@ function ClearOld({ within }: { within: AddressScope }) {
           </SelectField>
         </Form>
       </Dialog>
-    </>
+    </div>
   );
 }

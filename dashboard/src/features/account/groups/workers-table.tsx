@@ -60,7 +60,7 @@ export function WorkersTable({
             {canChange && (
               <IconButton
                 label={strings.rename(nameOf(worker))}
-                className="-my-1.5 shrink-0"
+                className="-my-1.5 max-sm:-ml-2"
                 onClick={() => setNamed(worker)}
               >
                 <Pencil size={14} aria-hidden />
@@ -106,7 +106,9 @@ function Names({
       >
         {private_name ?? nameOf(worker)}
       </WorkerLink>
-      <p className="text-[0.82rem] font-normal text-muted">{below.filter(Boolean).join(" · ")}</p>
+      <p className="text-[0.82rem] font-normal text-muted max-sm:truncate">
+        {below.filter(Boolean).join(" · ")}
+      </p>
     </div>
   );
 }
