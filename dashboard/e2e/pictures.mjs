@@ -43,7 +43,7 @@ try {
   const { page } = await openPage(browser);
   await page.setViewportSize(SIZE);
   await page.goto(pool.api(1));
-  await save(page, "site", 498);
+  await save(page, "site", 638);
   await page.goto(`${pool.api(1)}/miner/${ALICE}`);
   await save(page, "miner", 674);
   await enter(page, { pool }, 1);
