@@ -35,6 +35,13 @@ async function seeAddress(page, { pool }, size) {
 
 async function fitLists(page, { pool }) {
   await page.setViewportSize({ width: 375, height: 812 });
+  // A new pool's payout numbers and amounts are too short to fill a row.
+  const payouts = await json(`${pool.api(1)}/api/v1/payouts`);
+  for (const payout of payouts.items) {
+    payout.id += 10_000;
+    payout.transfer_atomic = "123456789012";
+  }
+  await page.route("**/api/v1/payouts?*", (route) => route.fulfill({ json: payouts }));
   for (const name of ["payouts", "blocks", "status", "payouts_of_miner", "earnings_of_miner"]) {
     await page.goto(pool.api(1) + PAGES[name]);
     await settled(page);
@@ -45,11 +52,13 @@ async function fitLists(page, { pool }) {
   }
 }
 
-/** Runs in the page. Returns the text of the rows whose content reaches into their padding. */
+/** Runs in the page. Returns the text of the rows that come too close to their card's edge. */
 function overflowingRows(rows) {
   const rightOf = (element) => element.getBoundingClientRect().right;
   const overflows = (row) => {
-    const edge = rightOf(row) - Number.parseFloat(getComputedStyle(row).paddingRight);
+    // A table grows with its content, so the row's own edge proves nothing.
+    const edge =
+      rightOf(row.closest(".panel")) - Number.parseFloat(getComputedStyle(row).paddingRight);
     return [...row.querySelectorAll("td, td > *")].some((part) => rightOf(part) > edge + 1);
   };
   return rows.filter((row) => row.checkVisibility() && overflows(row)).map((row) => row.innerText);
