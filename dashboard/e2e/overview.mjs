@@ -67,13 +67,16 @@ async function seeWorkersOfFarm(page) {
     ...items[0],
     name: `rig-${id}`,
     group: id,
-    label: "Top shelf, next to the window",
+    label: "Top shelf, next to the window, behind the spare power supplies",
   }));
   await page.reload();
   await link(page, "rig-1").waitFor();
   const rows = region(page, "Workers").locator("tbody tr");
   const isShown = await rows.nth(FIRST_SCREEN_WORKERS_MIN - 1).evaluate(isUncovered);
   assert.ok(isShown, `the first screen has fewer than ${FIRST_SCREEN_WORKERS_MIN} workers`);
+  const row = await rows.first().boundingBox();
+  const card = await region(page, "Workers").boundingBox();
+  assert.ok(row.width <= card.width, `a long label widens its row to ${row.width} px`);
   await page.unrouteAll({ behavior: "ignoreErrors" });
 }
 

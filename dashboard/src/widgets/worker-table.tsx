@@ -60,7 +60,8 @@ export function WorkerTable<T extends ListedWorker>({
   });
   return (
     <div className="sm:overflow-x-auto">
-      <table className="table">
+      {/* As a table, it would grow to the full width of a truncated line. */}
+      <table className="table max-sm:block">
         <thead className="max-sm:static max-sm:block max-sm:size-auto max-sm:[clip-path:none]">
           <tr className={cx(ROW, "border-line max-sm:border-b")}>
             {KEYS.map((key) => (
