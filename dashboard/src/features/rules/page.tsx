@@ -21,13 +21,14 @@ export default function RulesPage() {
   const { data: pool } = useQuery(poolQuery);
   const { incentives, isLoading } = useIncentives();
   const nodes = useQuery(nodesQuery);
+  const voters = nodes.data?.items.filter(({ is_voter }) => is_voter);
   const { isFetched } = useTrouble();
   return (
     <div className="flex flex-col gap-6">
       <PageTitle title={rules.title} intro={rules.intro} />
       {/* If no node responds, the rules are shown without their values. */}
       {isFetched && !isLoading ? (
-        <Rules pool={pool} incentives={incentives} isSingleNode={nodes.data?.items.length === 1} />
+        <Rules pool={pool} incentives={incentives} isSingleNode={voters?.length === 1} />
       ) : (
         <span className="skeleton h-[40rem] w-full rounded-[10px]" />
       )}
