@@ -301,15 +301,15 @@ pub(crate) fn families_of(path: &Path) -> Result<Vec<String>, StoreError> {
 }
 
 fn open_read_only(path: &Path, options: &Options) -> Result<DB, StoreError> {
-    let tables = verifying_options();
+    let tables = verifying_options(32 * MIB);
     let families = [family::LEDGER, family::META].map(|name| (name, tables.clone()));
     DB::open_cf_with_opts_for_read_only(options, path, families, false).map_err(open_error(path))
 }
 
 /// Returns options that open the state's tables as a running node does. With the defaults, RocksDB
 /// ignores their filters, and so misses damage that prevents a start.
-pub(crate) fn verifying_options() -> Options {
-    state_family(&quiet_options(), 32 * MIB)
+pub(crate) fn verifying_options(cache_bytes: usize) -> Options {
+    state_family(&quiet_options(), cache_bytes)
 }
 
 fn open_error(path: &Path) -> impl FnOnce(rocksdb::Error) -> StoreError {

@@ -21,6 +21,10 @@ use crate::{device, files, table_format};
 /// Holds the number of the table that an unfinished pass has verified last.
 pub(crate) const POSITION_FILE: &str = "scrub-position";
 
+/// A repair reads each block once, but caches them all. The allocator would keep that memory, for
+/// every thread that has built a snapshot.
+const REPAIR_CACHE_BYTES: usize = 256 << 10;
+
 /// Verifies the log and the state, and reports damage to the [`FailStop`](crate::FailStop).
 ///
 /// Its methods block. They fail if data is damaged or unreadable, or if the store is closed meanwhile.
@@ -161,7 +165,7 @@ pub(crate) fn verify_tables(checkpoint: &Path, names: &[String]) -> Result<(), S
     for name in names {
         files::link_or_copy(&checkpoint.join(name), &scratch.join(name))?;
     }
-    let is_intact = DB::repair(&verifying_options(), &scratch).is_ok()
+    let is_intact = DB::repair(&verifying_options(REPAIR_CACHE_BYTES), &scratch).is_ok()
         && names.iter().all(|name| scratch.join(name).exists());
     files::remove_directory(&scratch)?;
     if is_intact { Ok(()) } else { verify_checkpoint(checkpoint) }
