@@ -39,7 +39,7 @@ async fn closing_pays_miners_with_own_thresholds_without_a_command_for_each() ->
     let addresses = Vec::from_iter(owed.keys().map(String::as_str));
     node.run_cli(&["miner", "set"], &[addresses[0], "--scheme=pplns"])?;
     node.run_cli(&["miner", "set"], &[addresses[1], "--scheme=solo"])?;
-    node.run_cli(&["pool", "set"], &["schemes", "pplns", "--reason=test"])?;
+    node.run_cli(&["pool", "set"], &["schemes", "pplns", "--reason=test", "--yes"])?;
     for options in
         [["all", "--threshold-atomic=1XEL"].as_slice(), &["all"], &["ALL", "--scheme=pplns"]]
     {
