@@ -33,11 +33,11 @@ done >target/mutants-list.json
 # cargo-mutants prints nothing if a diff selects no mutant.
 [ -s target/mutants-list.json ] || stop "the lines changed since $since have no mutant in $from"
 
-# These tests are slow, or need Monero's programs.
+# These tests are slow, or need Monero's programs or a browser.
 slow=(
   properties:: statistics:: random_schedules_ after_disasters_ for_every_crash_and_fault
   archive:: incentives::simulated:: distance:: polling_status_ throughput::
-  tests::real:: tests::audit:: restore_finds_lost_payout_ real_wallet_ external::
+  tests::real:: tests::audit:: restore_finds_lost_payout_ real_wallet_ external:: site::pools::
 )
 cargo build --quiet --locked --workspace --bin raftpool-mutants
 exec "$CARGO_TARGET_DIR/debug/raftpool-mutants" \
