@@ -1,4 +1,8 @@
-//! Liveness, readiness and `min_index` reads.
+//! Liveness, readiness and `min_index` reads. The submodules test the health model.
+
+mod findings;
+mod links;
+mod outcomes;
 
 use std::time::Duration;
 

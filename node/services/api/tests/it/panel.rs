@@ -3,7 +3,7 @@
 mod alarms;
 mod changes;
 pub mod fixture;
-mod health;
+pub mod health;
 mod incentives;
 mod invitations;
 mod listener;

@@ -18,7 +18,7 @@ const RULES: &str = "ops/prometheus/raftpool.rules.yml";
 
 /// Returns the status of three healthy nodes, with the last node's health report replaced by the
 /// given one.
-pub(super) async fn cluster(report: NodeHealth) -> ClusterStatus {
+pub async fn cluster(report: NodeHealth) -> ClusterStatus {
     let mut status = TestControl::default().status().await;
     let node =
         |id| ClusterNode { id, vitals: Some(NodeHealth::default()), ..status.nodes[0].clone() };
@@ -68,7 +68,7 @@ async fn voter_that_is_not_replicating_is_a_finding_and_adds_nothing_to_the_majo
     assert_eq!(status.health, Health::NoQuorum);
 }
 
-pub(super) fn with_fault(kind: &str) -> NodeHealth {
+pub fn with_fault(kind: &str) -> NodeHealth {
     let fault = Fault { kind: kind.into(), detail: "look".into() };
     NodeHealth { faults: vec![fault], ..NodeHealth::default() }
 }

@@ -1,0 +1,63 @@
+//! Which findings are problems, and which explain an outcome.
+
+use raftpool_alarms::Alert;
+use raftpool_api::health::types::{HealthFinding, NodeHealth, Severity};
+use raftpool_api::health::{evaluate, mark_recovery};
+
+use crate::panel::health::{cluster, with_fault};
+use crate::support::NOW_MS;
+
+#[tokio::test]
+async fn problems_omit_outcomes_and_informational_findings() {
+    let mut status = cluster(with_fault("disk_low")).await;
+    status.nodes[0].vitals.get_or_insert_default().gauges.has_wallet_check_failed = true;
+    evaluate(&mut status, Some("maintenance"), NOW_MS);
+    let keys = Vec::from_iter(status.findings.iter().map(|it| it.key.as_str()));
+    assert_eq!(keys, ["3/disk_low", "1/wallet_check", "PayoutsPaused"]);
+    assert_eq!(status.problems, ["node 3: disk_low: look"]);
+}
+
+#[tokio::test]
+async fn only_the_leaders_wallet_check_counts() {
+    let mut report = NodeHealth::default();
+    report.gauges.has_wallet_check_failed = true;
+    let mut status = cluster(report).await;
+    for (leader_id, expected) in [(Some(3), true), (Some(1), false), (None, false)] {
+        status.leader_id = leader_id;
+        assert_eq!(status.has_wallet_check_failed(), expected, "{leader_id:?}");
+    }
+}
+
+#[tokio::test]
+async fn pause_of_a_restored_ledger_names_the_recovery_command() {
+    let mut status = cluster(with_fault("disk_low")).await;
+    evaluate(&mut status, Some("restored"), NOW_MS);
+    mark_recovery(&mut status);
+    let marked = Vec::from_iter(status.findings.iter().map(HealthFinding::awaits_recovery));
+    assert_eq!(marked, [false, true]);
+    assert!(status.findings[1].summary.contains("raftpool payout recover"));
+}
+
+#[test]
+fn loss_is_explained_by_a_stopped_cluster_or_a_harmful_fault_of_its_node() {
+    let finding = |alert: Alert, node_id| HealthFinding {
+        key: alert.name().into(),
+        severity: Severity::Warning,
+        node_id,
+        summary: String::new(),
+        runbook: Some(alert.name().into()),
+        fault: None,
+        coin: None,
+    };
+    let loss = finding(Alert::RejectRateHigh, Some(1));
+    for (alert, node_id, expected) in [
+        (Alert::NoLeader, None, true),
+        (Alert::DiskFull, Some(1), true),
+        (Alert::JobsStopped, Some(1), true),
+        (Alert::DiskFull, Some(2), false),
+        (Alert::DiskLow, Some(1), false),
+    ] {
+        let cause = finding(alert, node_id);
+        assert_eq!(cause.causes(&loss), expected, "{cause:?}");
+    }
+}
