@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::doubles::WALLET_SURPLUS_ATOMIC;
 use crate::socket::{AdminSocket, by_otto, finalized};
-use crate::support::{ALICE, BOB, NOW_MS};
+use crate::support::{ALICE, BOB, NOW_MS, hold_clock};
 
 const SETTINGS: &str = "/admin/v1/settings";
 const WITHDRAW: &str = "/admin/v1/fees/withdraw";
@@ -190,5 +190,18 @@ async fn listing_and_preview_count_the_stray_blocks_that_they_omit() -> anyhow::
     assert_eq!((count(&listed), &listed["kept"]), (Some(1_000), &json!(1_003)));
     let plan = socket.get("/admin/v1/blocks/stray/plan").await?;
     assert_eq!((count(&plan), &plan["remaining"]), (Some(1_000), &json!(3)));
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn short_series_of_distributions_does_not_wait_for_settlement() -> anyhow::Result<()> {
+    // With the clock held, a request that waits never completes.
+    let _clock = hold_clock();
+    let (pool, socket) = finalized().await?;
+    for number in 101..=132_u8 {
+        let hash = [number; 32];
+        pool.propose(report_block(hash, number.into(), number.into(), 1_000))?;
+        socket.post(DISTRIBUTION, &by_otto(json!({"hash": hex::encode(hash)}))).await?;
+    }
     Ok(())
 }
