@@ -3,7 +3,7 @@
 
 use anyhow::Context;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Account, MoveFunds};
+use raftpool_ledger::command::{Account, Difference, DifferenceKind, MoveFunds, ReportDifferences};
 use raftpool_ledger::testing::report_block;
 use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
@@ -203,5 +203,18 @@ async fn short_series_of_distributions_does_not_wait_for_settlement() -> anyhow:
         pool.propose(report_block(hash, number.into(), number.into(), 1_000))?;
         socket.post(DISTRIBUTION, &by_otto(json!({"hash": hex::encode(hash)}))).await?;
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn accounts_omit_a_reported_loss_when_nothing_is_left_to_cover() -> anyhow::Result<()> {
+    let (pool, socket) = finalized().await?;
+    let differences = [DifferenceKind::Uncovered, DifferenceKind::Shortfall]
+        .map(|kind| Difference { kind: kind.into(), amount_atomic: 7, ..Difference::default() })
+        .to_vec();
+    pool.propose(Body::ReportDifferences(ReportDifferences { differences, term: 1 }))?;
+    let listed = socket.get("/admin/v1/accounts").await?["differences"].take();
+    assert_eq!(listed.as_array().map(Vec::len), Some(1), "{listed}");
+    assert_eq!(listed[0]["kind"], "shortfall");
     Ok(())
 }
