@@ -23,5 +23,6 @@ mod script;
 mod scripts;
 mod series;
 mod statistics;
+mod strays;
 mod terms;
 mod users;

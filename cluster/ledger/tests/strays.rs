@@ -1,0 +1,39 @@
+//! A stray block borrows the nearest weights that the ledger still has (guarantee P4).
+
+use raftpool_ledger::weights::BLOCKS_KEPT;
+
+use crate::script::Interpreter;
+
+/// The time at which every script starts.
+const START_MS: u64 = 1_000_000;
+
+#[test]
+fn stray_block_does_not_borrow_expired_weights() {
+    let mut ledger = Interpreter::without_verification();
+    // The first block has weights of 3:1, and the window then becomes 3:5.
+    for line in [
+        "finalize 15",
+        "settings fee=1000 window=4000",
+        "share b 25",
+        "block first finder=a diff=75",
+        "orphan first kept=1",
+        "time +100000",
+        "share b 100",
+    ] {
+        ledger.run(line).unwrap();
+    }
+    // Solo blocks have no weights to lend.
+    for number in 2..=BLOCKS_KEPT {
+        ledger.run(&format!("block h{number} finder=c scheme=solo")).unwrap();
+    }
+    assert_eq!(ledger.view().weights_nearest(START_MS).unwrap().unwrap().block_number, 1);
+
+    ledger.run("block last finder=c scheme=solo").unwrap();
+    let source = ledger.view().weights_nearest(START_MS).unwrap().unwrap().block_number;
+    ledger.run("stray lost amount=8000").unwrap();
+    ledger.take_output();
+    ledger.run(&format!("adopt lost weights={source} mined={START_MS}")).unwrap();
+    ledger.run("show split lost 8000").unwrap();
+    // The fee leaves 7,200, of which an eighth is 900.
+    assert_eq!(ledger.take_output(), "adopt: done\na 2700\nb 4500\n");
+}
