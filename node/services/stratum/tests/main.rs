@@ -19,6 +19,7 @@ mod listeners;
 mod new_workers;
 mod referrals;
 mod shares;
+mod tally;
 mod terms;
 mod tokens;
 mod vardiff;
