@@ -105,6 +105,10 @@ async fn incomplete_login_times_out_with_reason() {
         client.assert_closed_with("timed out").await;
     }
     pool.until_disconnects("hello", 3.0).await;
+    // The rig's owner cannot read the log, so the site must show the reason too.
+    let rejections = pool.server.source_rejections(pool.address().ip());
+    let shown: Vec<_> = rejections.iter().map(|one| one.last_message.as_str()).collect();
+    assert_eq!(shown, ["the miner did not log in within the time limit"]);
 }
 
 #[tokio::test]
