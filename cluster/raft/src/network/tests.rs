@@ -1,6 +1,7 @@
 mod durability;
 pub(crate) mod fixture;
 mod mining_only;
+mod probes;
 mod revocation;
 mod rotation;
 mod unauthorized;
