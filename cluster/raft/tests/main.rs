@@ -18,6 +18,7 @@ mod kill;
 mod links;
 mod node;
 mod outcomes;
+mod pings;
 mod reverted;
 mod stalls;
 mod traffic;
