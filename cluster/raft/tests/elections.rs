@@ -6,7 +6,7 @@ use std::time::Duration;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_raft::RaftNodeConfig;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::common::cluster::{
     Nodes, default_timing, propose_with_retry, short_log, wait_credited, wait_purged,
@@ -151,5 +151,40 @@ async fn resigned_leader_with_the_longest_log_stands_again_if_a_follower_dies() 
     network.heal();
     propose_with_retry(&nodes.get(2), &batch(2)).await;
     nodes.assert_converged().await;
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn resigned_leader_is_no_successor_until_it_has_seen_another_leader_work() {
+    let (mut nodes, network) = form_and_resign().await;
+    let healthy = nodes.get(2);
+    propose_with_retry(&healthy, &batch(2)).await;
+    network.cut(1, &[2, 3]);
+    // Under a working leader, this would be long enough to end the probation.
+    sleep(Duration::from_secs(10)).await;
+    for id in [2, 3] {
+        nodes.get(id).set_draining(true);
+    }
+    network.heal();
+    sleep(Duration::from_secs(9)).await;
+    assert_ne!(nodes.leader().await, 1);
+    sleep(2 * LONG).await;
+    assert_eq!(nodes.leader().await, 1);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn voter_waits_for_its_turn_after_the_leader_exits() {
+    let network = Network::new(Duration::from_millis(10));
+    let mut nodes = Nodes::form_on(&network, &[1, 2, 3, 4, 5], |_| {}).await;
+    let turn = Duration::from_millis(nodes.config(1).timing.election_timeout_ms / 8);
+    // The highest ID has the first turn, even if that node is stopped.
+    nodes.stop(5).await;
+    sleep(Duration::from_secs(1)).await;
+    let started = Instant::now();
+    nodes.stop(1).await;
+    assert_eq!(nodes.leader().await, 4);
+    let pause = started.elapsed();
+    assert!((2 * turn..3 * turn).contains(&pause), "{pause:?}");
     nodes.stop_all().await;
 }
