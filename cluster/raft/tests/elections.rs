@@ -188,3 +188,18 @@ async fn voter_waits_for_its_turn_after_the_leader_exits() {
     assert!((2 * turn..3 * turn).contains(&pause), "{pause:?}");
     nodes.stop_all().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn leader_gives_way_only_after_the_configured_delay() {
+    let log = Log::default();
+    let _guard = tracing::subscriber::set_default(log.clone());
+    let (mut nodes, _) = form(|_| {}).await;
+    // The voters exchange their first reports.
+    sleep(Duration::from_secs(1)).await;
+    nodes.get(1).set_draining(true);
+    sleep(nodes.config(1).resign_after - Duration::from_millis(1)).await;
+    assert_eq!(log.count("giving up leadership"), 0);
+    sleep(Duration::from_millis(500)).await;
+    assert_eq!(log.count("giving up leadership"), 1);
+    nodes.stop_all().await;
+}
