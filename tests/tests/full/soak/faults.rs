@@ -20,6 +20,8 @@ use super::stage::{SURVIVOR, Stage, VOTERS, ensure_serving};
 use crate::fixtures::damage::{delete_write_ahead_files, ledger_tables};
 
 const HOUR: Duration = Duration::from_secs(3_600);
+/// The period over which Prometheus measures commits.
+const COMMIT_WINDOW: Duration = Duration::from_secs(5 * 60);
 
 /// One occurrence of a fault.
 struct Incident {
@@ -95,6 +97,8 @@ impl Incident {
         let cause = stage.alerts.begin(self.cause());
         let stop = matches!(fault, Fault::FullDisk | Fault::Damage)
             .then(|| stage.alerts.begin(Cause::earlier_stop(victim.id)));
+        let waiting =
+            (*fault != Fault::DeadWallet).then(|| stage.alerts.begin(Cause::waiting_shares()));
         self.inject(stage).await?;
         sleep(*duration).await;
         self.await_alert(stage, cause).await?;
@@ -108,6 +112,9 @@ impl Incident {
         .await?;
         if let Some(stop) = stop {
             stage.alerts.end_in(stop, HOUR);
+        }
+        if let Some(waiting) = waiting {
+            stage.alerts.end_in(waiting, COMMIT_WINDOW);
         }
         stage.journal.note("the pool has recovered");
         Ok(())

@@ -104,6 +104,11 @@ impl Cause {
         Self::new("several changes of leader").with(&["LeaderChangesOften"], Scope::Anywhere)
     }
 
+    /// Shares wait on a node that is cut off, and on all nodes until a failed leader is replaced.
+    pub fn waiting_shares() -> Self {
+        Self::new("the shares that waited for faults").with(&["SlowCommit"], Scope::Prometheus)
+    }
+
     pub fn pause(coin: &'static str) -> Self {
         Self::new(format!("the pause of {coin}")).with(&["PayoutsPaused"], Scope::Coin(coin))
     }
