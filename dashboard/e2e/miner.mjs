@@ -11,7 +11,7 @@ const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const WORKER = "loft";
 /** Longer than the pool waits for the slowest worker. */
 const OFFLINE_AFTER_MS = 30 * 60_000;
-/** As a part of its card's width. */
+/** With its axis labels, as a part of its card's width. */
 const CHART_WIDTH_MIN = 0.9;
 const SCREENS = { desktop: { width: 1366, height: 768 }, phone: { width: 390, height: 844 } };
 
@@ -64,7 +64,8 @@ async function checkFirstScreen(page, fixture, size) {
   for (const [name, element] of Object.entries(wanted)) {
     assert.ok(await element.evaluate(isInView), `${name} is not on the first screen`);
   }
-  const filled = (await chart.boundingBox()).width / (await card.boundingBox()).width;
+  const canvas = await card.locator("canvas").boundingBox();
+  const filled = canvas.width / (await card.boundingBox()).width;
   assert.ok(filled >= CHART_WIDTH_MIN, `the chart takes ${filled} of its card's width`);
   const { shift, moved } = await measures(page);
   assert.ok(shift <= SHIFT_MAX, `things moved by ${shift}:\n${moved.join("\n")}`);
