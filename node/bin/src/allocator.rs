@@ -2,6 +2,8 @@
 //!
 //! By default, freeing a buffer of up to 32 MiB makes it keep later ones of that size, in each of its
 //! arenas (mallopt(3)). A node would then keep the compression windows of closed peer connections.
+//! A fixed threshold also leaves the limit on free memory at the end of an arena at 128 KiB. There are
+//! up to eight arenas for each core, and short-lived threads would fill them all to a higher limit.
 
 use std::ffi::c_int;
 
@@ -15,7 +17,5 @@ pub(crate) fn configure() {
     // SAFETY: `mallopt` takes no pointer, and no other thread allocates yet.
     unsafe {
         libc::mallopt(libc::M_MMAP_THRESHOLD, MAPPED_BYTES_MIN);
-        // The same ratio as in the adjustment that the first call turns off.
-        libc::mallopt(libc::M_TRIM_THRESHOLD, 2 * MAPPED_BYTES_MIN);
     }
 }
