@@ -214,12 +214,13 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
     TestBrowser::register(api, NAME).await?;
     let load = start_workers(&[stratum], workers, hashrate)?;
     sleep(Duration::from_secs(MEASURED_S as u64)).await;
-    let state = load_of(&pool.node).await?;
-    let logins = match logins_during_flood(api).await {
-        // Only a node without regulation may be too busy for visitors.
-        Err(error) if interval_max_ms == "0" => error.to_string(),
-        logins => logins?,
+    // Only a node without regulation may be too busy for HTTP requests.
+    let unless_overloaded = |result: Result<String>| match result {
+        Err(error) if interval_max_ms == "0" => Ok(error.to_string()),
+        result => result,
     };
+    let state = unless_overloaded(load_of(&pool.node).await)?;
+    let logins = unless_overloaded(logins_during_flood(api).await)?;
     let report = load.stop().await?;
     println!(
         "| work lost, {workers} workers of about {hashrate} H/s, `share_interval_max_ms = \
