@@ -17,11 +17,16 @@ use raftpool_tests::wait;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
+/// Long enough for the voters' pings to confirm their links to a restarted node. Until then, they do
+/// not stand for election early.
+const LINKS_CONFIRMED_AFTER: Duration = Duration::from_millis(2_500);
+
 pub async fn run() -> Result<()> {
     let pool = crate::start_cluster(PoolOptions::default(), None).await?;
     let count = number("RAFTPOOL_BENCH_KILLS", 50)?;
     transfers(&pool, count).await?;
-    kills(&pool, count).await
+    kills(&pool, count, LINKS_CONFIRMED_AFTER).await?;
+    kills(&pool, count, Duration::ZERO).await
 }
 
 /// Breaks the network of the leader's host. Each run has a new cluster, because a node that has
@@ -75,10 +80,11 @@ async fn transfers(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
     Ok(())
 }
 
-/// Kills the leader `count` times.
-async fn kills(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
+/// Kills the leader `count` times, each time `pause` after the previous one has returned.
+async fn kills(pool: &Arc<ClusterPool>, count: u64, pause: Duration) -> Result<()> {
     let mut gaps_us = Vec::new();
     for _ in 0..count {
+        tokio::time::sleep(pause).await;
         let leader = pool.leader().await?;
         let watchers = watch_all(pool, Some(leader)).await?;
         let member = pool.member(leader)?;
@@ -87,7 +93,8 @@ async fn kills(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
         member.process.start(&[]).await?;
         pool.wait_healthy(HEALING_DEADLINE).await?;
     }
-    print(&format!("the leader's process is killed, {count} times"), gaps_us);
+    let event = format!("the leader's process is killed {pause:?} after a restart, {count} times");
+    print(&event, gaps_us);
     Ok(())
 }
 
