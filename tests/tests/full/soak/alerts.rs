@@ -239,12 +239,15 @@ impl Unexplained {
         self.since.retain(|known, _| sightings.iter().any(|(sighting, _)| sighting == known));
         for (sighting, summary) in sightings {
             let is_new = !self.since.contains_key(&sighting);
-            let since = *self.since.entry(sighting.clone()).or_insert(time);
+            // A node takes seconds to respond while a peer is silent, so a finding is known to have
+            // lasted only from the first response to the latest request.
+            let since = *self.since.entry(sighting.clone()).or_insert_with(Instant::now);
+            let lasted = (time + NODE_LAG).saturating_duration_since(since);
             let name = sighting.name();
             let subject = sighting.about.map_or("the pool".to_owned(), |id| format!("node {id}"));
             let reporter = sighting.reporter.map_or("Prometheus".into(), |id| format!("node {id}"));
             let text = format!("{reporter} reports {name} about {subject}: {summary}");
-            if sighting.reporter.is_some() && BLIPS.contains(&name) && time - since < BLIP {
+            if sighting.reporter.is_some() && BLIPS.contains(&name) && lasted < BLIP {
                 if is_new {
                     journal.note(text);
                     journal.count("Brief findings of elections and late responses", 1);
