@@ -8,7 +8,7 @@ export PATH := $(RAFTPOOL_CACHE)/monero-current/launchers:$(PATH):$(RAFTPOOL_CAC
 # The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs monero test-tools earlier-releases check test test-ci test-full test-crate test-dashboard test-examples test-oldest-monero browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs monero test-tools previous-release check test test-ci test-full test-crate test-dashboard test-examples test-oldest-monero browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -66,7 +66,7 @@ monero:
 test-tools: packages-full check-tools monero ## install the dependencies of every test
 	@ops/setup/test-tools.sh
 
-earlier-releases: setup ## build the binaries of earlier releases, for the upgrade tests
+previous-release: setup ## build the binary of the previous release, for the upgrade tests
 	@ops/setup/previous-release.sh
 
 stages := setup dashboard check-tools lint test-programs test-dashboard
@@ -81,7 +81,7 @@ test-ci: packages-ci ## run `make test`, then the tests with Monero, Chromium an
 	@+RAFTPOOL_TEST_PERCENT=100 ops/bin/run-stages.sh test test-examples monero test-rust-ci
 
 test-full: ## run the lints and every test, including live upgrades and deployments
-	@+ops/bin/run-stages.sh test-tools $(stages) test-examples rustdoc earlier-releases test-rust-full test-oldest-monero
+	@+ops/bin/run-stages.sh test-tools $(stages) test-examples rustdoc previous-release test-rust-full test-oldest-monero
 
 test-crate: check-tools ## test one crate: make test-crate CRATE=cluster/ledger ARGS=scripts::
 	@ops/bin/test-crate.sh "$(CRATE)" $(ARGS)
@@ -144,7 +144,7 @@ bench-parts: release ## run the component benchmarks (optimised build)
 	$(cargo) bench --locked --workspace --bench cluster
 
 # BINARY names another binary to rehearse, and saves building the release.
-soak: test-tools earlier-releases $(if $(BINARY),,release) ## rehearse a whole pool with operations and faults: make soak SEED=1 MINUTES=60
+soak: test-tools previous-release $(if $(BINARY),,release) ## rehearse a whole pool with operations and faults: make soak SEED=1 MINUTES=60
 	RAFTPOOL_BENCH_BINARY=$(abspath $(or $(BINARY),$(CARGO_TARGET_DIR)/release/raftpool)) \
 	RAFTPOOL_TEST_SEED=$(or $(SEED),1) RAFTPOOL_SOAK_MINUTES=$(or $(MINUTES),60) \
 	$(cargo) test --locked --workspace --test system -- full::soak:: --nocapture

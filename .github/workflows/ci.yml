@@ -20,7 +20,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    # Without a cache, the full suite also builds every earlier release, and a failed run saves none.
+    # Without a cache, the full suite also builds the previous release, and a failed run saves none.
     timeout-minutes: ${{ (inputs.full || github.event_name == 'schedule') && 300 || 120 }}
     # The tests create network namespaces and mount file systems. An overlay cannot store its changes
     # on the container's own overlay, so /tmp is a volume.
@@ -33,7 +33,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # The upgrade tests build earlier releases.
+          # The upgrade tests build the previous release.
           fetch-depth: 0
           persist-credentials: false
       - name: Prepare git and Rust

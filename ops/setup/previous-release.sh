@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Builds the binaries of earlier releases (tests/previous-release, tests/earlier-releases), which the
-# upgrade tests run beside the new one. Each is built once per machine, in a few minutes.
+# Builds the binaries of the previous release (tests/previous-release) once per machine, for the
+# upgrade tests. Another commit is needed only to record a fixture of that release again.
+# usage: ops/setup/previous-release.sh [COMMIT]
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
@@ -45,10 +46,8 @@ use_present_profiles() {
 
 # $1 is the commit, and the rest selects its binaries.
 build() {
-  rm -rf "$work/sources"
   mkdir "$work/sources"
-  # Sets new modification times, or cargo would reuse the build of the preceding release.
-  git archive "$1" | tar --extract --touch --file=- --directory="$work/sources"
+  git archive "$1" | tar --extract --file=- --directory="$work/sources"
   use_present_profiles
   (
     cd "$work/sources"
@@ -60,27 +59,24 @@ build() {
   )
 }
 
-commits_in() { grep -E '^[0-9a-f]{40}$' "$1" || fail "$1 names no commit: expected lines of 40 hexadecimal digits"; }
-
-previous=$(commits_in tests/previous-release)
-earlier=$(commits_in tests/earlier-releases)
-for commit in $previous $earlier; do
-  directory=$cache/previous-$commit
-  [ ! -x "$directory/raftpool" ] || continue
-  if ! fetch_commit "$commit"; then
-    skip "upgrades from commit $commit, which is not in this clone: run \`git fetch --unshallow\`, or put its binary at $directory/raftpool"
-    continue
-  fi
-  say "building the release of commit $commit (once; kept in $directory)"
-  [ -n "$work" ] || create_work_directory
-  mkdir -p "$directory"
-  if [ "$commit" = "$previous" ]; then
-    # Recording a data directory needs the binary whose clock can be set.
-    build "$commit" --bin raftpool --bin raftpool-under-test
-    mv "$work/target/debug/raftpool-under-test" "$directory"
-  else
-    build "$commit" --bin raftpool
-  fi
-  # Renamed into place, so that a binary that exists is complete.
-  mv "$work/target/debug/raftpool" "$directory/raftpool"
-done
+previous=$(grep -E '^[0-9a-f]{40}$' tests/previous-release) ||
+  fail "invalid tests/previous-release: expected a line of 40 hexadecimal digits"
+commit=$(git rev-parse --verify --end-of-options "${1:-$previous}")
+directory=$cache/previous-$commit
+[ ! -x "$directory/raftpool" ] || exit 0
+if ! fetch_commit "$commit"; then
+  skip "upgrades from commit $commit, which is not in this clone: run \`git fetch --unshallow\`, or put its binary at $directory/raftpool"
+  exit 0
+fi
+say "building the release of commit $commit (once; kept in $directory)"
+create_work_directory
+mkdir -p "$directory"
+if [ "$commit" = "$previous" ]; then
+  # Recording a data directory needs the binary whose clock can be set.
+  build "$commit" --bin raftpool --bin raftpool-under-test
+  mv "$work/target/debug/raftpool-under-test" "$directory"
+else
+  build "$commit" --bin raftpool
+fi
+# Renamed into place, so that a binary that exists is complete.
+mv "$work/target/debug/raftpool" "$directory/raftpool"

@@ -23,7 +23,7 @@ use crate::miner::ScriptedMiner;
 use crate::processes::{DEADLINE, MINERS, executable};
 use crate::{environment, wait};
 
-/// An earlier release, whose binary `ops/setup/previous-release.sh` builds.
+/// An earlier release. Each has recorded fixtures, and the tests run only the previous one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Release {
     /// 0.1.0, the first commit in `tests/earlier-releases`.
@@ -99,7 +99,7 @@ impl Release {
             return Ok(program);
         }
         environment::cannot_run(&format!(
-            "it needs {}; run `make earlier-releases`",
+            "it needs {}; run `ops/setup/previous-release.sh {commit}`",
             program.display()
         ))
     }

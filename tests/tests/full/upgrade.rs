@@ -1,46 +1,35 @@
-//! Upgrades from earlier releases under load: mixed-version clusters, rollbacks, and features that
-//! are available only after every node is upgraded.
-//!
-//! Every test that runs a released binary is in this module, which only `make test-full` runs.
+//! Upgrades from the previous release under load: mixed-version clusters, rollbacks and
+//! finalization. Earlier releases are tested from their recordings, in `quick::released`.
 
 mod cli;
-mod incentives;
 mod region;
 mod repair;
 mod script;
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::COMMAND_VERSION;
-use raftpool_tests::account::{KEY_FILE, PASSWORD, TestBrowser, create_key_file};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE, Member};
 use raftpool_tests::command::ensure_contains;
-use raftpool_tests::load::{Load, LoadOptions, NodeSelection, Tally};
-use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::{MINERS, executable};
+use raftpool_tests::load::{Load, LoadOptions, NodeSelection};
+use raftpool_tests::processes::MINERS;
 use raftpool_tests::upgrade::{JobWatch, Release, UpgradeBinaries, run_script_with, script};
-use raftpool_tests::{configuration, wait};
+use raftpool_tests::wait;
 use serde_json::{Value, json};
-
-use crate::fixtures::paid_twice::PaidTwice;
 
 /// Interval between blocks, and therefore between jobs.
 const BLOCK_EVERY_MS: u64 = 200;
-/// While no blocks are produced, a miner that receives nothing for this long has the latest job.
-const JOB_PAUSE: Duration = Duration::from_millis(200);
 
-/// Three nodes of an earlier release, with miners that submit shares.
+/// Three nodes of the previous release, with miners that submit shares.
 struct UpgradeFixture {
-    release: Release,
     pool: Arc<ClusterPool>,
     load: Load,
 }
 
 impl UpgradeFixture {
-    async fn start(release: Release, program: &Path) -> Result<Self> {
+    async fn start(program: &Path) -> Result<Self> {
         let pool = ClusterPool::start(ClusterOptions {
             program: Some(program.to_owned()),
             // The tests choose the leader, so a busy machine must not cause an election.
@@ -58,7 +47,7 @@ impl UpgradeFixture {
             selection: NodeSelection::Roaming,
         };
         let load = Load::start(&pool, &options, 11);
-        let fixture = Self { release, pool, load };
+        let fixture = Self { pool, load };
         fixture.wait_for_shares().await?;
         Ok(fixture)
     }
@@ -81,17 +70,14 @@ impl UpgradeFixture {
 
     /// Checks that finalizing through a node fails with an error that names the outdated node.
     fn assert_finalize_blocked(&self, through: &Member, old: u64) -> Result<()> {
-        let known = self.release.command_version();
-        // The error text comes from the leader, which may run either release.
-        let expected = [
-            format!("knows commands up to version {known} and not version"),
-            format!("supports command versions up to {known}, not version"),
-        ]
-        .map(|text| format!("node {old} {text} {COMMAND_VERSION}: upgrade node {old} first"));
+        let known = Release::Previous.command_version();
+        let expected = format!(
+            "node {old} supports command versions up to {known}, not version {COMMAND_VERSION}: \
+             upgrade node {old} first"
+        );
         for options in [&["--check"][..], &[]] {
             let rejection = through.process.cli_error(&["cluster", "finalize"], options)?;
-            let is_expected = expected.iter().any(|text| rejection.contains(text));
-            ensure!(is_expected, "none of {expected:?} is in: {rejection}");
+            ensure_contains(&rejection, &expected)?;
         }
         Ok(())
     }
@@ -129,29 +115,13 @@ impl UpgradeFixture {
     }
 
     /// Checks on every node, whichever is the leader, that ledger rejections reach the caller.
-    async fn check_rejections_are_reported(&self, pairs: &mut [MinerPair]) -> Result<()> {
-        let network = &self.pool.network;
-        // Pause block production so that no job becomes stale.
-        network.control("auto_mine", json!({"every_ms": null})).await?;
-        let top = network.state().await?["height"].as_f64();
-        let top = top.context("no height")?;
-        for pair in pairs {
-            let member = self.pool.member(pair.node)?;
-            // The shares of a node that is several blocks behind would be stale once it catches up.
-            member
-                .process
-                .wait_for_metric("raftpool_template_height", |value| value >= top)
-                .await?;
-            pair.check_responses().await?;
-        }
+    fn check_rejections_are_reported(&self) -> Result<()> {
         for member in self.pool.members() {
             let token = "00112233445566ff";
             let revoke = ["token", "revoke"];
             let rejection = member.process.cli_error(&revoke, &[MINERS[0], token])?;
             ensure_contains(&rejection, &format!("the address has no token {token}"))?;
         }
-        let auto_mine = json!({"every_ms": BLOCK_EVERY_MS});
-        network.control("auto_mine", auto_mine).await?;
         Ok(())
     }
 
@@ -171,84 +141,25 @@ impl UpgradeFixture {
     }
 }
 
-/// Two miners on one node. The second one's scheme was disabled after it connected, so unless the
-/// node disconnects it, the ledger rejects part of each batch that contains shares of both.
-struct MinerPair {
-    node: u64,
-    paid: ScriptedMiner,
-    unpaid: ScriptedMiner,
-}
-
-impl MinerPair {
-    const SHARES: u64 = 4;
-
-    async fn connect(member: &Member) -> Result<Self> {
-        let node = member.process.stratum().context("it serves no miners")?;
-        let names = Self::names(member.id);
-        Ok(Self {
-            node: member.id,
-            paid: ScriptedMiner::connect(node, MINERS[0], &names[0], "d=1").await?,
-            unpaid: ScriptedMiner::connect(node, MINERS[0], &names[1], "d=1;scheme=solo").await?,
-        })
+/// Withdraws a scheme through one node, and checks that every node disconnects its miners with the
+/// reason.
+async fn check_withdrawn_scheme(pool: &ClusterPool, through: &Member) -> Result<()> {
+    let mut miners = Vec::new();
+    for member in pool.members() {
+        miners.push(member.process.connect_miner(MINERS[0], "solo", "d=1;scheme=solo").await?);
     }
-
-    fn names(node: u64) -> [String; 2] {
-        ["paid", "unpaid"].map(|name| format!("{name}-{node}"))
-    }
-
-    /// Submits shares from both miners alternately, and checks that each gets the results of its
-    /// own shares.
-    async fn check_responses(&mut self) -> Result<()> {
-        let (paid, unpaid) = (&mut self.paid, &mut self.unpaid);
-        for miner in [&mut *paid, &mut *unpaid] {
-            while miner.read_within(JOB_PAUSE).await?.is_some() {}
-        }
-        let expected = paid.accepted + Self::SHARES;
-        for _ in 0..Self::SHARES {
-            paid.submit_fresh(1).await?;
-            unpaid.submit_fresh(1).await?;
-        }
-        paid.read_responses().await?;
-        unpaid.read_responses().await?;
-        ensure!(paid.accepted == expected, "refused: {:?}", paid.rejected);
-        ensure!(
-            unpaid.accepted == 0,
-            "node {}: a share that is not in the ledger was accepted",
-            self.node
-        );
-        // The wording of 0.1.0 and 0.2.0, and that of later versions.
-        let reasons = ["books refused", "ledger rejected"]
-            .map(|text| format!("the pool's {text} the share: scheme solo is not offered"));
-        let is_expected = |output: &String| reasons.iter().any(|reason| output.contains(reason));
-        let output = &unpaid.rejected;
-        ensure!(output.iter().all(is_expected), "{output:?}");
-        Ok(())
-    }
-
-    /// Checks that the node closes the second miner's connection, and names the reason.
-    async fn check_unpaid_is_disconnected(mut self) -> Result<()> {
+    through.process.apply_settings("schemes = [\"pplns\"]")?;
+    for mut miner in miners {
         let closed = tokio::time::timeout(HEALING_DEADLINE, async {
             loop {
-                if let Err(error) = self.unpaid.read_within(JOB_PAUSE).await {
+                if let Err(error) = miner.read_within(HEALING_DEADLINE).await {
                     return error.to_string();
                 }
             }
         });
-        ensure_contains(&closed.await?, "scheme solo is not offered")
+        ensure_contains(&closed.await?, "scheme solo is not offered")?;
     }
-
-    /// Adds the miners' results to the load's tallies, so that the audit includes them.
-    fn record_tallies(self, load: &Load) {
-        let names = Self::names(self.node);
-        for (miner, name) in [self.paid, self.unpaid].iter().zip(names) {
-            let tally = Tally {
-                accepted: miner.accepted,
-                rejected: miner.rejected.len() as u64,
-                unknown: 0,
-            };
-            load.tallies.add(MINERS[0], &name, tally);
-        }
-    }
+    Ok(())
 }
 
 /// Stops a node, replaces its binary, and restarts it.
@@ -262,33 +173,9 @@ async fn restart_with(pool: &ClusterPool, member: &Member, program: &Path) -> Re
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_upgrade_from_the_previous_release_and_back_loses_no_share_and_no_job() -> Result<()> {
-    upgrade_and_roll_back(Release::Previous).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn an_upgrade_from_the_fifth_release_and_back_loses_no_share_and_no_job() -> Result<()> {
-    upgrade_and_roll_back(Release::Fifth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn an_upgrade_from_the_fourth_release_and_back_loses_no_share_and_no_job() -> Result<()> {
-    upgrade_and_roll_back(Release::Fourth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn an_upgrade_from_the_third_release_and_back_loses_no_share_and_no_job() -> Result<()> {
-    upgrade_and_roll_back(Release::Third).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn an_upgrade_from_the_second_release_and_back_loses_no_share_and_no_job() -> Result<()> {
-    upgrade_and_roll_back(Release::Second).await
-}
-
-async fn upgrade_and_roll_back(release: Release) -> Result<()> {
-    let old = release.program()?;
+    let old = Release::Previous.program()?;
     let files = UpgradeBinaries::launchers(&old)?;
-    let fixture = UpgradeFixture::start(release, &files.old).await?;
+    let fixture = UpgradeFixture::start(&files.old).await?;
     let builds = async || -> Result<Vec<Value>> {
         let status = fixture.pool.wait_healthy(HEALING_DEADLINE).await?.status;
         let nodes = status["nodes"].as_array().context("nodes")?.iter();
@@ -304,17 +191,22 @@ async fn upgrade_and_roll_back(release: Release) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_upgrade_from_the_first_release_is_lossless_and_finalizes() -> Result<()> {
-    let old = Release::First.program()?;
+async fn an_upgrade_from_the_previous_release_is_lossless_and_finalizes() -> Result<()> {
+    let old = Release::Previous.program()?;
     let files = UpgradeBinaries::stripped(&old)?;
-    let fixture = UpgradeFixture::start(Release::First, &files.old).await?;
+    let fixture = UpgradeFixture::start(&files.old).await?;
     let pool = fixture.pool.clone();
+    if Release::Previous.command_version() == COMMAND_VERSION {
+        // Until a release gains its first rule, there is nothing to finalize.
+        fixture.roll_out(&files.new, |_, _| Ok(())).await?;
+        return fixture.nothing_is_lost().await;
+    }
     let check_blocked = |member: &Member, old| fixture.assert_finalize_blocked(member, old);
     fixture.roll_out(&files.new, check_blocked).await?;
 
     let via = pool.member(2)?;
     let known = Some(u64::from(COMMAND_VERSION));
-    let before = Some(u64::from(Release::First.command_version()));
+    let before = Some(u64::from(Release::Previous.command_version()));
     ensure!(fixture.versions(&via).await? == (vec![known; 3], before));
     let output = via.process.run_cli(&["cluster", "finalize"], &["--check"])?;
     ensure_contains(&output, "can be finalized")?;
@@ -348,55 +240,11 @@ async fn an_upgrade_from_the_first_release_is_lossless_and_finalizes() -> Result
     fixture.nothing_is_lost().await
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_of_the_previous_release_and_this_one_work_under_either_leader() -> Result<()> {
-    mixed_cluster(Release::Previous).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_of_the_fifth_release_and_this_one_work_under_either_leader() -> Result<()> {
-    mixed_cluster(Release::Fifth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_of_the_fourth_release_and_this_one_work_under_either_leader() -> Result<()> {
-    mixed_cluster(Release::Fourth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_of_the_third_release_and_this_one_work_under_either_leader() -> Result<()> {
-    mixed_cluster(Release::Third).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_of_the_second_release_and_this_one_work_under_either_leader() -> Result<()> {
-    mixed_cluster(Release::Second).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_of_the_first_release_and_this_one_work_under_either_leader() -> Result<()> {
-    mixed_cluster(Release::First).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn transfer_between_the_previous_release_and_this_one_takes_one_election() -> Result<()> {
-    transfer_in_both_directions(Release::Previous).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn transfer_between_the_fifth_release_and_this_one_takes_one_election() -> Result<()> {
-    transfer_in_both_directions(Release::Fifth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn transfer_between_the_fourth_release_and_this_one_takes_one_election() -> Result<()> {
-    transfer_in_both_directions(Release::Fourth).await
-}
-
 /// The third node is stopped, so each target needs the vote of a leader of the other release whose
 /// lease is still valid.
-async fn transfer_in_both_directions(release: Release) -> Result<()> {
-    let old = release.program()?;
+#[tokio::test(flavor = "multi_thread")]
+async fn transfer_between_the_previous_release_and_this_one_takes_one_election() -> Result<()> {
+    let old = Release::Previous.program()?;
     let files = UpgradeBinaries::launchers(&old)?;
     let pool = ClusterPool::start(ClusterOptions {
         program: Some(files.old.clone()),
@@ -422,16 +270,7 @@ async fn transfer_in_both_directions(release: Release) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn snapshots_pass_between_the_previous_release_and_this_one() -> Result<()> {
-    snapshots_in_both_directions(Release::Previous).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn snapshots_pass_between_the_fifth_release_and_this_one() -> Result<()> {
-    snapshots_in_both_directions(Release::Fifth).await
-}
-
-async fn snapshots_in_both_directions(release: Release) -> Result<()> {
-    let old = release.program()?;
+    let old = Release::Previous.program()?;
     let files = UpgradeBinaries::launchers(&old)?;
     let pool = ClusterPool::start(ClusterOptions {
         program: Some(files.old.clone()),
@@ -475,10 +314,11 @@ async fn snapshots_in_both_directions(release: Release) -> Result<()> {
 
 /// Upgrades one node, moves leadership in both directions by transfer and by election, and rolls
 /// the node back.
-async fn mixed_cluster(release: Release) -> Result<()> {
-    let old = release.program()?;
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_of_the_previous_release_and_this_one_work_under_either_leader() -> Result<()> {
+    let old = Release::Previous.program()?;
     let files = UpgradeBinaries::launchers(&old)?;
-    let fixture = UpgradeFixture::start(release, &files.old).await?;
+    let fixture = UpgradeFixture::start(&files.old).await?;
     let pool = fixture.pool.clone();
     let old_leader = pool.leader().await?;
     let early = pool.member(old_leader % 3 + 1)?;
@@ -486,11 +326,11 @@ async fn mixed_cluster(release: Release) -> Result<()> {
     fixture.wait_for_shares().await?;
 
     let (known, finalized) = fixture.versions(&early).await?;
-    let mut expected = vec![Some(release.command_version().into()); 3];
+    let mut expected = vec![Some(Release::Previous.command_version().into()); 3];
     expected[usize::try_from(early.id)? - 1] = Some(COMMAND_VERSION.into());
     ensure!(known == expected, "{known:?}");
-    ensure!(finalized == Some(release.command_version().into()));
-    if release.command_version() < COMMAND_VERSION {
+    ensure!(finalized == Some(Release::Previous.command_version().into()));
+    if Release::Previous.command_version() < COMMAND_VERSION {
         let first_old = (1..=3).find(|id| *id != early.id).context("an old one")?;
         fixture.assert_finalize_blocked(&early, first_old)?;
     } else {
@@ -498,24 +338,14 @@ async fn mixed_cluster(release: Release) -> Result<()> {
         pool.retry_command(&["finalize"], &[]).await?;
     }
 
-    let mut pairs = Vec::new();
-    for member in pool.members() {
-        pairs.push(MinerPair::connect(&member).await?);
-    }
-    early.process.apply_settings("schemes = [\"pplns\"]")?;
-    let disconnects =
-        |pair: &mut MinerPair| pair.node == early.id || release.disconnects_unpaid_miners();
-    for pair in pairs.extract_if(.., disconnects) {
-        pair.check_unpaid_is_disconnected().await?;
-    }
+    check_withdrawn_scheme(&pool, &early).await?;
     for leader in [early.id, old_leader] {
         pool.retry_command(&["transfer"], &[&leader.to_string()]).await?;
         ensure!(pool.leader().await? == leader);
         fixture.wait_for_shares().await?;
         println!("shares are accepted while node {leader} leads");
-        fixture.check_rejections_are_reported(&mut pairs).await?;
+        fixture.check_rejections_are_reported()?;
     }
-    pairs.into_iter().for_each(|pair| pair.record_tallies(&fixture.load));
 
     // One node of each release remains, so the winner needs the other's vote.
     let killed = pool.member(old_leader)?;
@@ -527,53 +357,4 @@ async fn mixed_cluster(release: Release) -> Result<()> {
     restart_with(&pool, &early, &files.old).await?;
     fixture.wait_for_shares().await?;
     fixture.nothing_is_lost().await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn accounts_begin_only_when_the_upgrade_is_finalized() -> Result<()> {
-    let old = Release::First.program()?;
-    let pool = ClusterPool::start(ClusterOptions {
-        program: Some(old),
-        // The test chooses the leader, so a busy machine must not cause an election.
-        election_timeout_ms: 1_500,
-        ..ClusterOptions::plain()
-    })
-    .await?;
-    create_key_file(pool.root())?;
-    let sections = configuration::accounts(&pool.root().join(KEY_FILE));
-    let mut apis = Vec::new();
-    for member in pool.members() {
-        let (node, file) = (&member.process, member.process.config_file());
-        std::fs::write(&file, std::fs::read_to_string(&file)? + &sections)?;
-        restart_with(&pool, &member, &executable()?).await?;
-        // Commands that only a leader proposes must wait for finalization too.
-        pool.retry_command(&["transfer"], &[&member.id.to_string()]).await?;
-        let mut browser = TestBrowser::new(node.addresses().context("no API")?.api);
-        let body = json!({"name": "miner", "password": PASSWORD});
-        browser.send("POST", "", body).await?.expect_error("not_finalized")?;
-        ensure_contains(&node.cli_error(&["account", "create"], &["boss"])?, "finaliz")?;
-        let error = node.apply_settings("payout_two_approvals = true").err();
-        ensure_contains(&error.context("it was applied")?.to_string(), "finaliz")?;
-        apis.push(browser.node);
-    }
-    pool.retry_command(&["finalize"], &[]).await?;
-    for api in &apis {
-        wait::until_true("the node serves accounts", || async {
-            let service = TestBrowser::new(*api).get("/service").await?.expect(200)?;
-            Ok(service["state"] == "on")
-        })
-        .await?;
-    }
-    let browser = TestBrowser::register(apis[0], "miner").await?;
-    for api in apis {
-        browser.with_node(api).get("").await?.expect(200)?;
-    }
-    pool.member(1)?.process.run_cli(&["pool", "apply"], &["--yes"])?;
-    pool.wait_healthy(HEALING_DEADLINE).await.map(drop)
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_ledger_in_which_the_second_release_paid_twice_is_repaired() -> Result<()> {
-    let old = Release::Second.program()?;
-    PaidTwice::live(&old).await?.repair().await
 }

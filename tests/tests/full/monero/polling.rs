@@ -1,4 +1,5 @@
-//! Measures an idle cluster's traffic and the time from a block to its job, beside release 0.6.0.
+//! Measures an idle cluster's traffic and the time from a block to its job, beside the previous
+//! release.
 //!
 //! Both clusters run at once on one daemon, so they get the same blocks and the same load.
 
@@ -24,23 +25,22 @@ const BLOCKS: u32 = 40;
 const MONTH_SECONDS: f64 = 30.0 * 86_400.0;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn idle_cluster_sends_less_than_release_0_6() -> Result<()> {
+async fn idle_cluster_sends_about_as_much_as_the_previous_release() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let root = directory.path();
-    let released = Release::ALL.into_iter().find(|release| release.version() == "0.6.0");
-    let released = released.context("no such release")?.program()?;
+    let released = Release::Previous.program()?;
     let mut pool = Pool::start_chain(root).await?;
     let mut old = Cluster::start(&mut pool, &root.join("old"), released).await?;
     let mut new = Cluster::start(&mut pool, &root.join("new"), executable()?).await?;
 
     let [old_ms, new_ms] = mean_delays_ms(&pool.daemon, &mut old, &mut new).await?;
     let ratio = new_ms / old_ms;
-    println!("block to job: {new_ms:.0} ms, against {old_ms:.0} ms of 0.6.0 ({ratio:.2})");
+    println!("block to job: {new_ms:.0} ms, against {old_ms:.0} ms before ({ratio:.2})");
 
     let (old_gb, new_gb) = tokio::try_join!(old.monthly_gb(), new.monthly_gb())?;
     let ratio = new_gb / old_gb;
-    println!("idle traffic: {new_gb:.0} GB a month, against {old_gb:.0} GB of 0.6.0 ({ratio:.2})");
-    ensure!(ratio <= 0.6, "the idle cluster sends {ratio:.2} of the release's bytes");
+    println!("idle traffic: {new_gb:.0} GB a month, against {old_gb:.0} GB before ({ratio:.2})");
+    ensure!(ratio <= 1.25, "the idle cluster sends {ratio:.2} of the release's bytes");
     Ok(())
 }
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use raftpool_tests::command::{ensure_contains, run_cli};
 use raftpool_tests::processes::Pool;
 use raftpool_tests::scenario::hashing_options;
@@ -13,28 +13,18 @@ use crate::quick::released::export::fill_ledger;
 use crate::quick::released::settings::{operate_current_node, operate_released_node};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn released_clis_work_with_current_node_and_keep_newer_settings() -> Result<()> {
-    for release in Release::ALL {
-        let cli = release.program()?;
-        let result = operate_current_node(release, &cli).await;
-        result.context(release.version())?;
-    }
-    Ok(())
+async fn previous_cli_works_with_current_node_and_keeps_newer_settings() -> Result<()> {
+    operate_current_node(Release::Previous, &Release::Previous.program()?).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn released_nodes_receive_only_settings_that_they_support() -> Result<()> {
-    for release in Release::ALL {
-        let program = release.program()?;
-        let result = operate_released_node(release, &program).await;
-        result.context(release.version())?;
-    }
-    Ok(())
+async fn previous_node_receives_only_settings_that_it_supports() -> Result<()> {
+    operate_released_node(Release::Previous, &Release::Previous.program()?).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn old_and_new_cli_exports_are_compatible_without_incentives() -> Result<()> {
-    let old = Release::First.program()?;
+async fn old_and_new_cli_exports_are_compatible() -> Result<()> {
+    let old = Release::Previous.program()?;
     let pool = Pool::start(hashing_options()).await?;
     fill_ledger((&pool).into()).await?;
     let released = |args: &[&str]| {
@@ -57,5 +47,5 @@ async fn old_and_new_cli_exports_are_compatible_without_incentives() -> Result<(
     pool.node.apply_settings("incentives.referral_bps = 1000")?;
     fs::write(&file, export("--format=json")?)?;
     ensure_contains(&run_cli(&["ledger", "replay", &file])?, "every balance is")?;
-    ensure_contains(&released(&["replay", &file])?, "has format 3")
+    ensure_contains(&released(&["replay", &file])?, "every balance is")
 }
