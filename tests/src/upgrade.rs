@@ -36,14 +36,23 @@ pub enum Release {
     Fourth,
     /// 0.5.0, the fifth commit in `tests/earlier-releases`.
     Fifth,
-    /// 0.6.0, the commit in `tests/previous-release`.
+    /// 0.6.0, the sixth commit in `tests/earlier-releases`.
+    Sixth,
+    /// 0.7.0, the commit in `tests/previous-release`.
     Previous,
 }
 
 impl Release {
     /// Every release, oldest first.
-    pub const ALL: [Self; 6] =
-        [Self::First, Self::Second, Self::Third, Self::Fourth, Self::Fifth, Self::Previous];
+    pub const ALL: [Self; 7] = [
+        Self::First,
+        Self::Second,
+        Self::Third,
+        Self::Fourth,
+        Self::Fifth,
+        Self::Sixth,
+        Self::Previous,
+    ];
 
     /// Returns the version as it appears in the changelog.
     pub fn version(self) -> &'static str {
@@ -53,7 +62,8 @@ impl Release {
             Self::Third => "0.3.0",
             Self::Fourth => "0.4.0",
             Self::Fifth => "0.5.0",
-            Self::Previous => "0.6.0",
+            Self::Sixth => "0.6.0",
+            Self::Previous => "0.7.0",
         }
     }
 
@@ -65,7 +75,8 @@ impl Release {
             Self::Third => 11,
             Self::Fourth => 12,
             Self::Fifth => 13,
-            Self::Previous => 14,
+            Self::Sixth => 14,
+            Self::Previous => 15,
         }
     }
 

@@ -46,7 +46,7 @@ enum Contents {
 }
 
 /// The previous release must be last.
-const RECORDED: [Recording; 6] = [
+const RECORDED: [Recording; 7] = [
     Recording {
         name: "version-3",
         store_format: 3,
@@ -81,6 +81,12 @@ const RECORDED: [Recording; 6] = [
         name: "release-0.6.0",
         store_format: 3,
         finalized_version: 14,
+        contents: Contents::Coins,
+    },
+    Recording {
+        name: "release-0.7.0",
+        store_format: 3,
+        finalized_version: 15,
         contents: Contents::Coins,
     },
 ];
