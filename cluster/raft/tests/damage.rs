@@ -310,8 +310,7 @@ async fn single_node_rebuilds_its_state_from_an_intact_backup_and_its_log() {
 
 #[tokio::test(start_paused = true)]
 async fn log_names_each_new_obstacle_to_a_repair_once() {
-    let log = Log::default();
-    let _guard = tracing::subscriber::set_default(log.clone());
+    let (log, _guard) = Log::capture();
     let (mut nodes, network) = form(&[1, 2, 3], |config| {
         purging(config);
         config.free_bytes = |directory| directory.join("full").exists().then_some(1 << 20);
@@ -533,8 +532,7 @@ async fn single_node_rebuilds_its_state_until_it_was_repaired_too_often() {
 
 #[tokio::test(start_paused = true)]
 async fn leader_whose_state_outlived_its_log_catches_up_a_follower() {
-    let log = Log::default();
-    let _guard = tracing::subscriber::set_default(log.clone());
+    let (log, _guard) = Log::capture();
     let (mut nodes, _) = form(&[1, 2, 3], purging).await;
     credit_up_to(&nodes.get(1), 40).await;
     sleep(Duration::from_secs(1)).await;

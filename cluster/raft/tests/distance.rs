@@ -173,8 +173,7 @@ async fn very_distant_nodes_work_with_the_advised_timeout() {
 
 #[tokio::test(start_paused = true)]
 async fn each_node_logs_one_line_when_a_follower_goes_and_one_when_it_returns() {
-    let log = Log::default();
-    let _guard = tracing::subscriber::set_default(log.clone());
+    let (log, _guard) = Log::capture();
     let (mut nodes, _) = form(ROUND_TRIP, default_timing).await;
     let leader = nodes.get(nodes.leader().await);
     let follower = nodes.follower().await;

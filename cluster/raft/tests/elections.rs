@@ -28,8 +28,7 @@ async fn form(adjust: fn(&mut RaftNodeConfig)) -> (Nodes, Arc<Network>) {
 
 #[tokio::test(start_paused = true)]
 async fn voter_behind_the_log_gets_one_snapshot_from_the_leader_that_it_elects() {
-    let log = Log::default();
-    let _guard = tracing::subscriber::set_default(log.clone());
+    let (log, _guard) = Log::capture();
     let (mut nodes, _) = form(|config| {
         default_timing(config);
         short_log(config);
@@ -50,8 +49,7 @@ async fn voter_behind_the_log_gets_one_snapshot_from_the_leader_that_it_elects()
 
 #[tokio::test(start_paused = true)]
 async fn running_leader_that_rejects_one_follower_keeps_leading() {
-    let log = Log::default();
-    let _guard = tracing::subscriber::set_default(log.clone());
+    let (log, _guard) = Log::capture();
     let (mut nodes, network) = form(default_timing).await;
     let before = nodes.get(1).leadership();
     network.reject(1, &[3]);
@@ -102,8 +100,7 @@ async fn draining_leader_gives_way_only_to_a_voter_that_is_not_draining() {
 
 /// Gives node 1 an entry that its link cannot carry, and returns before the others elect anybody.
 async fn form_and_resign() -> (Nodes, Arc<Network>) {
-    let log = Log::default();
-    let _guard = tracing::subscriber::set_default(log.clone());
+    let (log, _guard) = Log::capture();
     let (nodes, network) = form(default_timing).await;
     sleep(Duration::from_secs(1)).await;
     network.hold_large_writes(1);
@@ -191,8 +188,7 @@ async fn voter_waits_for_its_turn_after_the_leader_exits() {
 
 #[tokio::test(start_paused = true)]
 async fn leader_gives_way_only_after_the_configured_delay() {
-    let log = Log::default();
-    let _guard = tracing::subscriber::set_default(log.clone());
+    let (log, _guard) = Log::capture();
     let (mut nodes, _) = form(|_| {}).await;
     // The voters exchange their first reports.
     sleep(Duration::from_secs(1)).await;

@@ -19,8 +19,7 @@ const SETTLING: Duration = Duration::from_secs(4);
 
 #[tokio::test(start_paused = true)]
 async fn member_that_does_not_implement_pings_is_reachable() {
-    let log = Log::default();
-    let _guard = tracing::subscriber::set_default(log.clone());
+    let (log, _guard) = Log::capture();
     let network = Network::new(Duration::from_millis(10));
     let mut nodes = Nodes::form_on(&network, &[1], |_| {}).await;
     nodes.start(2).await;

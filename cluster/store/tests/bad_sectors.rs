@@ -7,6 +7,7 @@ use std::fs::{self, File};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::Mutex;
+use std::thread::{self, ThreadId};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sector {
@@ -18,17 +19,18 @@ pub enum Sector {
 
 pub const UNREADABLE: Sector = Sector::Unreadable(u32::MAX);
 
-/// The open file keeps its inode's number from being reused.
-static FAULTS: Mutex<Vec<(File, Sector)>> = Mutex::new(Vec::new());
+/// The open file keeps its inode's number from being reused. The thread identifies the test.
+static FAULTS: Mutex<Vec<(File, Sector, ThreadId)>> = Mutex::new(Vec::new());
 
 /// Makes all of the file's sectors bad.
 pub fn damage(path: &Path, sector: Sector) {
     let file = File::open(path).unwrap();
-    FAULTS.lock().unwrap().push((file, sector));
+    FAULTS.lock().unwrap().push((file, sector, thread::current().id()));
 }
 
+/// Ends the faults of the calling test.
 pub fn replace_device() {
-    FAULTS.lock().unwrap().clear();
+    FAULTS.lock().unwrap().retain(|(.., test)| *test != thread::current().id());
 }
 
 /// Returns the fault that the next read of this file meets.
@@ -37,7 +39,7 @@ fn next_fault(descriptor: i32) -> Option<Sector> {
     faults.first()?;
     let read = fs::metadata(format!("/proc/self/fd/{descriptor}")).ok()?;
     let is_same = |it: fs::Metadata| (it.dev(), it.ino()) == (read.dev(), read.ino());
-    let (_, sector) = faults.iter_mut().find(|(file, _)| file.metadata().is_ok_and(is_same))?;
+    let (_, sector, _) = faults.iter_mut().find(|(file, ..)| file.metadata().is_ok_and(is_same))?;
     if let Sector::Unreadable(remaining) = sector {
         *remaining = remaining.checked_sub(1)?;
     }

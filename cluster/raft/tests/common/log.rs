@@ -2,11 +2,22 @@
 
 use std::sync::{Arc, Mutex};
 
+use tracing::subscriber::{DefaultGuard, NoSubscriber, set_default, set_global_default};
+
 /// Collects the messages that the default log filter shows.
 #[derive(Clone, Default)]
 pub struct Log(Arc<Mutex<Vec<String>>>);
 
 impl Log {
+    /// Collects this thread's messages until the guard is dropped.
+    pub fn capture() -> (Self, DefaultGuard) {
+        // While only one subscriber exists, another test's thread can disable a message for the
+        // whole process by reaching it first.
+        let _ = set_global_default(NoSubscriber::new());
+        let log = Self::default();
+        (log.clone(), set_default(log))
+    }
+
     /// Returns the messages since the previous call.
     pub fn take(&self) -> Vec<String> {
         std::mem::take(&mut *self.0.lock().unwrap())

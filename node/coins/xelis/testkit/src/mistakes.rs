@@ -11,6 +11,7 @@ use serde_json::json;
 use tempfile::NamedTempFile;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
+use tracing::subscriber::{DefaultGuard, NoSubscriber};
 use tracing_subscriber::util::SubscriberInitExt;
 
 use crate::tls::{CertificateFiles, handshake, listener};
@@ -64,17 +65,21 @@ pub struct Setups {
     certificate: CertificateFiles,
     other_certificate: CertificateFiles,
     log: NamedTempFile,
+    _subscriber: DefaultGuard,
 }
 
 impl Setups {
-    /// Creates the setups for a valid payout address, and captures the log of this process.
+    /// Creates the setups for a valid payout address, and captures the log of this thread.
     pub fn new(software: Software, miner: &'static str) -> Self {
         let log = NamedTempFile::new().unwrap();
-        tracing_subscriber::fmt()
+        // While only one subscriber exists, another test's thread can disable a message for the
+        // whole process by reaching it first.
+        let _ = NoSubscriber::new().try_init();
+        let _subscriber = tracing_subscriber::fmt()
             .with_ansi(false)
             .with_writer(log.reopen().unwrap())
             .finish()
-            .init();
+            .set_default();
         let ports = [Encryption::Plain, Encryption::Both, Encryption::Tls]
             .into_iter()
             .flat_map(|encryption| {
@@ -82,7 +87,14 @@ impl Setups {
             })
             .collect();
         let certificate = CertificateFiles::generate();
-        Self { ports, miner, certificate, other_certificate: CertificateFiles::generate(), log }
+        Self {
+            ports,
+            miner,
+            certificate,
+            other_certificate: CertificateFiles::generate(),
+            log,
+            _subscriber,
+        }
     }
 
     /// Sets the listeners. A single offence blocks an address, so a rig whose attempt is not blocked

@@ -44,14 +44,13 @@ mod tests {
 
     #[test]
     fn work_increases_cpu_time_and_memory() {
-        let before = ResourceUsage::now();
-        let mut kept = vec![1_u8; 8 << 20];
-        for round in 0..20_u8 {
-            kept.iter_mut().for_each(|byte| *byte = byte.wrapping_mul(3) ^ round);
-        }
-        let after = ResourceUsage::now();
-        assert!(after.cpu > before.cpu, "{before:?} {after:?}");
-        let grown = after.resident_bytes.saturating_sub(before.resident_bytes);
-        assert!(grown >= 4 << 20, "{grown} {}", kept[17]);
+        // Another test of this process that ends meanwhile takes its thread's time and memory away.
+        let has_increased = (0..50).any(|_| {
+            let before = ResourceUsage::now();
+            let _kept = std::hint::black_box(vec![1_u8; 64 << 20]);
+            let after = ResourceUsage::now();
+            after.cpu > before.cpu && after.resident_bytes >= before.resident_bytes + (32 << 20)
+        });
+        assert!(has_increased, "{:?}", ResourceUsage::now());
     }
 }
