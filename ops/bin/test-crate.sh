@@ -13,4 +13,4 @@ shift
 
 # The binary's package has no tests, so it is not built. Selecting it makes cargo resolve the features
 # of a whole build, whose libraries are then reused.
-exec ops/bin/cargo.sh nextest run --locked --package "$package" --package raftpool --tests "$@"
+exec ops/bin/cargo.sh nextest run --locked --run-ignored all --package "$package" --package raftpool --tests "$@"

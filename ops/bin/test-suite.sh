@@ -12,7 +12,7 @@ only_full='
   | package(raftpool-api) & test(/^site::pools::/)
   | package(raftpool-monero-payout) & test(/^tests::(real|audit)::/)
   | package(raftpool-sim) & test(/disk_and_clock|chain_faults|operator_actions|400_days|after_disasters|wallet_failover|excessive|host_links|overload|keeps_leading/)'
-# These need root or another program.
+# These need root or another program, so plain `cargo test` ignores them. No suite ignores a test.
 external='
     test(/(^|::)external::/)
   | package(raftpool-monero-chain) & test(/^tests::real::/)
@@ -52,7 +52,8 @@ shift
 report=target/nextest/$suite/junit.xml
 rm -f "$report"
 status=0
-cargo nextest run --locked --workspace --profile "$suite" --filterset "$filter" "$@" || status=$?
+cargo nextest run --locked --workspace --run-ignored all --profile "$suite" --filterset "$filter" "$@" ||
+  status=$?
 if [ -e "$report" ]; then
   sed -nE 's/.*<testcase name="([^"]*)" classname="([^"]*)".* time="([0-9.]*)".*/\3 \2 \1/p' "$report" |
     LC_ALL=C sort -rn |

@@ -226,6 +226,16 @@ fn crates_depend_only_along_the_allowed_edges() {
 }
 
 #[test]
+fn plain_cargo_selects_every_crate_outside_tests() {
+    let metadata = metadata();
+    for package in metadata.workspace_packages() {
+        let is_selected = metadata.workspace_default_members.contains(&package.id);
+        let is_in_tests = package.manifest_path.starts_with(metadata.workspace_root.join("tests"));
+        assert_eq!(is_selected, !is_in_tests, "{} and `default-members`", package.name);
+    }
+}
+
+#[test]
 fn pure_crates_stay_pure() {
     let metadata = metadata();
     let resolve = metadata.resolve.as_ref().expect("a resolved graph");
@@ -333,8 +343,9 @@ fn source_files_follow_conventions() {
                 }
             }
         }
-        if text.contains(concat!("#[ig", "nore")) {
-            violations.push(format!("{name}: an ignored test"));
+        let mut reasons = text.split(concat!("#[ig", "nore")).skip(1);
+        if reasons.any(|reason| !reason.starts_with(" = \"needs ")) {
+            violations.push(format!("{name}: an ignored test does not say what it needs"));
         }
     }
     assert!(violations.is_empty(), "{}", violations.join("\n"));

@@ -189,6 +189,7 @@ mod tests {
         use super::*;
 
         #[test]
+        #[ignore = "needs root"]
         fn root_keeps_writing_to_a_directory_that_its_user_swaps_for_a_link() {
             assert!(rustix::process::geteuid().is_root(), "this test could not run: it needs root");
             let root = tempfile::tempdir().unwrap();

@@ -121,6 +121,7 @@ mod tests {
         use super::*;
 
         #[test]
+        #[ignore = "needs root"]
         fn path_that_was_swapped_after_the_check_is_not_given_to_the_node() {
             assert!(rustix::process::geteuid().is_root(), "this test could not run: it needs root");
             let root = tempfile::tempdir().unwrap();

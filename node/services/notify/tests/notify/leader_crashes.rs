@@ -190,6 +190,7 @@ mod external {
     use crate::relay::Relay;
 
     #[tokio::test]
+    #[ignore = "needs aiosmtpd"]
     async fn no_email_is_lost_when_leaders_crash() {
         let mut relay = Relay::start("starttls").await;
         let pool = Pool::new(relay.config()).await;

@@ -12,6 +12,7 @@ async fn send(config: Config, name: &str) -> Result<(), Failure> {
 }
 
 #[tokio::test]
+#[ignore = "needs aiosmtpd"]
 async fn mail_arrives_over_starttls_and_over_tls() {
     for (mode, tls) in [("starttls", MailTls::StartTls), ("tls", MailTls::Implicit)] {
         let mut relay = Relay::start(mode).await;
@@ -48,6 +49,7 @@ fn self_signed() -> (String, String) {
 }
 
 #[tokio::test]
+#[ignore = "needs aiosmtpd"]
 async fn self_signed_relay_requires_its_pinned_certificate() {
     let (certificate, key) = self_signed();
     let mut relay = Relay::with_certificate("starttls", &format!("{certificate}{key}")).await;
@@ -59,6 +61,7 @@ async fn self_signed_relay_requires_its_pinned_certificate() {
 }
 
 #[tokio::test]
+#[ignore = "needs aiosmtpd"]
 async fn local_relay_works_without_tls_and_sender_name_is_quoted() {
     let mut relay = Relay::start("plain").await;
     for name in ["Example Pool, Inc.", "Pool (EU)", "[XEL] Pool"] {
@@ -72,6 +75,7 @@ async fn local_relay_works_without_tls_and_sender_name_is_quoted() {
 }
 
 #[tokio::test]
+#[ignore = "needs aiosmtpd"]
 async fn implicit_tls_on_starttls_port_suggests_setting() {
     let relay = Relay::start("starttls").await;
     let mut config = relay.config();
@@ -81,6 +85,7 @@ async fn implicit_tls_on_starttls_port_suggests_setting() {
 }
 
 #[tokio::test]
+#[ignore = "needs aiosmtpd"]
 async fn nothing_is_sent_without_tls_or_trusted_certificate() {
     for (mode, cause) in [("plain", "STARTTLS"), ("starttls", "certificate")] {
         let mut relay = Relay::start(mode).await;
@@ -93,6 +98,7 @@ async fn nothing_is_sent_without_tls_or_trusted_certificate() {
 }
 
 #[tokio::test]
+#[ignore = "needs aiosmtpd"]
 async fn only_recipient_rejections_count_against_contact() {
     let mut relay = Relay::start("starttls").await;
     for (name, kind, detail) in [

@@ -213,6 +213,7 @@ mod external {
     use crate::relay::Relay;
 
     #[tokio::test]
+    #[ignore = "needs aiosmtpd"]
     async fn unacknowledged_email_is_resent_with_same_id() {
         let mut relay = Relay::start("starttls").await;
         let pool = Pool::new(relay.config()).await;
@@ -231,6 +232,7 @@ mod external {
     }
 
     #[tokio::test]
+    #[ignore = "needs aiosmtpd"]
     async fn three_rejections_disable_mailbox_without_logging_address() {
         let relay = Relay::start("starttls").await;
         let pool = Pool::new(relay.config()).await;

@@ -11,6 +11,7 @@ use crate::{Daemon, DaemonSet, Failure, HttpTransport, Login, Network};
 use crate::{SignatureError, TransportError, verify_signature};
 
 #[tokio::test]
+#[ignore = "needs Monero"]
 async fn the_real_daemon_and_wallet_mine_sign_pay_and_reorganize() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let mut chain = RegtestDaemon::start(&directory.path().join("daemon")).await?;

@@ -12,6 +12,7 @@ use super::fixture::PayoutFixture;
 use crate::{BLOCK_STABILITY_BLOCKS, PAYOUT_STABILITY_BLOCKS, Priority};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Monero"]
 async fn dropped_block_dropped_payout_and_theft_are_reported_and_repaired() -> Result<()> {
     let mut fixture = PayoutFixture::start().await?;
     let holder = regtest::address(1);

@@ -101,6 +101,7 @@ async fn left_at_rejection(link: &WalletLink, order: &BuildOrder) -> u64 {
 }
 
 #[tokio::test]
+#[ignore = "needs Monero"]
 async fn real_wallet_signs_one_limit_a_day_despite_withholding_restarts_and_a_second_signer()
 -> Result<()> {
     let directory = tempfile::tempdir()?;

@@ -18,6 +18,7 @@ use crate::PAYOUT_STABILITY_BLOCKS;
 /// Every crash point is reachable with Monero, so a new one fails this test until a stage reaches
 /// it.
 #[tokio::test]
+#[ignore = "needs Monero"]
 async fn blocks_settle_and_payouts_execute_once_despite_leader_crashes() -> Result<()> {
     let mut fixture = PayoutFixture::start().await?;
     fixture.crash_points.lock().extend(CrashPoint::ALL);
@@ -161,6 +162,7 @@ async fn cancel_a_payout_and_pause_for_an_unknown_spend(fixture: &mut PayoutFixt
 }
 
 #[tokio::test]
+#[ignore = "needs Monero"]
 async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks() -> Result<()> {
     let mut fixture = PayoutFixture::start().await?;
     let other = regtest::address(0);
@@ -232,6 +234,7 @@ async fn payouts_survive_a_killed_wallet_and_reorganizations_of_1_and_19_blocks(
 
 /// 800 payees an hour are 587 in 22 blocks. Their transactions fill more than one block.
 #[tokio::test]
+#[ignore = "needs Monero"]
 async fn six_outputs_are_split_so_that_the_next_round_pays_800_an_hour() -> Result<()> {
     let mut fixture = PayoutFixture::start().await?;
     fixture.chain.generate(6, fixture.pool.address()).await?;

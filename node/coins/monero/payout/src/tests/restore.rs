@@ -19,6 +19,7 @@ fn import(ledger: &Ledger, miner: &Address) {
 }
 
 #[tokio::test]
+#[ignore = "needs Monero"]
 async fn restore_finds_lost_payout_and_skips_incomplete_wallet() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let chain = RegtestDaemon::start(&directory.path().join("daemon")).await?;

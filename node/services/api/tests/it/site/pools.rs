@@ -52,6 +52,7 @@ const MONERO: Chain = Chain {
 const SOLO_MINER: &str = "xet:gpw20kcesg7dfpxwvwtrmj7ygumysq92xv3wl4fpr7327yhcaywqqjdh97c";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Chromium and the built site"]
 async fn the_site_is_right_for_every_kind_of_pool_in_chromium() -> Result<()> {
     let pools = [
         ("empty", empty().await?),

@@ -17,6 +17,7 @@ use crate::tests::leader::Leader;
 use crate::tests::ledger::Ledger;
 
 #[tokio::test]
+#[ignore = "needs Monero"]
 async fn pending_payout_is_no_loss_blocks_reconciliation_and_keeps_its_anchor() -> Result<()> {
     let directory = tempfile::tempdir()?;
     let chain = RegtestDaemon::start(&directory.path().join("daemon")).await?;
