@@ -5,7 +5,7 @@ export RAFTPOOL_CACHE ?= $(HOME)/.cache/raftpool
 export CARGO_TARGET_DIR ?= $(RAFTPOOL_CACHE)/target
 export PATH := $(RAFTPOOL_CACHE)/monero-current/launchers:$(PATH):$(RAFTPOOL_CACHE)/tools/bin
 
-# The environment depends on which RocksDB `setup` has provided, so it is read when a recipe runs.
+# The environment depends on which RocksDB a target selects, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
 .PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs monero test-tools previous-release check test test-ci test-full test-crate test-dashboard test-examples test-oldest-monero browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz

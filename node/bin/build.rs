@@ -23,6 +23,14 @@ fn main() -> ExitCode {
     if let Some(revision) = revision() {
         println!("cargo::rustc-env=RAFTPOOL_BUILD_REVISION={revision}");
     }
+    let is_shared =
+        env::var_os("ROCKSDB_LIB_DIR").is_some() && env::var_os("ROCKSDB_STATIC").is_none();
+    if is_release() && is_shared {
+        println!(
+            "cargo::warning=this binary needs the shared RocksDB of this machine; `make release` \
+             builds one that can be deployed"
+        );
+    }
     match stage_dashboard() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs cargo as `make` does, with its build directory, tools and RocksDB. Run `make setup` first.
+# Runs cargo for `make`, with its tools and with the RocksDB that RAFTPOOL_ROCKSDB selects.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/env.sh

@@ -14,15 +14,10 @@ export NEXTEST_TEST_THREADS="${NEXTEST_TEST_THREADS:-$((2 * $(nproc)))}"
 rocksdb_version=$(awk '/^name = "librocksdb-sys"$/ { getline; gsub(/version = |"/, ""); print; exit }' Cargo.lock)
 rocksdb_source=$RAFTPOOL_CACHE/rocksdb-$rocksdb_version
 rocksdb_prebuilt=$RAFTPOOL_CACHE/rocksdb-prebuilt-${rocksdb_version#*+}
-# Cargo adds these flags to those of .cargo/config.toml, whereas RUSTFLAGS would replace them.
-rustflags_variable=CARGO_TARGET_$(rustc --print host-tuple | tr 'a-z-' 'A-Z_')_RUSTFLAGS
 
-if [ "${RAFTPOOL_ROCKSDB:-}" != source ] && [ -e "$rocksdb_prebuilt/is-complete" ]; then
-  export ROCKSDB_LIB_DIR="$rocksdb_prebuilt/lib"
-  # The library needs the C++ runtime that is installed next to it.
-  export "$rustflags_variable=-C link-arg=-Wl,-rpath,$ROCKSDB_LIB_DIR"
-  unset ROCKSDB_STATIC
-else
+# Overrides the library that setup.sh has named in .cargo/local.toml.
+if [ "${RAFTPOOL_ROCKSDB:-}" = source ]; then
   export ROCKSDB_LIB_DIR="$rocksdb_source" ROCKSDB_STATIC=1
-  unset "$rustflags_variable"
+  # Cargo adds this flag to those of .cargo/config.toml, whereas RUSTFLAGS would replace them.
+  export "CARGO_TARGET_$(rustc --print host-tuple | tr 'a-z-' 'A-Z_')_RUSTFLAGS=--cfg static_rocksdb"
 fi

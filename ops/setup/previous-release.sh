@@ -49,11 +49,12 @@ build() {
   mkdir "$work/sources"
   git archive "$1" | tar --extract --file=- --directory="$work/sources"
   use_present_profiles
+  cp -r .cargo "$work/sources"
   (
     cd "$work/sources"
     # A release that locks another version of RocksDB cannot use the present library.
     if ! grep --quiet --fixed-strings "version = \"$rocksdb_version\"" Cargo.lock; then
-      unset ROCKSDB_LIB_DIR ROCKSDB_STATIC
+      export ROCKSDB_COMPILE=1
     fi
     CARGO_INCREMENTAL=0 cargo build --locked --quiet --workspace "${@:2}" --target-dir "$work/target"
   )

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Prepares this machine to build and test Raftpool: checks the tools, installs missing ones or
-# prints the command to do so, and installs or builds RocksDB once. Safe to run again.
+# prints the command to do so, installs or builds RocksDB once, and points cargo to it.
+# Safe to run again.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
@@ -42,7 +43,7 @@ build_rocksdb() {
   say "building RocksDB ${rocksdb_version#*+} (first run only; takes several minutes; cached in $rocksdb_source)"
   rm -rf "$build"
   combine_rocksdb "$build/sources"
-  env -u ROCKSDB_LIB_DIR -u ROCKSDB_STATIC CARGO_PROFILE_DEV_OPT_LEVEL=2 CARGO_PROFILE_DEV_DEBUG=false \
+  ROCKSDB_COMPILE=1 CARGO_PROFILE_DEV_OPT_LEVEL=2 CARGO_PROFILE_DEV_DEBUG=false \
     cargo build --quiet --manifest-path "$build/sources/Cargo.toml" --lib \
     --features lz4,zstd,bindgen-runtime --no-default-features --target-dir "$build/target"
   archive=$(find "$build/target" -path '*librocksdb-sys-*/out/librocksdb.a' -printf '%T@ %p\n' |
@@ -76,7 +77,45 @@ provide_rocksdb() {
   build_rocksdb
 }
 
+toml_string() {
+  local escaped=${1//\\/\\\\}
+  printf '"%s"' "${escaped//\"/\\\"}"
+}
+
+cargo_settings() {
+  cat <<SETTINGS
+# Written by \`make setup\`. Run it again when the version of RocksDB changes.
+[build]
+target-dir = $(toml_string "$CARGO_TARGET_DIR")
+
+SETTINGS
+  if [ -e "$rocksdb_prebuilt/is-complete" ]; then
+    cat <<SETTINGS
+[env]
+ROCKSDB_LIB_DIR = $(toml_string "$rocksdb_prebuilt/lib")
+
+# The library needs the C++ runtime that is installed next to it. A release must not search there.
+[target.'cfg(all(not(static_rocksdb), target_os = "linux"))']
+rustflags = ["-C", $(toml_string "link-arg=-Wl,-rpath,$rocksdb_prebuilt/lib")]
+SETTINGS
+  else
+    cat <<SETTINGS
+[env]
+ROCKSDB_LIB_DIR = $(toml_string "$rocksdb_source")
+ROCKSDB_STATIC = "1"
+SETTINGS
+  fi
+}
+
+# An unchanged file is left alone, because editors reload the project when it is written.
+configure_cargo() {
+  local settings
+  settings=$(cargo_settings)
+  [ "$settings" = "$(cat .cargo/local.toml 2>/dev/null)" ] || printf '%s\n' "$settings" >.cargo/local.toml
+}
+
 check_rust
 ops/setup/system-packages.sh build
 . ops/setup/env.sh
 provide_rocksdb
+configure_cargo
