@@ -37,9 +37,11 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - name: Prepare git and Rust
+        id: rust
         run: |
           git config --global --add safe.directory '*'
           rustup component add clippy rustfmt
+          echo "version=$(rustc --version | cut -d' ' -f2)" >>"$GITHUB_OUTPUT"
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -52,7 +54,15 @@ jobs:
             /usr/local/cargo/registry
           key: ${{ env.SUITE }}/${{ hashFiles('Cargo.lock', 'tests/*-release*') }}
           restore-keys: ${{ env.SUITE }}/
+      # No older cache is restored, because cargo never deletes the versions that it has replaced.
+      - name: Cache the compiled dependencies
+        uses: actions/cache@v4
+        with:
+          path: /cache/raftpool/target/debug
+          key: dependencies/${{ steps.rust.outputs.version }}/${{ hashFiles('Cargo.lock', 'Cargo.toml', '.cargo/config.toml') }}
       - run: .ci/run "$SUITE"
+      - name: Keep the project's own crates out of the cache
+        run: cargo clean --locked --workspace
 
   advisories:
     runs-on: ubuntu-24.04
