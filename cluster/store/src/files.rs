@@ -129,7 +129,14 @@ pub(crate) fn copy(from: &Path, to: &Path) -> Result<(), StoreError> {
 /// A lock on a data directory. The OS releases it when the process exits for any reason.
 #[derive(Debug)]
 pub(crate) struct DirectoryLock {
-    _file: File,
+    file: File,
+}
+
+impl Drop for DirectoryLock {
+    fn drop(&mut self) {
+        // Closing is not enough: a child that another thread is starting still shares the lock.
+        let _ = self.file.unlock();
+    }
 }
 
 impl DirectoryLock {
@@ -163,11 +170,26 @@ impl DirectoryLock {
         locked: Result<(), fs::TryLockError>,
     ) -> Result<Self, StoreError> {
         match locked {
-            Ok(()) => Ok(Self { _file: file }),
+            Ok(()) => Ok(Self { file }),
             Err(fs::TryLockError::WouldBlock) => {
                 Err(StoreError::InUse { path: directory.to_owned() })
             }
             Err(fs::TryLockError::Error(source)) => Err(StoreError::file("lock", path)(source)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn dropped_lock_is_free_while_a_copy_of_its_descriptor_is_open() {
+        let directory = tempfile::tempdir().unwrap();
+        let lock = DirectoryLock::acquire(directory.path()).unwrap();
+        let _inherited = lock.file.try_clone().unwrap();
+        DirectoryLock::acquire(directory.path()).unwrap_err();
+        drop(lock);
+        DirectoryLock::acquire(directory.path()).unwrap();
     }
 }
