@@ -1,16 +1,16 @@
-//! Every ledger command or field that the previous release lacks must require the next command
-//! version.
+//! Every ledger command, field or enum value that the previous release lacks must require the next
+//! command version.
 //!
-//! A node of that release stops at an unknown command, and diverges after dropping an unknown
-//! field.
+//! A node of that release stops at an unknown command. It diverges after dropping an unknown field,
+//! and after rejecting an unknown enum value or reading it as the default.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
 use prost::Message;
 use prost::encoding::{WireType, encode_key, encode_varint};
 use raftpool_ledger::command::Command;
-use raftpool_ledger::{COMMAND_VERSION, version_needed};
+use raftpool_ledger::{COMMAND_VERSION, Rule, version_needed};
 use raftpool_testkit::is_updating;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::command::ensure_contains;
@@ -30,15 +30,21 @@ struct Field<'a> {
     kind: &'a str,
 }
 
-/// The fields of each command message in `proto/schema.txt`.
+struct EnumValue<'a> {
+    name: &'a str,
+    number: u32,
+}
+
+/// The messages and enums of commands in `proto/schema.txt`.
 struct Schema<'a> {
     messages: BTreeMap<&'a str, Vec<Field<'a>>>,
-    enumerations: BTreeSet<&'a str>,
+    enumerations: BTreeMap<&'a str, Vec<EnumValue<'a>>>,
 }
 
 impl<'a> Schema<'a> {
     fn parse(text: &'a str) -> Result<Self> {
-        let (mut messages, mut enumerations) = (BTreeMap::<_, Vec<_>>::new(), BTreeSet::new());
+        let mut messages = BTreeMap::<_, Vec<_>>::new();
+        let mut enumerations = BTreeMap::<_, Vec<_>>::new();
         for line in text.lines().filter_map(|line| line.strip_prefix(PACKAGE)) {
             let (path, rest) = line.split_once(" = ").context("no number")?;
             let (owner, name) = path.rsplit_once('.').context("no field")?;
@@ -46,7 +52,7 @@ impl<'a> Schema<'a> {
             let number = tokens.next().context("no number")?.parse()?;
             // Enum values have no type.
             let Some(kind) = tokens.next_back() else {
-                enumerations.insert(owner);
+                enumerations.entry(owner).or_default().push(EnumValue { name, number });
                 continue;
             };
             // `version_needed` sees only the body.
@@ -65,7 +71,13 @@ impl<'a> Schema<'a> {
     /// Returns the field's type if it is a message.
     fn message_of(&self, field: &Field<'a>) -> Option<&'a str> {
         let name = field.kind.strip_prefix(PACKAGE);
-        name.filter(|it| !self.enumerations.contains(it))
+        name.filter(|it| !self.enumerations.contains_key(it))
+    }
+
+    /// Returns the field's type and its values if it is an enum.
+    fn enumeration_of(&self, field: &Field<'a>) -> Option<(&'a str, &[EnumValue<'a>])> {
+        let name = field.kind.strip_prefix(PACKAGE)?;
+        Some((name, self.enumerations.get(name)?))
     }
 
     fn surface(&self) -> Surface {
@@ -73,7 +85,11 @@ impl<'a> Schema<'a> {
             let numbers = fields.iter().map(|it| it.number.to_string());
             (format!("ledger {owner}"), numbers.collect())
         });
-        messages.collect()
+        let enumerations = self.enumerations.iter().map(|(owner, values)| {
+            let numbers = values.iter().map(|it| it.number.to_string());
+            (format!("ledger {owner}"), numbers.collect())
+        });
+        messages.chain(enumerations).collect()
     }
 
     /// Encodes a field with a non-default value. Messages are filled to `depth` levels.
@@ -89,14 +105,21 @@ impl<'a> Schema<'a> {
         delimited(field.number, &content)
     }
 
-    /// Returns the path and an encoded sample of each field of `message`, at any depth, that
-    /// `known` lacks.
+    /// Returns the path and an encoded sample of each field and enum value in `message`, at any
+    /// depth, that `known` lacks. A value is listed for every field that can carry it.
     fn additions(&self, message: &str, known: &Surface) -> Vec<(String, Vec<u8>)> {
-        let numbers = known.get(&format!("ledger {message}"));
+        let is_known = |owner: &str, number: u32| {
+            known.get(&format!("ledger {owner}")).is_some_and(|it| it.contains(&number.to_string()))
+        };
         let mut found = Vec::new();
         for field in self.fields(message) {
-            if !numbers.is_some_and(|it| it.contains(&field.number.to_string())) {
+            if !is_known(message, field.number) {
                 found.push((field.name.to_owned(), self.sample(field, 2)));
+            } else if let Some((enumeration, values)) = self.enumeration_of(field) {
+                for value in values.iter().filter(|it| !is_known(enumeration, it.number)) {
+                    let path = format!("{} = {}", field.name, value.name);
+                    found.push((path, varint(field.number, value.number)));
+                }
             } else if let Some(inner) = self.message_of(field).filter(|it| *it != ROOT) {
                 for (path, bytes) in self.additions(inner, known) {
                     let path = format!("{}.{path}", field.name);
@@ -115,6 +138,20 @@ impl<'a> Schema<'a> {
             versions.insert(path, version_needed(&body.context("no body")?));
         }
         Ok(versions)
+    }
+
+    /// Fails if a node of the previous release could receive something that it does not know.
+    fn check_unreleased(&self) -> Result<()> {
+        let released_version = Release::Previous.command_version();
+        let mut versions = self.versions(&released("ledger")?)?;
+        versions.retain(|_, version| *version <= released_version);
+        ensure!(
+            versions.is_empty(),
+            "these must require command version {} in cluster/ledger/src/commands/table.rs: {:#?}",
+            released_version + 1,
+            versions.keys()
+        );
+        Ok(())
     }
 }
 
@@ -144,24 +181,47 @@ fn a_release_adds_at_most_one_command_version() -> Result<()> {
 }
 
 #[test]
-fn unreleased_commands_and_fields_require_the_next_version() -> Result<()> {
+fn unreleased_commands_fields_and_enum_values_require_the_next_version() -> Result<()> {
     let text = read("proto/schema.txt")?;
     let schema = Schema::parse(&text)?;
     if is_updating() {
         add(schema.surface())?;
     }
-    let released_version = Release::Previous.command_version();
-    let mut versions = schema.versions(&released("ledger")?)?;
-    versions.retain(|_, version| *version <= released_version);
-    ensure!(
-        versions.is_empty(),
-        "these must require command version {}: {versions:?}",
-        released_version + 1
-    );
+    schema.check_unreleased()
+}
+
+/// Negative control for the test above, with a plain, a repeated and a deeply nested field, and an
+/// enum that is declared inside a message.
+#[test]
+fn enum_value_without_a_rule_fails_the_check() -> Result<()> {
+    let text = read("proto/schema.txt")?;
+    for (enumeration, path) in [
+        ("Channel", "by_user.add_contact.channel"),
+        ("NoticeKind", "by_user.change_contact.muted_kinds"),
+        ("NoticeKind", "raise_notices.findings.fact.kind"),
+        ("RecordTrustChange.Kind", "record_trust_change.kind"),
+    ] {
+        let extended = format!("{text}{PACKAGE}{enumeration}.ADDED = 999\n");
+        let error = Schema::parse(&extended)?.check_unreleased().err().context(enumeration)?;
+        ensure_contains(&error.to_string(), &format!("{path} = ADDED"))?;
+    }
     Ok(())
 }
 
-/// Negative control for the test above.
+#[test]
+fn enum_value_with_a_rule_is_detected_with_its_version() -> Result<()> {
+    let text = read("proto/schema.txt")?;
+    let schema = Schema::parse(&text)?;
+    let mut known = schema.surface();
+    known.remove("ledger SaleResult");
+    let versions = schema.versions(&known)?;
+    for (value, rule) in [("PAID", Rule::Sales), ("RETRYING", Rule::Refunds)] {
+        let version = versions.get(&format!("note_sale.result = SALE_RESULT_{value}"));
+        ensure!(version == Some(&rule.version()), "{value}: {versions:?}");
+    }
+    Ok(())
+}
+
 #[test]
 fn unlisted_command_or_field_is_detected_with_its_version() -> Result<()> {
     let text = read("proto/schema.txt")?;
