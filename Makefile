@@ -157,7 +157,7 @@ sim: $(if $(RELEASE),release,test-programs) ## simulate clusters under random fa
 	$(if $(RELEASE),$(cargo) build --locked --release --workspace --bin raftpool-sim $(raft_assertions))
 	@$(CARGO_TARGET_DIR)/$(if $(RELEASE),release,debug)/raftpool-sim $(if $(SEEDS),--seeds=$(SEEDS),$(if $(ARGS),,--seeds=100)) $(ARGS)
 
-mutants: setup ## check that the tests notice random changes to critical code: make mutants MUTANTS=100 SEED=1 FROM=safeguards SINCE=commit
+mutants: check-tools dashboard ## check that the tests notice random changes to critical code: make mutants MUTANTS=100 SEED=1 FROM=safeguards SINCE=commit
 	ops/bin/mutants.sh "$(FROM)" "$(SINCE)" --count=$(or $(MUTANTS),100) --seed=$(or $(SEED),1) $(ARGS)
 
 fuzz: setup ## fuzz miner input for the given time per target: make fuzz SECONDS=3600

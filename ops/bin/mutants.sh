@@ -24,7 +24,7 @@ if [ -n "$since" ]; then
   # New code is often in files that no other group names yet.
   from=${from:-libraries}
 fi
-IFS=, read -ra groups <<<"${from:-accounting,mining,safeguards}"
+IFS=, read -ra groups <<<"${from:-accounting,mining,notifications,safeguards,server}"
 command -v cargo-mutants >/dev/null || build_tool cargo-mutants 27.1.0
 
 for group in "${groups[@]}"; do
@@ -33,12 +33,10 @@ done >target/mutants-list.json
 # cargo-mutants prints nothing if a diff selects no mutant.
 [ -s target/mutants-list.json ] || stop "the lines changed since $since have no mutant in $from"
 
-# These tests are slow, or need Monero's programs or a browser.
-slow=(
-  properties:: statistics:: random_schedules_ after_disasters_ for_every_crash_and_fault
-  archive:: incentives::simulated:: distance:: polling_status_ throughput::
-  tests::real:: tests::audit:: restore_finds_lost_payout_ real_wallet_ external:: site::pools::
-)
+# The tests of `make test`, except those that inspect the source files, which the mutants lengthen.
+filter="($(ops/bin/test-suite.sh quick --print-filter))
+  - (binary(system) & test(/^quick::(architecture|documents)::/))"
+export RAFTPOOL_TEST_PERCENT=${RAFTPOOL_TEST_PERCENT:-10}
 cargo build --quiet --locked --workspace --bin raftpool-mutants
 exec "$CARGO_TARGET_DIR/debug/raftpool-mutants" \
-  target/mutants-list.json "${slow[@]/#/--skip=}" "$@"
+  target/mutants-list.json --filterset="$filter" "$@"

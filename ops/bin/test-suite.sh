@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the Rust tests of a suite, and lists the slow ones. Further arguments go to nextest.
-# usage: ops/bin/test-suite.sh quick|ci|full|oldest-monero [ARGUMENT]...
+# usage: ops/bin/test-suite.sh quick|ci|full|oldest-monero [--print-filter | ARGUMENT...]
 # `ci` is what `make test-ci` adds to `quick`, and `full` is every test.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -18,7 +18,7 @@ external='
   | package(raftpool-monero-chain) & test(/^tests::real::/)
   | package(raftpool-monero-payout) & test(/^tests::(restore::|limit::real_wallet_)/)
   | package(raftpool-notify) & kind(test) & test(/^mail::/)'
-# These are slow and have a fixed size. The default groups of `make mutants` use none of them.
+# These are slow and have a fixed size.
 slow='
     package(raftpool-api) & test(/^blocks::weights::tests::|^contract::hostile_|_archive_rows$|csv_links_/)
   | package(raftpool-cli) & test(every_command_works_without_config_)
@@ -48,6 +48,10 @@ oldest-monero)
   ;;
 esac
 shift
+if [ "${1:-}" = --print-filter ]; then
+  echo "$filter"
+  exit
+fi
 
 report=target/nextest/$suite/junit.xml
 rm -f "$report"

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `mutant` | The list from cargo-mutants, and the rewriting of a source file |
 //! | `guard` | The switch that rewritten functions call |
-//! | `tree` | The rewritten copy of the repository, and its build |
+//! | `tree` | The rewritten copy of the repository, its build and its list of tests |
 //! | `suite` | Running tests |
 //! | `report` | Verdicts |
 
@@ -29,7 +29,7 @@ use parking_lot::Mutex;
 use mutant::Mutant;
 use report::{Record, Verdict};
 use suite::{Suite, in_parallel};
-use tree::{Binary, Build, Tree};
+use tree::{Build, Tree};
 
 /// Tests a random sample of mutants, and fails if one survives
 #[derive(Debug, Parser)]
@@ -47,12 +47,15 @@ struct Options {
     /// The results of an earlier run: draw none of its mutants, and test its survivors again
     #[arg(long)]
     after: Vec<PathBuf>,
-    /// Omit the tests whose names contain this
-    #[arg(long)]
-    skip: Vec<String>,
+    /// The tests to run, as a filterset of nextest
+    #[arg(long, default_value = "all()")]
+    filterset: String,
+    /// Build and run only the tests of this package, instead of the whole workspace
+    #[arg(long = "package")]
+    packages: Vec<String>,
     /// Start no further test for a mutant once its tests' usual durations add up to this
-    #[arg(long, default_value_t = 60)]
-    budget_seconds: u64,
+    #[arg(long)]
+    budget_seconds: Option<u64>,
     /// Tests to run at a time
     #[arg(long, default_value_t = 4)]
     jobs: usize,
@@ -62,15 +65,17 @@ struct Options {
 struct Sample<'a> {
     drawn: Vec<&'a Mutant>,
     repeated: Vec<&'a Mutant>,
-    binaries: Vec<Binary>,
 }
 
 fn main() -> anyhow::Result<ExitCode> {
     let options = Options::parse();
     let mutants = mutant::read_shuffled(&options.list, options.seed)?;
     anyhow::ensure!(!mutants.is_empty(), "no mutant is listed");
-    let sample = draw_and_build(&mutants, &options)?;
-    let suite = Suite::run(&sample.binaries, &options.skip, options.jobs)?;
+    let tree = Tree::new(&mutants, &options.packages)?;
+    let sample = draw_and_build(&tree, &mutants, &options)?;
+    let binaries = tree.list_tests(&options.filterset)?;
+    let node_program = tree.node_program();
+    let suite = Suite::run(&binaries, &node_program, options.jobs)?;
     for name in &suite.failed {
         println!("fails without a mutant, and is omitted: {name}");
     }
@@ -86,7 +91,11 @@ fn main() -> anyhow::Result<ExitCode> {
 }
 
 /// Builds the first `count` new mutants that compile, and the survivors of earlier runs.
-fn draw_and_build<'a>(mutants: &'a [Mutant], options: &Options) -> anyhow::Result<Sample<'a>> {
+fn draw_and_build<'a>(
+    tree: &Tree,
+    mutants: &'a [Mutant],
+    options: &Options,
+) -> anyhow::Result<Sample<'a>> {
     let mut earlier = Vec::new();
     for path in &options.after {
         earlier.extend(report::read(path)?);
@@ -100,7 +109,6 @@ fn draw_and_build<'a>(mutants: &'a [Mutant], options: &Options) -> anyhow::Resul
     }
     let fresh: Vec<_> = mutants.iter().filter(|it| record_of(it).is_none()).collect();
 
-    let tree = Tree::new(mutants)?;
     let mut rejected = BTreeSet::new();
     // With spares, a mutant that is rejected in one crate does not change the crates that are built.
     let mut candidates = options.count * 3 / 2;
@@ -116,9 +124,9 @@ fn draw_and_build<'a>(mutants: &'a [Mutant], options: &Options) -> anyhow::Resul
         eprintln!("building {} mutants; {} do not compile", embedded.len(), rejected.len());
         match tree.build(&embedded)? {
             Build::Rejected(ids) => rejected.extend(ids),
-            Build::Complete(binaries) => {
+            Build::Complete => {
                 drawn.truncate(options.count);
-                return Ok(Sample { drawn, repeated, binaries });
+                return Ok(Sample { drawn, repeated });
             }
         }
     }
@@ -132,7 +140,7 @@ fn judge(
     results: impl Write + Send,
 ) -> anyhow::Result<Vec<Record>> {
     let results = Mutex::new(results);
-    let budget = Duration::from_secs(options.budget_seconds);
+    let budget = options.budget_seconds.map_or(Duration::MAX, Duration::from_secs);
     in_parallel(mutants, options.jobs, |mutant| {
         let (verdict, evidence) = suite.judge(mutant, budget)?;
         eprintln!("{verdict:?}: {} ({evidence})", mutant.name);

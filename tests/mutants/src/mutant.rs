@@ -63,6 +63,8 @@ pub fn read_shuffled(list: &Path, seed: u64) -> anyhow::Result<Vec<Mutant>> {
     mutants.sort_by_cached_key(|it| {
         *blake3::hash(format!("{seed} {}", it.name).as_bytes()).as_bytes()
     });
+    // Groups may overlap.
+    mutants.dedup_by(|a, b| a.name == b.name);
     Ok(mutants)
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::os::unix::process::CommandExt;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -28,7 +29,8 @@ pub struct Suite<'a> {
 
 struct Test<'a> {
     binary: &'a Binary,
-    name: String,
+    name: &'a str,
+    node_program: &'a Path,
 }
 
 struct Run {
@@ -46,12 +48,17 @@ enum Outcome {
 }
 
 impl<'a> Suite<'a> {
-    /// Runs every test whose name contains none of the `skipped` strings.
-    pub fn run(binaries: &'a [Binary], skipped: &[String], jobs: usize) -> anyhow::Result<Self> {
+    /// Runs every selected test.
+    pub fn run(
+        binaries: &'a [Binary],
+        node_program: &'a Path,
+        jobs: usize,
+    ) -> anyhow::Result<Self> {
         let mut tests = Vec::new();
         for binary in binaries {
-            tests.extend(list(binary, skipped)?);
+            tests.extend(binary.selected_tests().map(|name| Test { binary, name, node_program }));
         }
+        ensure!(!tests.is_empty(), "no test is selected");
         eprintln!("running {} tests without a mutant", tests.len());
         let mut runs = in_parallel(tests, jobs, |test| {
             test.run(None, UNMUTATED_TIMEOUT).map(|run| (test, run))
@@ -59,7 +66,7 @@ impl<'a> Suite<'a> {
         runs.sort_by_key(|(_, run)| run.duration);
         let (passed, failed): (Vec<_>, Vec<_>) =
             runs.into_iter().partition(|(_, run)| run.outcome == Outcome::Passed);
-        Ok(Self { passed, failed: failed.into_iter().map(|(test, _)| test.name).collect() })
+        Ok(Self { passed, failed: failed.into_iter().map(|(test, _)| test.full_name()).collect() })
     }
 
     /// Runs the tests that reach a mutant, until one catches it or their usual durations add up to
@@ -86,8 +93,8 @@ impl<'a> Suite<'a> {
                 outcome = test.run(Some(id), timeout)?.outcome;
             }
             match outcome {
-                Outcome::Failed => return Ok((Verdict::Caught, test.name.clone())),
-                Outcome::TimedOut => return Ok((Verdict::TimedOut, test.name.clone())),
+                Outcome::Failed => return Ok((Verdict::Caught, test.full_name())),
+                Outcome::TimedOut => return Ok((Verdict::TimedOut, test.full_name())),
                 Outcome::Passed => {}
             }
             spent += usual.duration;
@@ -117,27 +124,23 @@ pub fn in_parallel<T: Send, R: Send>(
     results.into_inner().into_iter().collect()
 }
 
-fn list<'a>(binary: &'a Binary, skipped: &[String]) -> anyhow::Result<Vec<Test<'a>>> {
-    let mut command = Command::new(&binary.path);
-    command.args(["--list", "--format=terse"]);
-    let output = command.args(skipped.iter().map(|name| format!("--skip={name}"))).output()?;
-    ensure!(output.status.success(), "cannot list the tests of {}", binary.path.display());
-    let lines = str::from_utf8(&output.stdout)?.lines();
-    let names = lines.filter_map(|line| line.strip_suffix(": test"));
-    Ok(names.map(|name| Test { binary, name: name.to_owned() }).collect())
-}
-
 impl Test<'_> {
+    fn full_name(&self) -> String {
+        format!("{} {}", self.binary.id, self.name)
+    }
+
     fn run(&self, mutant: Option<usize>, timeout: Duration) -> anyhow::Result<Run> {
         let (temporary, reached) = (tempfile::tempdir()?, tempfile::tempdir()?);
         let mut command = Command::new("timeout");
         command.args(["--signal=KILL", &timeout.as_secs_f64().to_string()]);
         command.args(["prlimit", "--core=0", &format!("--data={MEMORY_LIMIT_BYTES}")]);
-        command.arg(&self.binary.path).args(["--exact", &self.name]);
+        command.arg(&self.binary.path).args(["--include-ignored", "--exact", self.name]);
         command.current_dir(&self.binary.directory).process_group(0);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         command.env("TMPDIR", temporary.path()).env(REACHED_VARIABLE, reached.path());
         command.env(ACTIVE_VARIABLE, mutant.map(|id| id.to_string()).unwrap_or_default());
+        // A system test would otherwise find the ordinary binary, whose build directory it shares.
+        command.env("RAFTPOOL_BENCH_BINARY", self.node_program);
 
         let start = Instant::now();
         let mut child = command.spawn().context("cannot run `timeout`")?;

@@ -1,0 +1,5 @@
+//! Runs the tool on a small workspace.
+
+#![allow(clippy::unwrap_used)]
+
+mod external;
