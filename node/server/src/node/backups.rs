@@ -56,6 +56,23 @@ struct Payouts {
     signed: BTreeSet<[u8; 32]>,
 }
 
+impl Payouts {
+    fn read(cluster: &dyn Cluster) -> Option<Self> {
+        let payouts = read(cluster, |state| {
+            let view = LedgerView::new(state);
+            let mut payouts = Self::default();
+            for coin in view.coins()? {
+                payouts.final_count += view.in_coin(coin.params.id, |view| view.totals())?.payouts;
+                for open in view.in_coin(coin.params.id, |view| view.open_payouts())? {
+                    payouts.signed.extend(open.variants.iter().map(|variant| variant.tx_hash));
+                }
+            }
+            Ok(payouts)
+        });
+        payouts.ok()
+    }
+}
+
 /// Aborts the scheduler and the uploader when dropped.
 pub(super) struct BackupTasks([JoinHandle<()>; 2]);
 
@@ -146,7 +163,7 @@ impl Backups {
         self.wait_until_caught_up().await;
         let interval = Duration::from_millis(section.interval_ms);
         let mut failed_at: Option<Instant> = None;
-        let mut final_count = self.payouts().map(|payouts| payouts.final_count);
+        let mut final_count = Payouts::read(&*self.raft).map(|payouts| payouts.final_count);
         loop {
             tokio::time::sleep(POLL_INTERVAL.min(interval)).await;
             let may_retry = |delay| failed_at.is_none_or(|at| at.elapsed() >= interval.min(delay));
@@ -155,7 +172,7 @@ impl Backups {
             let is_old = now_ms().abs_diff(self.newest_ms()) >= section.interval_ms;
             let mut is_due = is_old && may_retry(RETRY_INTERVAL);
             if section.after_payouts
-                && let Some(payouts) = self.payouts()
+                && let Some(payouts) = Payouts::read(&*self.raft)
             {
                 let before = final_count.replace(payouts.final_count);
                 is_due |= before.is_some_and(|count| count < payouts.final_count);
@@ -190,21 +207,6 @@ impl Backups {
         newest.as_ref().map_or(signed.is_empty(), |it| signed.is_subset(&it.contents.transactions))
     }
 
-    fn payouts(&self) -> Option<Payouts> {
-        let payouts = read(&*self.raft, |state| {
-            let view = LedgerView::new(state);
-            let mut payouts = Payouts::default();
-            for coin in view.coins()? {
-                payouts.final_count += view.in_coin(coin.params.id, |view| view.totals())?.payouts;
-                for open in view.in_coin(coin.params.id, |view| view.open_payouts())? {
-                    payouts.signed.extend(open.variants.iter().map(|variant| variant.tx_hash));
-                }
-            }
-            Ok(payouts)
-        });
-        payouts.ok()
-    }
-
     async fn create(&self) -> Result<CreatedBackup, String> {
         let Some(section) = &self.section else {
             return Err(
@@ -219,7 +221,7 @@ impl Backups {
             attachments: self.attachments.clone(),
         };
         // Read first, so that the backup is certain to contain them.
-        let transactions = self.payouts().unwrap_or_default().signed;
+        let transactions = Payouts::read(&*self.raft).unwrap_or_default().signed;
         let created = self.raft.back_up(request).await;
         let created = created.map(|found| (found.name(), found.path, found.info));
         match created {
@@ -254,5 +256,50 @@ impl Backups {
 impl BackupControl for Backups {
     fn back_up(&self) -> BoxFuture<'_, Result<CreatedBackup, String>> {
         Box::pin(self.create())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::coin::CoinId;
+    use raftpool_ledger::command::command::Body;
+    use raftpool_ledger::command::{Command, SignPayout};
+    use raftpool_ledger::testing::{self, MemoryCluster, SAMPLE_COIN};
+    use raftpool_ledger::{Outcome, compose};
+
+    use super::*;
+
+    #[test]
+    fn every_variant_of_every_coin_needs_a_backup() {
+        let cluster = MemoryCluster::new();
+        let apply = |coin: CoinId, body| {
+            let command = Command { coin: coin.field(), ..compose("test", 1_000, body) };
+            let outcome = cluster.propose_now(command).unwrap().outcome;
+            assert!(!matches!(outcome, Outcome::Rejected(_)), "{outcome:?}");
+        };
+        apply(CoinId::DEFAULT, testing::change_settings(testing::sample_settings()));
+        apply(CoinId::DEFAULT, testing::finalize_version(1));
+        apply(
+            CoinId::DEFAULT,
+            testing::add_coin(testing::sample_coin(), testing::sample_coin_settings()),
+        );
+        for (coin, variants) in [(CoinId::DEFAULT, [1, 2]), (SAMPLE_COIN, [3, 4])] {
+            apply(coin, testing::import_balance("miner", 5_000));
+            let payees = vec![testing::sample_payee("miner", 5_000, 4_000)];
+            apply(coin, testing::reserve_payout(1, payees));
+            for variant in variants {
+                let signed = SignPayout {
+                    payout_id: 1,
+                    tx_hash: vec![variant; 32],
+                    tx: vec![variant],
+                    fee_atomic: 800,
+                    term: 1,
+                    ..SignPayout::default()
+                };
+                apply(coin, Body::SignPayout(signed));
+            }
+        }
+        let expected = BTreeSet::from([[1; 32], [2; 32], [3; 32], [4; 32]]);
+        assert_eq!(Payouts::read(&cluster).unwrap().signed, expected);
     }
 }

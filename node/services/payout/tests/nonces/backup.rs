@@ -49,3 +49,63 @@ async fn payout_is_sent_after_the_timeout_with_an_alarm_until_backups_catch_up()
     driver.step().await;
     assert_eq!(driver.alarms(), []);
 }
+
+/// Why the first transaction of a payout is replaced.
+#[derive(Debug, Clone, Copy)]
+enum Cause {
+    Rejected,
+    Underpriced,
+}
+
+/// Signs a replacement for a transaction that is in a backup, and checks that the replacement waits
+/// until just before its own timeout.
+async fn wait_with_replacement(
+    backups: &watch::Sender<BackedUp>,
+    cause: Cause,
+) -> (PayoutFixture, Node<PayoutDriver>) {
+    let (fixture, mut driver) = wait_for_backup(backups).await;
+    let first = fixture.open_payout().unwrap().variants.remove(0);
+    backups.send_replace(BackedUp { index: 2, transactions: [first.tx_hash].into() });
+    match cause {
+        Cause::Rejected => fixture.chain.lock().rejected_salts = [1].into(),
+        Cause::Underpriced => {
+            fixture.chain.lock().fee_min = first.fee_atomic + 50;
+            fixture.wallet.lock().extra_fee = 60;
+        }
+    }
+    driver.run_steps(10).await;
+    assert_eq!(fixture.open_payout().unwrap().variants.len(), 2, "{cause:?}");
+    advance(fixture.config.backup_timeout - Duration::from_secs(1)).await;
+    assert_waiting(&driver.step().await, "once it is in a backup");
+    // A new leader does not know which variants were sent.
+    fixture.driver().run_steps(10).await;
+    assert!(fixture.chain.lock().submitted.iter().all(|tx| tx.encode() == first.tx), "{cause:?}");
+    (fixture, driver)
+}
+
+#[tokio::test(start_paused = true)]
+async fn replacement_is_sent_only_once_a_backup_has_it() {
+    for cause in [Cause::Rejected, Cause::Underpriced] {
+        let backups = watch::Sender::default();
+        let (fixture, mut driver) = wait_with_replacement(&backups, cause).await;
+        let variants = fixture.open_payout().unwrap().variants;
+        let transactions = variants.iter().map(|variant| variant.tx_hash).collect();
+        backups.send_replace(BackedUp { index: 3, transactions });
+        fixture.finish(&mut driver).await;
+        assert_eq!(driver.alarms(), [], "{cause:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn replacement_is_sent_after_its_timeout_with_an_alarm_until_a_backup_has_it() {
+    let backups = watch::Sender::default();
+    let (fixture, mut driver) = wait_with_replacement(&backups, Cause::Rejected).await;
+    let tx_hash = fixture.open_payout().unwrap().variants[1].tx_hash;
+    advance(Duration::from_secs(1)).await;
+    fixture.finish(&mut driver).await;
+    driver.step().await;
+    assert_eq!(driver.alarms(), [AlarmKind::NotBackedUp]);
+    backups.send_modify(|backup| backup.transactions.extend([tx_hash]));
+    driver.step().await;
+    assert_eq!(driver.alarms(), []);
+}
