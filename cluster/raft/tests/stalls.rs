@@ -107,8 +107,8 @@ async fn commit_check_fails_while_the_leader_cannot_complete_proposals() {
     eventually_async("it can commit again", can_commit).await;
 }
 
-#[tokio::test(start_paused = true)]
-async fn leadership_moves_only_if_the_leaders_disk_alone_hangs() {
+/// Forms a cluster that node 3 leads, and returns it with the leader's disk and that of the others.
+async fn form_on_slow_disks() -> (Nodes, Arc<SlowDisk>, Arc<SlowDisk>) {
     let network = Network::new(Duration::from_millis(10));
     let rare_heartbeats = |config: &mut RaftNodeConfig| config.timing.heartbeat_ms = 500;
     let mut nodes = Nodes::form_on(&network, &[1, 2, 3], rare_heartbeats).await;
@@ -116,8 +116,14 @@ async fn leadership_moves_only_if_the_leaders_disk_alone_hangs() {
     restart_on(&mut nodes, 1, others.clone()).await;
     restart_on(&mut nodes, 2, others.clone()).await;
     restart_as_leader(&mut nodes, 3, own.clone()).await;
-    let follower = &nodes.get(1);
     sleep(Duration::from_secs(1)).await;
+    (nodes, own, others)
+}
+
+#[tokio::test(start_paused = true)]
+async fn leadership_moves_only_if_the_leaders_disk_alone_hangs() {
+    let (mut nodes, own, others) = form_on_slow_disks().await;
+    let follower = &nodes.get(1);
     let before = follower.leadership();
 
     // The disk is busy for longer than the stall limit, but each fsync ends.
@@ -146,5 +152,27 @@ async fn leadership_moves_only_if_the_leaders_disk_alone_hangs() {
     hang(&[&own], 20, 37).await;
     assert!(follower.leadership().leader_id.is_some_and(|id| id != 3));
     assert!(nodes.all().all(|node| node.status().stopped.is_none()));
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn stalled_leader_gives_way_only_to_voters_that_have_not_been_slow_for_ten_seconds() {
+    let (mut nodes, own, others) = form_on_slow_disks().await;
+    let follower = nodes.get(1);
+    let is_replaced = || follower.leadership().leader_id.is_some_and(|id| id != 3);
+    own.0.send_replace(Duration::from_secs(20));
+    // This makes the others slow, but not stalled.
+    others.0.send_replace(Duration::from_millis(2_500));
+    let observe = async {
+        sleep(Duration::from_millis(500)).await;
+        own.0.send_replace(Duration::ZERO);
+        others.0.send_replace(Duration::ZERO);
+        sleep(Duration::from_secs(11)).await;
+        assert!(!is_replaced());
+        sleep(Duration::from_secs(7)).await;
+        assert!(is_replaced());
+    };
+    let batch = batch(2);
+    tokio::join!(propose_with_retry(&follower, &batch), observe);
     nodes.stop_all().await;
 }
