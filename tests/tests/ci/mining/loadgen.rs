@@ -26,7 +26,7 @@ fn options() -> PoolOptions {
 /// Returns the rejected shares by error code, from the node's metrics. The ledger counts rejections
 /// only for workers that already have an accepted share.
 async fn rejections_by_code(node: &NodeProcess) -> Result<BTreeMap<i64, u64>> {
-    let mut codes = BTreeMap::new();
+    let mut codes = BTreeMap::<_, u64>::new();
     for (reason, code) in [
         ("malformed", 20),
         ("overloaded", 20),
@@ -38,6 +38,7 @@ async fn rejections_by_code(node: &NodeProcess) -> Result<BTreeMap<i64, u64>> {
         let name = format!("raftpool_stratum_shares_total{{result=\"{reason}\"}}");
         *codes.entry(code).or_default() += node.metric(&name).await? as u64;
     }
+    codes.retain(|_, count| *count > 0);
     Ok(codes)
 }
 
@@ -46,17 +47,10 @@ async fn wait_for_more_shares(node: &NodeProcess, count: u32) -> Result<()> {
     node.wait_for_metric(ACCEPTED, |value| value >= target).await
 }
 
-/// Grows the chain in step with the load, until its stale shares refer to real jobs and every kind
-/// of invalid share has been rejected.
-async fn wait_for_every_kind(pool: &Pool) -> Result<()> {
-    for _ in 0..7 {
-        wait_for_more_shares(&pool.node, 30).await?;
-        pool.network.produce_block_for(&[&pool.node]).await?;
-    }
-    wait_for_more_shares(&pool.node, 30).await?;
+async fn wait_for_rejections(node: &NodeProcess, kinds: &[ShareKind]) -> Result<()> {
     wait::until_true("every kind is rejected", || async {
-        let codes = rejections_by_code(&pool.node).await?;
-        Ok(codes.values().all(|count| *count > 0))
+        let codes = rejections_by_code(node).await?;
+        Ok(kinds.iter().filter_map(|kind| kind.expected_code()).all(|it| codes.contains_key(&it)))
     })
     .await
 }
@@ -69,15 +63,38 @@ fn reported_rejections(report: &LoadReport) -> BTreeMap<i64, u64> {
     codes
 }
 
+/// Starts a pool that bans no miner for its invalid shares, however long a test runs.
+async fn start_without_bans(hashing: bool) -> Result<Pool> {
+    let sections = "[stratum.bans]\ninvalid_percent = 0\n".into();
+    Pool::start(PoolOptions { hashing, sections, ..options() }).await
+}
+
+/// Checks that every share got the response for its kind, and that the node counts the same.
+async fn check_shares(pool: &Pool, report: &LoadReport, kinds: &[ShareKind]) -> Result<()> {
+    ensure!(report.connect_failures.is_empty() && report.disconnects.is_empty(), "{report}");
+    ensure!((report.unanswered(), report.unexpected()) == (0, 0), "{report}");
+    for kind in kinds {
+        ensure!(report.shares.get(kind).is_some_and(|it| it.sent > 0), "{kind:?}: {report}");
+    }
+    let counted_shares = pool.node.metric(SHARES).await? as u64;
+    ensure!(sent_shares(report) == counted_shares, "the node counted {counted_shares}: {report}");
+    let miner = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?;
+    ensure!(miner["shares"] == json!(report.accepted()), "{miner}\n{report}");
+    let counted = rejections_by_code(&pool.node).await?;
+    ensure!(counted == reported_rejections(report), "{counted:?}\n{report}");
+    Ok(())
+}
+
+fn sent_shares(report: &LoadReport) -> u64 {
+    report.shares.values().map(|kind| kind.sent).sum()
+}
+
+/// The node does not hash, because a slow verifier would rightly reject some of this load.
 #[tokio::test(flavor = "multi_thread")]
 async fn load_report_matches_the_ledger() -> Result<()> {
     const CONNECTIONS: u64 = 40;
-    let pool = Pool::start(PoolOptions {
-        // Miners that send low-difficulty shares must not be banned if the test runs long.
-        sections: "[stratum.bans]\ninvalid_percent = 0\n".into(),
-        ..options()
-    })
-    .await?;
+    let kinds = Vec::from_iter(ShareKind::ALL.into_iter().filter(|kind| *kind != ShareKind::Low));
+    let pool = start_without_bans(false).await?;
     pool.network.produce_blocks(2).await?;
     let load = Loadgen::start(
         &[pool.stratum()],
@@ -92,36 +109,48 @@ async fn load_report_matches_the_ledger() -> Result<()> {
             "--stale-percent=10",
             "--stale-age-jobs=6",
             "--duplicate-percent=10",
-            "--low-percent=10",
             "--malformed-percent=10",
             "--source-addresses=4",
         ],
     )?;
-    wait_for_every_kind(&pool).await?;
-    let report = load.stop().await?;
-    ensure!((report.connected, report.unanswered()) == (CONNECTIONS, 0), "{report}");
-    ensure!(report.connects.count == CONNECTIONS, "{report}");
-    ensure!(report.connect_failures.is_empty() && report.disconnects.is_empty(), "{report}");
-    for kind in ShareKind::ALL {
-        let shares = report.shares.get(&kind).copied().unwrap_or_default();
-        ensure!(shares.sent > 0 && shares.unexpected == 0, "{kind:?}: {report}");
+    // The chain grows in step with the load, until stale shares refer to real jobs.
+    for _ in 0..7 {
+        wait_for_more_shares(&pool.node, 30).await?;
+        pool.network.produce_block_for(&[&pool.node]).await?;
     }
-    let sent: u64 = report.shares.values().map(|kind| kind.sent).sum();
-    let counted_shares = pool.node.metric(SHARES).await? as u64;
-    ensure!(sent == counted_shares, "the node counted {counted_shares}: {report}");
+    wait_for_more_shares(&pool.node, 30).await?;
+    wait_for_rejections(&pool.node, &kinds).await?;
+    let report = load.stop().await?;
+    ensure!((report.connected, report.connects.count) == (CONNECTIONS, CONNECTIONS), "{report}");
     ensure!(report.asked_per_second == Some(60.0), "{report}");
-    ensure!((sent as f64) < 2.0 * 60.0 * report.measured_s, "{report}");
+    ensure!((sent_shares(&report) as f64) < 2.0 * 60.0 * report.measured_s, "{report}");
     ensure!(report.latency.count == report.accepted(), "{report}");
     ensure!(report.latency.p50_ms > 0.0 && report.latency.max_ms >= report.latency.p99_ms);
     ensure!(report.fan_out.jobs >= 3 && report.fan_out.last_ms >= report.fan_out.p50_ms);
     ensure!(report.own.cpu_s > 0.0 && report.own.memory_bytes > 0, "{report}");
     ensure!(report.own.memory_per_connection_bytes < 200_000, "{report}");
+    check_shares(&pool, &report, &kinds).await
+}
 
-    let miner = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?;
-    ensure!(miner["shares"] == json!(report.accepted()), "{miner}\n{report}");
-    let counted = rejections_by_code(&pool.node).await?;
-    ensure!(counted == reported_rejections(&report), "{counted:?}\n{report}");
-    Ok(())
+/// Each of the two miners has one share in flight, so a valid share waits for at most one hash. They
+/// have separate IP addresses, or the honest one would wait for the budget of suspects.
+#[tokio::test(flavor = "multi_thread")]
+async fn load_report_matches_the_ledger_for_hashed_shares() -> Result<()> {
+    let kinds = [ShareKind::Valid, ShareKind::Low];
+    let pool = start_without_bans(true).await?;
+    pool.network.produce_blocks(2).await?;
+    let arguments = [
+        "--connections=2",
+        "--source-addresses=2",
+        "--in-flight=1",
+        "--low-percent=50",
+        "--shares-per-second=20",
+        UNTIL_STOPPED,
+    ];
+    let load = Loadgen::start(&[pool.stratum()], MINERS[0], &arguments)?;
+    wait_for_rejections(&pool.node, &kinds).await?;
+    wait_for_more_shares(&pool.node, 10).await?;
+    check_shares(&pool, &load.stop().await?, &kinds).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
