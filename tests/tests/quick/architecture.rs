@@ -68,6 +68,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("raftpool-base", &[]),
     ("raftpool-alarms", &[]),
+    ("raftpool-dto", &["raftpool-ledger"]),
     ("raftpool-leader", &["raftpool-ledger"]),
     ("raftpool-net", &[]),
     ("raftpool-secrets", &[]),
@@ -94,6 +95,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "raftpool-api",
         &[
             "raftpool-alarms",
+            "raftpool-dto",
             "raftpool-coin-traits",
             "raftpool-config",
             "raftpool-net",

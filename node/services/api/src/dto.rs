@@ -12,10 +12,7 @@
 //! - Ratios are decimal strings with six decimal places, rounded down.
 //! - Unknown values and times of events that have not happened yet are `null`.
 
-pub mod enums;
 pub(crate) mod keys;
-pub(crate) mod number;
-pub mod open_enum;
 pub mod page;
 
 use std::collections::BTreeMap;
@@ -23,8 +20,21 @@ use std::collections::BTreeMap;
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::view::reject_reason_name;
 
-pub use number::{Decimal, Hash};
+use crate::http::problem::Problem;
+use crate::settings::types::Choice;
+use open_enum::{ApiEnum, OpenEnum};
+
 pub use page::{Page, PageBack};
+pub(crate) use raftpool_dto::number;
+pub use raftpool_dto::number::{Decimal, Hash};
+pub use raftpool_dto::{enums, open_enum};
+
+/// Parses the value of the request field `field` as a known variant, ignoring case.
+pub(crate) fn known_variant<T: ApiEnum>(value: &OpenEnum<T>, field: &str) -> Result<T, Problem> {
+    Choice::<T>::parse(value.as_str())
+        .map(|choice| choice.0)
+        .map_err(|reason| Problem::field(field, reason))
+}
 
 /// Converts the ledger's rejected share counts to a map keyed by reason name.
 pub(crate) fn rejects(counts: &BTreeMap<i32, u64>) -> BTreeMap<&'static str, u64> {

@@ -16,6 +16,7 @@ use raftpool_secrets::Purpose;
 
 use super::addresses::canonical;
 use super::{Accounts, Caller, bad_field, random_id};
+use crate::dto::known_variant;
 use crate::gateways::OnboardingError;
 use crate::gateways::sale_types::{
     ChoosePayoutMethod, GatewayTerms, OnboardingLink, PayoutMethod, PayoutMethods, SaleQuote,
@@ -57,7 +58,7 @@ pub(crate) async fn choose_payout_method(
 ) -> Result<Response, Problem> {
     caller.require_step_up()?;
     let (service, input) = (&caller.service, parse_body(body)?);
-    let provider = input.provider.known("provider")?;
+    let provider = known_variant(&input.provider, "provider")?;
     let miner = eligible(&caller, &address, provider).await?;
     let account = match provider {
         Provider::Stripe => onboarded(&caller, &input.ticket.unwrap_or_default()).await?,

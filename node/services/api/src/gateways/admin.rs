@@ -15,6 +15,7 @@ use crate::admin::body::{AdminResult, Authored, body_address};
 use crate::admin::changes::{Admin, Author};
 use crate::admin::types::{Changed, Source};
 use crate::dto::enums::ChangeKind;
+use crate::dto::known_variant;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
@@ -92,7 +93,7 @@ async fn set_paused(
     paused: bool,
 ) -> AdminResult<Changed> {
     let body = Body::PauseGateway(PauseGateway {
-        provider: request.provider.known("provider")?.into(),
+        provider: known_variant(&request.provider, "provider")?.into(),
         paused,
         until_reconciled: request.until_reconciled.unwrap_or(false),
         reason: request.reason,
@@ -105,7 +106,7 @@ pub(crate) async fn waive(
     Authored(author, request): Authored<GatewayRequest>,
 ) -> AdminResult<Changed> {
     let body = Body::WaiveReconciliation(WaiveReconciliation {
-        provider: request.provider.known("provider")?.into(),
+        provider: known_variant(&request.provider, "provider")?.into(),
         reason: request.reason,
     });
     propose(&admin, &author, body).await

@@ -15,7 +15,7 @@ use super::types::{
 use crate::admin::body::{AdminResult, Authored, body_address};
 use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
-use crate::dto::PageBack;
+use crate::dto::{PageBack, known_variant};
 use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
@@ -81,8 +81,8 @@ pub(crate) async fn resolve(
 ) -> AdminResult<Changed> {
     let body = Body::ResolveSale(ResolveSale {
         sale_id: request.sale_id,
-        from: request.from.known("from")?.into(),
-        to: request.to.known("to")?.into(),
+        from: known_variant(&request.from, "from")?.into(),
+        to: known_variant(&request.to, "to")?.into(),
         provider_id: trimmed(&request.provider_id.unwrap_or_default()).to_owned(),
         reason: request.reason,
     });
@@ -121,7 +121,7 @@ pub(crate) async fn record(
     let currency = trimmed(&request.currency).to_ascii_uppercase();
     let net_minor = parse_minor_units("net", &request.net, &currency)?;
     let body = Body::RecordSale(RecordSale {
-        provider: request.provider.known("provider")?.into(),
+        provider: known_variant(&request.provider, "provider")?.into(),
         key: trimmed(&request.key).to_owned(),
         miner: body_address(&admin, &request.address)?,
         currency,

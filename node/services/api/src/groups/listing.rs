@@ -9,7 +9,7 @@ use super::worker_list::{WORKERS_READ_MAX, addresses_of, group_of};
 use crate::dto::Page;
 use crate::dto::open_enum::ApiEnum;
 use crate::http::parameters::shared::ByName;
-use crate::http::parameters::{Address, query_params};
+use crate::http::parameters::{Address, EnumParam, query_params};
 use crate::workers::types::{OfflineAfter, WorkerHealth};
 
 const WORKERS_PER_READ: usize = 500;
@@ -61,6 +61,8 @@ impl ApiEnum for WorkerFilter {
         }
     }
 }
+
+impl EnumParam for WorkerFilter {}
 
 impl WorkersParams {
     /// Returns a page of matching workers. If the scan limit is reached, the page may be short or

@@ -17,7 +17,9 @@ use utoipa::openapi::{Object, Required};
 use super::problem::Problem;
 use crate::input::shorten;
 
-pub(crate) use kinds::{Address, Cursor, ParamValue, Rows, TEXT_LENGTH_MAX, Year, pattern_schema};
+pub(crate) use kinds::{
+    Address, Cursor, EnumParam, ParamValue, Rows, TEXT_LENGTH_MAX, Year, pattern_schema,
+};
 
 /// Extractor for a request's query parameters.
 pub(crate) struct QueryParams<T = ()> {

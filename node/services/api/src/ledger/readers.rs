@@ -55,20 +55,6 @@ impl Difference {
     }
 }
 
-impl From<command::DifferenceKind> for DifferenceKind {
-    fn from(kind: command::DifferenceKind) -> Self {
-        use command::DifferenceKind as Kind;
-        match kind {
-            Kind::LostBlock => Self::LostBlock,
-            Kind::LostPayout => Self::LostPayout,
-            Kind::UnknownSpend => Self::UnknownSpend,
-            Kind::Shortfall | Kind::DifferenceUnspecified => Self::Shortfall,
-            Kind::Surplus => Self::Surplus,
-            Kind::Uncovered => Self::Uncovered,
-        }
-    }
-}
-
 impl Reserve {
     pub(crate) fn read(view: &LedgerView<'_>) -> Result<Option<Self>, StateError> {
         let reserve = view.reserve_in_use()?;

@@ -1,12 +1,11 @@
 //! An account's notification contacts, settings and delivery history.
 
 use raftpool_ledger::command::{Channel, NotificationKind};
-use raftpool_ledger::notifications::{KINDS, kind_name};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::dto::Decimal;
-use crate::dto::open_enum::{ApiEnum, OpenEnum};
+use crate::dto::open_enum::OpenEnum;
 
 /// A notification channel.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -310,18 +309,5 @@ impl ContactChannel {
             Self::Discord => Channel::Discord,
             Self::Ntfy => Channel::Ntfy,
         }
-    }
-}
-
-impl ApiEnum for NotificationKind {
-    const NAME: &'static str = "NoticeKind";
-    const DESCRIPTION: &'static str = "The type of a notification.";
-
-    fn all() -> impl Iterator<Item = Self> {
-        KINDS.into_iter().chain([Self::Overflow])
-    }
-
-    fn wire_name(self) -> &'static str {
-        kind_name(self)
     }
 }

@@ -1,11 +1,10 @@
 //! The coin's price in a fiat currency.
 
-use raftpool_ledger::command::{self, PriceAction};
+use raftpool_ledger::command;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::dto::Decimal;
-use crate::dto::enums::ChangeKind;
 
 /// The price of one coin in a fiat currency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -91,16 +90,4 @@ pub enum PriceChange {
     Accept(Price),
     /// Remove the manual price.
     Clear,
-}
-
-impl From<PriceAction> for ChangeKind {
-    fn from(action: PriceAction) -> Self {
-        match action {
-            PriceAction::Accept => Self::PriceAccepted,
-            PriceAction::Clear => Self::PriceCleared,
-            PriceAction::Override | PriceAction::Report | PriceAction::Unspecified => {
-                Self::PriceSet
-            }
-        }
-    }
 }

@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use crate::cluster::node_info::NodeInfoSource;
 use crate::dto::open_enum::ApiEnum;
+use crate::http::parameters::EnumParam;
 use crate::http::reading::Reader;
 use crate::miners::privacy::redact;
 
@@ -52,6 +53,8 @@ impl ApiEnum for Purpose {
         }
     }
 }
+
+impl EnumParam for Purpose {}
 
 impl Purpose {
     /// Returns whether the named node condition applies to this purpose.

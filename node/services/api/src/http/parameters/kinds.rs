@@ -3,12 +3,14 @@
 use std::ops::{Deref, RangeInclusive};
 
 use raftpool_ledger::command::Account;
+use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::ADDRESS_BYTES_MAX;
 use raftpool_ledger::view::{account_by_name, account_name, accounts};
 use utoipa::openapi::Object;
 use utoipa::openapi::schema::{ObjectBuilder, SchemaFormat, SchemaType, Type};
 
 use super::Parameter;
+use crate::dto::enums::{BlockState, IncidentKind, PayoutStage, Ranking};
 use crate::dto::open_enum::ApiEnum;
 use crate::dto::page::{ROWS_DEFAULT, ROWS_MAX};
 use crate::http::problem::Problem;
@@ -176,8 +178,16 @@ impl ParamValue for Account {
     }
 }
 
-/// A string enum.
-impl<T: ApiEnum> ParamValue for T {
+/// A string enum that can be a parameter.
+pub(crate) trait EnumParam: ApiEnum {}
+
+impl EnumParam for BlockState {}
+impl EnumParam for IncidentKind {}
+impl EnumParam for PayoutStage {}
+impl EnumParam for Ranking {}
+impl EnumParam for Step {}
+
+impl<T: EnumParam> ParamValue for T {
     fn param_schema() -> Object {
         text().enum_values(Some(T::all().map(T::wire_name))).build()
     }

@@ -1,15 +1,16 @@
 //! String enums in API responses: those defined by the API, and those that wrap ledger enums.
 
 use raftpool_ledger::command::{
-    BonusPeriod, NetworkFeePayer, Provider, Registration, Role as OperatorRole, SaleState, Scheme,
-    SecondFactorRule,
+    BonusPeriod, NetworkFeePayer, NotificationKind, Provider, Registration, Role as OperatorRole,
+    SaleState, Scheme, SecondFactorRule,
 };
+use raftpool_ledger::notifications::{KINDS, kind_name};
 use raftpool_ledger::operators::role_name;
 use raftpool_ledger::reserve::ReserveLevel;
 use raftpool_ledger::sales::{PROVIDERS, provider_name, state_name};
 use raftpool_ledger::series::Step;
 use raftpool_ledger::settings::SCHEMES;
-use raftpool_ledger::view::{BlockStatus, EntryKind, PayoutStatus, entry_kind_name, scheme_name};
+use raftpool_ledger::view::{EntryKind, entry_kind_name, scheme_name};
 
 use super::open_enum::{ApiEnum, OpenEnum};
 
@@ -377,7 +378,7 @@ pub type ProblemReasonName = OpenEnum<ProblemReason>;
 /// Role of a node in the cluster.
 pub type RoleName = OpenEnum<Role>;
 
-pub(crate) const ENTRY_KINDS: [EntryKind; 24] = [
+pub const ENTRY_KINDS: [EntryKind; 24] = [
     EntryKind::BlockFound,
     EntryKind::BlockSettled,
     EntryKind::BlockDistributed,
@@ -405,7 +406,7 @@ pub(crate) const ENTRY_KINDS: [EntryKind; 24] = [
 ];
 
 /// Returns the name of the network fee payer, as used in the configuration.
-pub(crate) fn payer_name(payer: NetworkFeePayer) -> &'static str {
+fn payer_name(payer: NetworkFeePayer) -> &'static str {
     match payer {
         NetworkFeePayer::Miners => "miners",
         NetworkFeePayer::Pool => "pool",
@@ -413,7 +414,7 @@ pub(crate) fn payer_name(payer: NetworkFeePayer) -> &'static str {
 }
 
 /// Returns the name of a reserve level, as used in the API and metrics.
-pub(crate) fn level_name(level: ReserveLevel) -> &'static str {
+pub fn level_name(level: ReserveLevel) -> &'static str {
     match level {
         ReserveLevel::Safe => "safe",
         ReserveLevel::Low => "low",
@@ -453,24 +454,15 @@ fn step_name(step: Step) -> &'static str {
     }
 }
 
-impl From<&BlockStatus> for BlockState {
-    fn from(status: &BlockStatus) -> Self {
-        match status {
-            BlockStatus::Maturing => Self::Maturing,
-            BlockStatus::Settled { .. } => Self::Settled,
-            BlockStatus::Orphaned { .. } => Self::Orphaned,
-        }
-    }
-}
+impl ApiEnum for NotificationKind {
+    const NAME: &'static str = "NoticeKind";
+    const DESCRIPTION: &'static str = "The type of a notification.";
 
-impl From<&PayoutStatus> for PayoutStage {
-    fn from(status: &PayoutStatus) -> Self {
-        match status {
-            PayoutStatus::Reserved => Self::Reserved,
-            PayoutStatus::Signed => Self::Signed,
-            PayoutStatus::Confirmed { .. } => Self::Confirmed,
-            PayoutStatus::Released { .. } => Self::Released,
-            PayoutStatus::Abandoned { .. } => Self::Abandoned,
-        }
+    fn all() -> impl Iterator<Item = Self> {
+        KINDS.into_iter().chain([Self::Overflow])
+    }
+
+    fn wire_name(self) -> &'static str {
+        kind_name(self)
     }
 }

@@ -78,29 +78,29 @@ impl<'de> Deserialize<'de> for Hash {
 }
 
 /// Parses 64 hex digits, ignoring case.
-pub(crate) fn parse_hash(text: &str) -> Option<[u8; 32]> {
+pub fn parse_hash(text: &str) -> Option<[u8; 32]> {
     let mut bytes = [0; 32];
     hex::decode_to_slice(text, &mut bytes).ok()?;
     Some(bytes)
 }
 
 /// Formats a score as a multiple of one block's expected work, so "1.000000" is an average block.
-pub(crate) fn blocks_of_work(score: u128) -> String {
+pub fn blocks_of_work(score: u128) -> String {
     decimal_ratio(score, SCORE_ONE)
 }
 
 /// Formats `part / whole`, rounded down to six decimal places. Returns `None` if `whole` is zero.
-pub(crate) fn ratio(part: u128, whole: u128) -> Option<String> {
+pub fn ratio(part: u128, whole: u128) -> Option<String> {
     (whole > 0).then(|| decimal_ratio(part, whole))
 }
 
 /// Returns the elapsed time, or zero if the clock is behind the ledger.
-pub(crate) fn age_ms(now_ms: u64, then_ms: u64) -> u64 {
+pub fn age_ms(now_ms: u64, then_ms: u64) -> u64 {
     now_ms.saturating_sub(then_ms)
 }
 
 /// Maps 0, the ledger's value for an unset time, to `None`.
-pub(crate) fn time_ms(time_ms: u64) -> Option<u64> {
+pub fn time_ms(time_ms: u64) -> Option<u64> {
     (time_ms > 0).then_some(time_ms)
 }
 

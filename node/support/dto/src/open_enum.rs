@@ -11,9 +11,6 @@ use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::{ObjectBuilder, Schema, SchemaType, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-use crate::http::problem::Problem;
-use crate::settings::types::Choice;
-
 /// An enum that the API represents as a string.
 pub trait ApiEnum: Copy + PartialEq + 'static {
     /// Schema name in the OpenAPI document.
@@ -41,12 +38,6 @@ impl<T: ApiEnum> OpenEnum<T> {
             Self::Known(known) => known.wire_name(),
             Self::Unknown(wire_name) => wire_name,
         }
-    }
-
-    /// Parses the value of the request field `field` as a known variant, ignoring case.
-    pub(crate) fn known(&self, field: &str) -> Result<T, Problem> {
-        let parsed = Choice::<T>::parse(self.as_str()).map(|choice| choice.0);
-        parsed.map_err(|reason| Problem::field(field, reason))
     }
 }
 
@@ -106,10 +97,7 @@ impl<T: ApiEnum> ToSchema for OpenEnum<T> {
 }
 
 /// Returns the schema of a string that has one of the given values.
-pub(crate) fn one_of(
-    description: &str,
-    names: impl IntoIterator<Item = &'static str>,
-) -> RefOr<Schema> {
+pub fn one_of(description: &str, names: impl IntoIterator<Item = &'static str>) -> RefOr<Schema> {
     let text = ObjectBuilder::new()
         .schema_type(SchemaType::new(Type::String))
         .description(Some(description.trim()))
