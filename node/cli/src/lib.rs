@@ -7,7 +7,6 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `arguments`, `amount`, `confirmation` | Arguments, parsers and the prompt that several commands share |
-//! | `causes` | Reduces health findings to their causes, for `status` and `doctor` |
 //! | `doctor` | Checks a host and a node from outside |
 //! | `wording` | Today's terms for released names |
 //!
@@ -21,7 +20,6 @@ extern crate raftpool_server;
 
 mod amount;
 mod arguments;
-mod causes;
 pub mod command;
 mod confirmation;
 mod doctor;

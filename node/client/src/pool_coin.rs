@@ -6,10 +6,8 @@ use raftpool_api::coins::types::CoinSummary;
 use raftpool_api::dto::Decimal;
 use raftpool_api::ledger::export::ExportCoin;
 use raftpool_api::paths;
+use raftpool_health::qualify_commands;
 use raftpool_ledger::coin::{Coin, Currency};
-
-/// Prefixes of the coin-specific commands that a node's messages suggest.
-const COIN_COMMANDS: [&str; 4] = ["payout ", "block ", "pool ", "miner "];
 
 /// A coin as described by a node or an export. This binary need not support it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -89,21 +87,11 @@ impl PoolCoin {
 
     /// Adds `--coin` to the commands suggested in a node's message about this coin.
     pub fn qualify_commands(&self, message: &str) -> String {
-        let mut text = String::new();
-        let mut rest = message;
-        while let Some((before, quoted)) = rest.split_once("`raftpool ")
-            && let Some((arguments, after)) = quoted.split_once('`')
-        {
-            let is_about_coin = COIN_COMMANDS.iter().any(|start| arguments.starts_with(start));
-            text += before;
-            text += &if is_about_coin && !arguments.contains("--coin") {
-                self.command(arguments)
-            } else {
-                format!("`raftpool {arguments}`")
-            };
-            rest = after;
+        if self.is_one_of_several {
+            qualify_commands(message, &self.name)
+        } else {
+            message.to_owned()
         }
-        text + rest
     }
 
     /// Returns the subject of an audit log entry, with the amount of a move in coins instead of

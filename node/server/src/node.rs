@@ -19,6 +19,7 @@ pub(crate) mod drain;
 mod endpoints;
 mod epoch;
 mod gateways;
+mod gauges;
 mod health_watch;
 mod issuer;
 mod last_stop;

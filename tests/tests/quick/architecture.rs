@@ -69,6 +69,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-base", &[]),
     ("raftpool-alarms", &[]),
     ("raftpool-dto", &["raftpool-ledger"]),
+    ("raftpool-health", &["raftpool-alarms", "raftpool-dto", "raftpool-ledger"]),
     ("raftpool-leader", &["raftpool-ledger"]),
     ("raftpool-net", &[]),
     ("raftpool-secrets", &[]),
@@ -95,6 +96,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "raftpool-api",
         &[
             "raftpool-alarms",
+            "raftpool-health",
             "raftpool-dto",
             "raftpool-coin-traits",
             "raftpool-config",
@@ -173,6 +175,7 @@ const MAY_USE_ALL: &[&str] = &[
 /// down its build.
 const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-ledger", &["tokio", "rocksdb", "librocksdb-sys", "openraft"]),
+    ("raftpool-health", &["tokio", "prometheus", "rocksdb", "openraft"]),
     ("raftpool-raft", &["raftpool-alarms"]),
     ("raftpool-stratum", &["rocksdb", "openraft", "raftpool-alarms"]),
     ("raftpool-xelis-mining", &["rocksdb", "openraft"]),

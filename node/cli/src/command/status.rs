@@ -1,6 +1,5 @@
 //! `raftpool status`
 
-mod problems;
 mod report;
 mod text;
 

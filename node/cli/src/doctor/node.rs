@@ -2,18 +2,17 @@
 
 use raftpool_alarms::{AlarmKind, Alert};
 use raftpool_api::admin::types::Status;
+use raftpool_api::cluster::miner_addresses::public_name_problems;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::enums::DifferenceKind;
-use raftpool_api::health::types::{HealthFinding, Severity};
 use raftpool_api::ledger::account_types::Difference;
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_health::{HealthFinding, Severity, causes};
 use raftpool_server::finding::{self, Finding, error_chain};
 use raftpool_server::host::disk::forecast_text;
 use raftpool_server::terminal::formatting::pluralize;
-
-use crate::causes::causes;
 
 /// A node holds its load to three quarters of its capacity for as long as it can raise difficulties.
 const VERIFICATION_PERCENT_MAX: u64 = 90;
@@ -207,7 +206,7 @@ fn key_finding(status: &ClusterStatus) -> Option<Finding> {
 }
 
 fn public_name_finding(status: &ClusterStatus) -> Option<Finding> {
-    let problems = status.public_name_problems();
+    let problems = public_name_problems(status);
     let advice = "set `miner_host` in [public] to each node's own name and restart it, so that the \
                   site can offer it to miners as a backup";
     (!problems.is_empty())
@@ -294,7 +293,7 @@ fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
-    use raftpool_api::health::types::{Gauges, NodeHealth};
+    use raftpool_health::{Gauges, NodeHealth};
     use serde_json::{Value, json};
 
     use super::*;

@@ -10,8 +10,7 @@ use prometheus::{IntGauge, IntGaugeVec, Opts, Registry};
 use raftpool_alarms::Alert;
 use raftpool_api::DrainControl;
 use raftpool_api::cluster::types::{ClusterStatus, Health};
-use raftpool_api::health::merge_coin_findings;
-use raftpool_api::health::types::{HealthFinding, Severity};
+use raftpool_health::{HealthFinding, Severity, merge_coin_findings};
 use raftpool_ledger::coin::{Coin, CoinId};
 
 use super::cluster_admin::ClusterAdmin;

@@ -12,7 +12,8 @@ use raftpool_api::dto::rejects_by_name;
 use raftpool_api::miners::rejection_types;
 use raftpool_api::workers::types::Session;
 use raftpool_api::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo};
-use raftpool_coin_traits::Condition;
+use raftpool_coin_traits::{Condition, DaemonState};
+use raftpool_health::Daemon;
 use raftpool_payout::ServiceStatus;
 use raftpool_raft::RaftNode;
 use raftpool_stratum::{SessionSnapshot, SourceRejections, WorkerRejections};
@@ -180,7 +181,7 @@ impl NodeInfoSource for LiveInfo {
                 build: build_info(),
                 started_at_ms: self.started.ms(),
                 miner_connections: mining.map_or(0, |it| it.stratum.connections() as u64),
-                daemons: serving.chain.daemons().into_iter().map(Into::into).collect(),
+                daemons: serving.chain.daemons().into_iter().map(describe_daemon).collect(),
                 warnings: serving.chain.warnings(),
                 template: serving.chain.template(),
                 stability_heights,
@@ -274,6 +275,12 @@ pub(super) fn payout_status(status: ServiceStatus) -> String {
 pub(super) fn payout_alarms(status: &ServiceStatus) -> Vec<String> {
     let line = |alarm: &Alarm| format!("{}: {}", alarm.kind, alarm.detail);
     status.alarms.iter().map(line).collect()
+}
+
+pub(super) fn describe_daemon(
+    DaemonState { name, healthy, height, problem }: DaemonState,
+) -> Daemon {
+    Daemon { name, healthy, height, problem }
 }
 
 /// Returns the reason why the node is not serving yet.

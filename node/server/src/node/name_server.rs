@@ -160,8 +160,7 @@ fn addresses_of(section: &DnsSection, node: &ClusterNode) -> Option<Vec<IpAddr>>
 
 #[cfg(test)]
 mod tests {
-    use raftpool_api::health::evaluate;
-    use raftpool_api::health::types::{DnsReport, NodeHealth};
+    use raftpool_health::{DnsReport, NodeHealth, evaluate};
     use serde_json::{Value, json};
 
     use super::*;

@@ -3,10 +3,10 @@
 #[cfg(test)]
 mod tests;
 
-use raftpool_api::health::outcomes::{
+use raftpool_base::time::{HOUR_MS, MINUTE_MS};
+use raftpool_health::outcomes::{
     MinerSample, Outcomes, Presence, RECENT_BLOCKS, RecentBlocks, ShareSample, WorkMonitor,
 };
-use raftpool_base::time::{HOUR_MS, MINUTE_MS};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_stratum::ShareTally;

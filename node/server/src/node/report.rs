@@ -12,8 +12,8 @@ use raftpool_adapter::clock::Moment;
 use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_api::cluster::node_types::Daemon;
 use raftpool_api::dto::open_enum::ApiEnum;
-use raftpool_api::health::types::{Fault, NodeHealth};
 use raftpool_base::time::DAY_MS;
+use raftpool_health::{Fault, NodeHealth};
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, PublicInfo};
 use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
@@ -22,7 +22,7 @@ use tokio::time::Instant;
 use super::clock_monitor::ledger_time_ms;
 use super::coin::{NodeCoin, NodeCoins};
 use super::drain::DrainState;
-use super::live_info::{payout_alarms, payout_status};
+use super::live_info::{describe_daemon, payout_alarms, payout_status};
 use super::sampler::Observations;
 use super::serving::Serving;
 use crate::config::PublicSection;
@@ -394,7 +394,7 @@ fn add_serving_state(report: &mut NodeReport, serving: &Serving) -> (Vec<Daemon>
     report.errors.extend(payout_alarms(&status));
     alarms.extend_from_slice(&status.alarms);
     report.payout_status = payout_status(status);
-    (daemons.into_iter().map(Into::into).collect(), alarms)
+    (daemons.into_iter().map(describe_daemon).collect(), alarms)
 }
 
 #[cfg(test)]

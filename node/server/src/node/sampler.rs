@@ -9,7 +9,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use prometheus::{IntGauge, Registry};
 use raftpool_api::DrainControl;
-use raftpool_api::health::types::Gauges;
+use raftpool_health::Gauges;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
@@ -21,6 +21,7 @@ use tokio_util::sync::CancellationToken;
 use super::accounts::keys::KeyStatus;
 use super::archive::NodeArchive;
 use super::coin::NodeCoins;
+use super::gauges::from_registry;
 use super::onboarding::NodeGateways;
 use super::outcomes::OutcomeWatch;
 use crate::host::disk::{Level, Space};
@@ -132,12 +133,12 @@ impl HealthSampler {
                 );
             }
         }
-        let node = Gauges::from_registry(&self.coins[0].registry);
+        let node = from_registry(&self.coins[0].registry);
         for coin in self.coins.iter() {
             let gauges = if coin.id.is_default() {
                 node.clone()
             } else {
-                with_node_gauges(Gauges::from_registry(&coin.registry), node.clone())
+                with_node_gauges(from_registry(&coin.registry), node.clone())
             };
             *coin.gauges.lock() = gauges;
         }

@@ -1,26 +1,78 @@
-//! The pool's health model, from which every health report is derived.
-//!
-//! | Module | Contents |
-//! |---|---|
-//! | [`types`] | What a node reports about itself, and the findings |
-//! | `gauges` | Reads a node's report from its metrics |
-//! | `findings` | Derives one coin's findings from the reports of all nodes |
-//! | [`outcomes`] | Whether a node credits work, and the chain pays the pool's blocks |
-//! | `losses` | The findings about those outcomes, and their known causes |
-//! | `coins` | Merges the findings of all coins |
-//! | [`service`] | Whether mining and payouts work |
-//! | `probes` | `/livez` and `/readyz` |
+//! Presents the result of [`raftpool_health`] to operators, and serves the probes.
 
-mod coins;
-mod findings;
-mod gauges;
-mod losses;
-pub mod outcomes;
 pub(crate) mod probes;
-pub mod service;
-pub mod types;
 
-pub use coins::merge_coin_findings;
-pub(crate) use findings::public_health;
-pub use findings::{evaluate, findings, mark_recovery};
-pub use losses::{WalletAudit, merge_outcomes};
+use raftpool_health::{ClusterStatus, HealthFinding, Service, merge_coin_findings, merge_outcomes};
+use raftpool_ledger::coin::CoinId;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::admin::Admin;
+use crate::cluster::miner_addresses::public_name_problems;
+
+/// Response of `GET /admin/v1/health`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PoolHealth {
+    /// Whether no node accepts this coin's shares, for any reason.
+    #[serde(default)]
+    pub is_mining_stopped: bool,
+    /// Whether the responding node lacks contact with the pool, which may be working. Use another
+    /// node.
+    #[serde(default)]
+    pub is_cut_off: bool,
+    /// Whether this coin's payouts are paused, waiting for an operator, or stuck.
+    #[serde(default)]
+    pub are_payouts_delayed: bool,
+    /// Findings that need attention, most severe first.
+    pub findings: Vec<HealthFinding>,
+    /// Status of the cluster and its nodes.
+    pub cluster: ClusterStatus,
+    /// Describes each node whose public name is missing or repeated.
+    #[serde(default)]
+    pub public_name_problems: Vec<String>,
+}
+
+impl PoolHealth {
+    /// Describes the status of the named coin, which has the findings of all coins.
+    pub fn new(cluster: ClusterStatus, coin: &str) -> Self {
+        let Service { is_mining_stopped, is_cut_off, are_payouts_delayed } =
+            Service::of_coin(&cluster, coin);
+        let findings = merge_outcomes(cluster.findings.clone(), HealthFinding::causes);
+        let public_name_problems = public_name_problems(&cluster);
+        Self {
+            is_mining_stopped,
+            is_cut_off,
+            are_payouts_delayed,
+            findings,
+            cluster,
+            public_name_problems,
+        }
+    }
+}
+
+impl Admin {
+    /// Returns this coin's status with the findings of all coins. `amend` is first applied to each
+    /// coin's own status.
+    pub(crate) async fn status_of_all_coins(
+        &self,
+        amend: impl Fn(CoinId, &mut ClusterStatus) + Send + Sync,
+    ) -> ClusterStatus {
+        let mut own = self.control.status().await;
+        amend(self.coin_id, &mut own);
+        let mut all = Vec::new();
+        for coin in self.coins.served().await {
+            let id = coin.params.id;
+            let findings = match self.controls.get(&id) {
+                Some(control) if id != self.coin_id => {
+                    let mut status = control.status().await;
+                    amend(id, &mut status);
+                    status.findings
+                }
+                _ => own.findings.clone(),
+            };
+            all.push((coin, findings));
+        }
+        merge_coin_findings(&mut own, all);
+        own
+    }
+}

@@ -19,7 +19,7 @@
 //! | `http::guard`, `owners` | The checks common to all requests; proof of address ownership |
 //! | `accounts`, `groups`, [`notifications`] | Login ([`Accounts`]), and the handlers for logged-in users |
 //! | [`admin`], [`panel`] | The admin socket, and the listener that exposes its handlers to operators by role |
-//! | [`health`] | The source of all health reports |
+//! | [`health`] | The pool's health, as the panel shows it |
 //! | `compatibility` | The read APIs of other pool software, over the same readers |
 //!
 //! # Serving

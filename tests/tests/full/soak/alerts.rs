@@ -12,7 +12,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use futures_util::future::join_all;
 use raftpool_alarms::AlarmKind;
-use raftpool_api::health::types::HealthFinding;
+use raftpool_health::HealthFinding;
 use raftpool_server::system::local_http_client;
 use raftpool_tests::cluster::{HEALING_DEADLINE, Member};
 use raftpool_tests::prometheus::Prometheus;

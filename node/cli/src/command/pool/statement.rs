@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
-use raftpool_api::health::WalletAudit;
 use raftpool_api::ledger::account_types::{AccountAmount, AccountsAndReserve};
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_health::WalletAudit;
 use raftpool_server::terminal::formatting::ago;
 
 /// The heading of the accounts that funds come from, which the ledger keeps negative.

@@ -1,22 +1,19 @@
 //! Collects the node's reports into the result of `raftpool status`, which is also its JSON output.
 
-use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus};
 use raftpool_api::dto::Decimal;
-use raftpool_api::health::outcomes::{Outcomes, RecentBlocks};
-use raftpool_api::health::service::Service;
-use raftpool_api::health::types::{Gauges, Severity};
 use raftpool_api::paths;
 use raftpool_api::pool::types::{PayoutState, Pool};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_health::outcomes::{Outcomes, RecentBlocks};
+use raftpool_health::{Gauges, Problem, Service, Verdict, problems};
 use raftpool_server::terminal::formatting::error_chain;
 use serde::Serialize;
 
-use super::problems::{Problem, problems};
-
 #[derive(Default, Serialize)]
 pub(super) struct Report {
-    pub(super) state: State,
+    pub(super) state: Verdict,
     /// Why the state is unknown.
     pub(super) error: Option<String>,
     pub(super) coins: Vec<CoinReport>,
@@ -27,17 +24,6 @@ pub(super) struct Report {
     /// The newest backup that was copied off its node.
     pub(super) backup_copied_at_ms: Option<u64>,
     pub(super) problems: Vec<Problem>,
-}
-
-/// The verdict, whose number is the exit code.
-#[derive(Debug, Clone, Copy, Default, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum State {
-    Working = 0,
-    NeedsAttention = 1,
-    Stopped = 2,
-    #[default]
-    Unknown = 3,
 }
 
 #[derive(Serialize)]
@@ -98,24 +84,17 @@ impl Report {
         let cluster = client.get(paths::CLUSTER).await?;
         // The findings say why the ledger, which lists the coins, cannot be read.
         let listed = client.coins().await.unwrap_or_else(|_| vec![client.coin().clone()]);
+        let problems = problems(&cluster);
+        let mut state = Verdict::Working;
         let mut coins = Vec::new();
         for coin in &listed {
             let client = client.for_coin(coin.clone());
             let status =
                 if coin.is_default { cluster.clone() } else { client.get(paths::CLUSTER).await? };
             let pool = client.get(paths::POOL).await.ok().map(|pool| pool.value);
+            state = state.max(Verdict::of_coin(&status, &coin.name, &problems));
             coins.push(CoinReport::new(coin, &status, pool));
         }
-        let problems = problems(&cluster, &listed);
-        let state = if coins.iter().any(|coin| coin.serving_node_ids.is_empty()) {
-            State::Stopped
-        } else if coins.iter().any(|coin| coin.service.are_payouts_delayed)
-            || problems.iter().any(|problem| problem.severity < Severity::Info)
-        {
-            State::NeedsAttention
-        } else {
-            State::Working
-        };
         Ok(Self {
             state,
             error: None,
@@ -142,16 +121,12 @@ impl NodeReport {
 impl CoinReport {
     fn new(coin: &PoolCoin, status: &ClusterStatus, pool: Option<Pool>) -> Self {
         let service = Service::of_coin(status, &coin.name);
-        let serving = status.nodes.iter().filter(|node| {
-            let is_cut_off = service.is_cut_off && node.id == status.node_id;
-            node.admits_miners() && status.health != Health::NoQuorum && !is_cut_off
-        });
         let audit = status.latest_audit();
         Self {
             coin: coin.clone(),
             name: coin.name.clone(),
             service,
-            serving_node_ids: serving.map(|node| node.id).collect(),
+            serving_node_ids: service.serving_node_ids(status),
             connections: status.nodes.iter().filter_map(|node| node.connections).sum(),
             shares: ShareFigures::new(status),
             blocks: status.recent_blocks().cloned(),

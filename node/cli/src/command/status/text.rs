@@ -1,12 +1,11 @@
 //! Formats the result of `raftpool status` for one screen.
 
 use raftpool_api::dto::Decimal;
-use raftpool_api::health::outcomes::RecentBlocks;
-use raftpool_api::health::types::Severity;
 use raftpool_api::pool::types::PayoutState;
+use raftpool_health::outcomes::RecentBlocks;
+use raftpool_health::{Problem, Severity};
 use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 
-use super::problems::Problem;
 use super::report::{CoinReport, NodeReport, Report, ShareFigures};
 
 const COLUMNS: usize = 100;
@@ -174,22 +173,13 @@ fn backup(report: &Report, now_ms: u64) -> String {
     format!("{}; last copy off the node: {copy}", ago(at_ms, now_ms))
 }
 
-fn problem(Problem { severity, node_ids, summary, next_step, .. }: &Problem) -> String {
-    let label = match severity {
+fn problem(problem: &Problem) -> String {
+    let label = match problem.severity {
         Severity::Critical => "CRITICAL",
         Severity::Warning => "Warning",
         Severity::Info => "Note",
     };
-    let text = match node_ids.as_slice() {
-        [] => summary.clone(),
-        [id] => format!("node {id}: {summary}"),
-        [id, others @ ..] => {
-            let noun = if others.len() == 1 { "node" } else { "nodes" };
-            let others = Vec::from_iter(others.iter().map(u64::to_string)).join(", ");
-            format!("node {id}: {summary} (likewise {noun} {others})")
-        }
-    };
-    row(label, &text) + &row("", &format!("-> {next_step}"))
+    row(label, &problem.line()) + &row("", &format!("-> {}", problem.next_step))
 }
 
 fn amount(coin: &CoinReport, Decimal(atomic): Decimal) -> String {

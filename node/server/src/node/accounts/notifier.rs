@@ -4,9 +4,8 @@
 use std::sync::Arc;
 
 use raftpool_api::ClusterControl;
-use raftpool_api::health::types::HealthFinding;
-use raftpool_api::health::{merge_coin_findings, merge_outcomes};
 use raftpool_api::notifications::unsubscribe_url;
+use raftpool_health::{HealthFinding, merge_coin_findings, merge_outcomes};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinId};

@@ -41,7 +41,7 @@ use crate::gateways::types::{
     DestinationConfirmation, GatewayRequest, GatewayStatus, RefundSettlement, SaleDecision,
     SaleRecord, SaleResolution, SalesExport, SalesPage,
 };
-use crate::health::types::PoolHealth;
+use crate::health::PoolHealth;
 use crate::http::endpoint::Endpoint;
 use crate::http::reading::At;
 use crate::incentives::types::PayeeConfirmation;

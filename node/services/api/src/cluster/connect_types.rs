@@ -3,6 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::miner_addresses::remove_repeated_endpoints;
 use super::node_info::PoolMetadata;
 use super::types::{ClusterStatus, Endpoint};
 
@@ -58,7 +59,7 @@ pub struct Links {
 impl Connect {
     /// Describes the nodes of `status` to the public.
     pub fn new(about: &PoolMetadata, mut status: ClusterStatus) -> Self {
-        status.remove_repeated_endpoints();
+        remove_repeated_endpoints(&mut status);
         let node = |node: super::types::ClusterNode| {
             let serving = node.admits_miners();
             let public = node.public.unwrap_or_default();

@@ -1,12 +1,14 @@
 //! Local state and readiness of the responding node.
 
-use raftpool_coin_traits::{Condition, DaemonState};
+use raftpool_coin_traits::Condition;
 use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::node_info::NodeInfo;
 use crate::dto::number::age_ms;
+
+pub use raftpool_health::Daemon;
 
 /// Local state of the responding node. It is not part of the ledger.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -37,25 +39,6 @@ pub struct Node {
     pub payout_status: String,
     /// Payout alarms that need an operator's attention; empty if there are none.
     pub payout_alarms: Vec<String>,
-}
-
-/// State of a daemon, as seen by the node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Daemon {
-    /// Display name.
-    pub name: String,
-    /// Whether the daemon is currently in use.
-    pub healthy: bool,
-    /// Latest block height reported by the daemon.
-    pub height: Option<u64>,
-    /// The reason that the daemon is not in use.
-    pub problem: Option<String>,
-}
-
-impl From<DaemonState> for Daemon {
-    fn from(DaemonState { name, healthy, height, problem }: DaemonState) -> Self {
-        Self { name, healthy, height, problem }
-    }
 }
 
 /// The latest block template.

@@ -4,6 +4,7 @@
 //! leader's latest step, so a new alarm or reason to wait needs no change here.
 
 use raftpool_alarms::{AlarmKind, Effect};
+use raftpool_health::{HealthFinding, Service};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::Settings;
@@ -14,8 +15,6 @@ use raftpool_ledger::view::{self, LedgerView};
 use super::admin_types::NextPayout;
 use crate::cluster::types::ClusterStatus;
 use crate::dto::enums::NextPayoutState as State;
-use crate::health::service::Service;
-use crate::health::types::HealthFinding;
 
 /// What is known about one miner and the pool.
 pub(crate) struct PayoutOutlook<'a> {

@@ -151,10 +151,10 @@ fn percent(bps: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use raftpool_health::{Gauges, NodeHealth};
     use serde_json::json;
 
     use super::*;
-    use crate::health::types::{Gauges, NodeHealth};
 
     fn node(verification_capacity: Option<u64>, hashrate: u64) -> ClusterNode {
         let gauges = Gauges { verification_capacity, ..Gauges::default() };

@@ -1,8 +1,4 @@
-//! Liveness, readiness and `min_index` reads. The submodules test the health model.
-
-mod findings;
-mod links;
-mod outcomes;
+//! Liveness, readiness and `min_index` reads.
 
 use std::time::Duration;
 

@@ -1,6 +1,5 @@
 //! The admin panel: authentication, permissions and responses.
 
-mod alarms;
 mod changes;
 pub mod fixture;
 pub mod health;

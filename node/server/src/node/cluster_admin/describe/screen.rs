@@ -6,7 +6,7 @@
 use raftpool_alarms::AlarmKind;
 use raftpool_api::cluster::types::{ClusterNode, Endpoint, PublicInfo};
 use raftpool_api::dto::open_enum::OpenEnum;
-use raftpool_api::health::types::{Gauges, NodeHealth};
+use raftpool_health::{Gauges, NodeHealth};
 use raftpool_ledger::text::sanitize;
 use reqwest::Url;
 
@@ -114,9 +114,8 @@ fn clean(text: &mut String) {
 #[cfg(test)]
 mod tests {
     use raftpool_api::cluster::types::{ClusterStatus, Nodes};
-    use raftpool_api::health::evaluate;
-    use raftpool_api::health::outcomes::{Outcomes, RecentBlocks};
-    use raftpool_api::health::types::{DnsReport, Fault};
+    use raftpool_health::outcomes::{Outcomes, RecentBlocks};
+    use raftpool_health::{DnsReport, Fault, evaluate};
     use raftpool_proto::node::{self, MinerEndpoint, NodeReport};
     use raftpool_raft::{Member, NodeStatus};
     use serde_json::json;

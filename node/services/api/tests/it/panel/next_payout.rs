@@ -3,8 +3,7 @@
 use anyhow::{Context, Result};
 use raftpool_alarms::{AlarmKind, Effect};
 use raftpool_api::cluster::types::ClusterStatus;
-use raftpool_api::health::evaluate;
-use raftpool_api::health::types::NodeHealth;
+use raftpool_health::{NodeHealth, evaluate};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, HoldAddress, MoveFunds, PausePayouts, Settings};
 use raftpool_ledger::testing::{change_settings, finalize_version, request_payout};

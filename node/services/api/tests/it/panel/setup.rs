@@ -3,9 +3,10 @@
 use anyhow::{Context, Result};
 use raftpool_api::PoolMetadata;
 use raftpool_api::cluster::connect_types::Connect;
+use raftpool_api::cluster::miner_addresses::public_name_problems;
 use raftpool_api::cluster::types::ClusterStatus;
-use raftpool_api::health::types::NodeHealth;
 use raftpool_base::time::HOUR_MS;
+use raftpool_health::NodeHealth;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::{CredentialKind, Role, SecondFactorRule, SetTotp};
@@ -81,23 +82,23 @@ fn offered(status: ClusterStatus) -> Vec<u64> {
 async fn missing_or_repeated_names_are_reported_and_offered_once() -> Result<()> {
     let mut unnamed = named([(None, None, 1); 3]).await?;
     let missing = [1, 2, 3].map(|id| format!("node {id} has no public name"));
-    assert_eq!(unnamed.public_name_problems(), missing);
+    assert_eq!(public_name_problems(&unnamed), missing);
     assert_eq!(offered(unnamed.clone()), [2]);
     unnamed.nodes.truncate(1);
-    assert!(unnamed.public_name_problems().is_empty());
+    assert!(public_name_problems(&unnamed).is_empty());
 
     let site = Some("https://A.example:8000");
     let repeated =
         named([(Some("a.example"), None, 1), (Some("b.example"), site, 1), (None, site, 1)])
             .await?;
     let problem = "node 3 has the same public name as node 1 (a.example)";
-    assert_eq!(repeated.public_name_problems(), [problem]);
+    assert_eq!(public_name_problems(&repeated), [problem]);
     assert_eq!(offered(repeated), [1, 2]);
 
     let distinct =
         named([(Some("a.example"), None, 1), (None, site, 2), (Some("c.example"), site, 1)])
             .await?;
-    assert!(distinct.public_name_problems().is_empty());
+    assert!(public_name_problems(&distinct).is_empty());
     assert_eq!(offered(distinct), [1, 2, 3]);
     Ok(())
 }

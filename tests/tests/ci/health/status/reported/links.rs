@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Nodes};
-use raftpool_api::health::evaluate;
+use raftpool_health::evaluate;
 use raftpool_server::system::now_ms;
 use raftpool_tests::command::{ensure_contains, run};
 use serde_json::json;

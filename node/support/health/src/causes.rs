@@ -4,13 +4,13 @@
 //! is omitted although it has another cause reappears once the listed one is fixed.
 
 use raftpool_alarms::{AlarmKind, Alert, Effect};
-use raftpool_api::cluster::types::ClusterStatus;
-use raftpool_api::health::merge_outcomes;
-use raftpool_api::health::types::HealthFinding;
+
+use crate::losses::merge_outcomes;
+use crate::{ClusterStatus, HealthFinding};
 
 /// Returns the findings that no other explains, most severe first. Each is as severe as the worst
 /// of its consequences, and ends with the outcomes that it causes.
-pub(crate) fn causes(status: &ClusterStatus) -> Vec<HealthFinding> {
+pub fn causes(status: &ClusterStatus) -> Vec<HealthFinding> {
     let all = &status.findings;
     let mut causes = Vec::new();
     for cause in all.iter().filter(|it| !all.iter().any(|other| explains(other, it, all))) {

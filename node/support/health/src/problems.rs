@@ -1,30 +1,28 @@
 //! Lists each problem once, whatever the number of nodes that have it, with its next step.
 
 use raftpool_alarms::Alert;
-use raftpool_api::cluster::types::ClusterStatus;
-use raftpool_api::health::types::{HealthFinding, Severity};
-use raftpool_client::pool_coin::PoolCoin;
 use serde::Serialize;
 
-use crate::causes::causes;
+use crate::{ClusterStatus, HealthFinding, Severity, causes, qualify_commands};
 
-#[derive(Serialize)]
-pub(super) struct Problem {
-    pub(super) severity: Severity,
-    alert: Option<String>,
+/// A cause on all nodes that have it.
+#[derive(Debug, Clone, Serialize)]
+pub struct Problem {
+    pub severity: Severity,
+    pub alert: Option<String>,
     /// The name of the alarm, if a node reported one.
-    kind: Option<String>,
+    pub kind: Option<String>,
     /// `None` if the pool has one coin, or the problem concerns all.
-    coin: Option<String>,
+    pub coin: Option<String>,
     /// Empty for a problem of the pool as a whole.
-    pub(super) node_ids: Vec<u64>,
+    pub node_ids: Vec<u64>,
     /// The description by the first of these nodes.
-    pub(super) summary: String,
-    pub(super) next_step: String,
+    pub summary: String,
+    pub next_step: String,
 }
 
 /// Returns the problems of all coins, most severe first.
-pub(super) fn problems(status: &ClusterStatus, coins: &[PoolCoin]) -> Vec<Problem> {
+pub fn problems(status: &ClusterStatus) -> Vec<Problem> {
     let mut groups: Vec<Vec<HealthFinding>> = Vec::new();
     for cause in causes(status) {
         match groups.iter_mut().find(|group| identity(&group[0]) == identity(&cause)) {
@@ -32,7 +30,7 @@ pub(super) fn problems(status: &ClusterStatus, coins: &[PoolCoin]) -> Vec<Proble
             None => groups.push(vec![cause]),
         }
     }
-    groups.iter().map(|group| Problem::new(group, coins)).collect()
+    groups.iter().map(|group| Problem::new(group)).collect()
 }
 
 /// Returns what the findings of one problem have in common.
@@ -42,10 +40,26 @@ fn identity(finding: &HealthFinding) -> [Option<&str>; 3] {
 }
 
 impl Problem {
-    fn new(group: &[HealthFinding], coins: &[PoolCoin]) -> Self {
+    /// Formats the summary with its nodes.
+    pub fn line(&self) -> String {
+        let Self { node_ids, summary, .. } = self;
+        match node_ids.as_slice() {
+            [] => summary.clone(),
+            [id] => format!("node {id}: {summary}"),
+            [id, others @ ..] => {
+                let noun = if others.len() == 1 { "node" } else { "nodes" };
+                let others = Vec::from_iter(others.iter().map(u64::to_string)).join(", ");
+                format!("node {id}: {summary} (likewise {noun} {others})")
+            }
+        }
+    }
+
+    fn new(group: &[HealthFinding]) -> Self {
         let first = &group[0];
-        let coin = coins.iter().find(|coin| first.coin.as_ref() == Some(&coin.name));
-        let qualify = |text: String| coin.map(|it| it.qualify_commands(&text)).unwrap_or(text);
+        let qualify = |text: String| match &first.coin {
+            Some(coin) => qualify_commands(&text, coin),
+            None => text,
+        };
         let own = group.iter().filter(|it| it.node_id == first.node_id);
         let mut node_ids = Vec::from_iter(group.iter().filter_map(|it| it.node_id));
         node_ids.dedup();

@@ -1,12 +1,13 @@
 //! Combines the health findings of several coins.
 
 use raftpool_alarms::Scope;
-use raftpool_ledger::coin::{Coin, CoinId};
+use raftpool_ledger::coin::Coin;
 
-use super::findings::derive_health;
-use super::types::HealthFinding;
-use crate::admin::Admin;
-use crate::cluster::types::ClusterStatus;
+use crate::checks::derive_health;
+use crate::{ClusterStatus, HealthFinding};
+
+/// Prefixes of the coin-specific commands that a node's messages suggest.
+const COIN_COMMANDS: [&str; 4] = ["payout ", "block ", "pool ", "miner "];
 
 /// Replaces a status's findings with those of all coins, if there are several, and updates its
 /// health and problems.
@@ -31,31 +32,23 @@ pub fn merge_coin_findings(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<He
     derive_health(cluster);
 }
 
-impl Admin {
-    /// Returns this coin's status with the findings of all coins. `amend` is first applied to each
-    /// coin's own status.
-    pub(crate) async fn status_of_all_coins(
-        &self,
-        amend: impl Fn(CoinId, &mut ClusterStatus) + Send + Sync,
-    ) -> ClusterStatus {
-        let mut own = self.control.status().await;
-        amend(self.coin_id, &mut own);
-        let mut all = Vec::new();
-        for coin in self.coins.served().await {
-            let id = coin.params.id;
-            let findings = match self.controls.get(&id) {
-                Some(control) if id != self.coin_id => {
-                    let mut status = control.status().await;
-                    amend(id, &mut status);
-                    status.findings
-                }
-                _ => own.findings.clone(),
-            };
-            all.push((coin, findings));
-        }
-        merge_coin_findings(&mut own, all);
-        own
+/// Adds `--coin` to the commands that a message about the named coin suggests.
+pub fn qualify_commands(message: &str, coin: &str) -> String {
+    let mut text = String::new();
+    let mut rest = message;
+    while let Some((before, quoted)) = rest.split_once("`raftpool ")
+        && let Some((arguments, after)) = quoted.split_once('`')
+    {
+        let is_about_coin = COIN_COMMANDS.iter().any(|start| arguments.starts_with(start));
+        text += before;
+        text += &if is_about_coin && !arguments.contains("--coin") {
+            format!("`raftpool {arguments} --coin {coin}`")
+        } else {
+            format!("`raftpool {arguments}`")
+        };
+        rest = after;
     }
+    text + rest
 }
 
 fn is_about_coin(finding: &HealthFinding) -> bool {

@@ -1,30 +1,26 @@
 //! What a node concludes from failing links.
 
-use raftpool_api::cluster::types::ClusterNode;
-use raftpool_api::health::findings;
-use raftpool_api::health::service::Service;
-use raftpool_api::health::types::NodeHealth;
+use raftpool_health::{ClusterNode, NodeHealth, Service, findings};
 
-use crate::panel::health::{cluster, with_fault};
-use crate::support::NOW_MS;
+use crate::support::{NOW_MS, cluster, with_fault};
 
-#[tokio::test]
-async fn voters_that_cannot_reach_each_other_need_the_third_for_a_quorum() {
-    let mut status = cluster(NodeHealth::default()).await;
+#[test]
+fn voters_that_cannot_reach_each_other_need_the_third_for_a_quorum() {
+    let mut status = cluster(NodeHealth::default());
     status.nodes[1].unreachable_ids = vec![3];
     status.nodes[2].unreachable_ids = vec![2];
     let without = [1, 2, 3].map(|id| status.has_quorum(|node| node.id != id));
     assert_eq!(without, [false, true, true]);
 }
 
-#[tokio::test]
-async fn host_is_blamed_for_several_links_to_voters_and_a_down_node_stays_listed() {
+#[test]
+fn host_is_blamed_for_several_links_to_voters_and_a_down_node_stays_listed() {
     for (is_voter, unreachable_ids, expected) in [
         (true, vec![1], ["links", "4/NodeDown"]),
         (true, vec![1, 2], ["4/NodeDown", "5/LinkFaulty"]),
         (false, vec![1, 2], ["4/NodeDown", "5/LinkFaulty"]),
     ] {
-        let mut status = cluster(NodeHealth::default()).await;
+        let mut status = cluster(NodeHealth::default());
         let down = ClusterNode { id: 4, reachable: false, ..status.nodes[1].clone() };
         let host = ClusterNode { id: 5, is_voter, unreachable_ids, ..status.nodes[1].clone() };
         status.nodes.extend([down, host]);
@@ -33,8 +29,8 @@ async fn host_is_blamed_for_several_links_to_voters_and_a_down_node_stays_listed
     }
 }
 
-#[tokio::test]
-async fn isolated_node_is_expendable_only_if_it_cannot_commit() {
+#[test]
+fn isolated_node_is_expendable_only_if_it_cannot_commit() {
     for (is_serving, fault, expected) in [
         (true, "cut_off", true),
         (true, "disk_low", false),
@@ -42,7 +38,7 @@ async fn isolated_node_is_expendable_only_if_it_cannot_commit() {
         (false, "jobs_stopped", false),
         (false, "no_daemon", false),
     ] {
-        let mut status = cluster(with_fault(fault)).await;
+        let mut status = cluster(with_fault(fault));
         status.node_id = 3;
         status.nodes[0].reachable = false;
         status.nodes[1].reachable = false;
@@ -51,15 +47,15 @@ async fn isolated_node_is_expendable_only_if_it_cannot_commit() {
     }
 }
 
-#[tokio::test]
-async fn node_that_lacks_the_leader_of_a_working_pool_is_cut_off() {
+#[test]
+fn node_that_lacks_the_leader_of_a_working_pool_is_cut_off() {
     for case @ (fault, is_serving, reaches_leader, expected) in [
         ("cut_off", true, true, true),
         ("disk_low", false, false, true),
         ("disk_low", false, true, false),
         ("disk_low", true, false, false),
     ] {
-        let mut status = cluster(with_fault(fault)).await;
+        let mut status = cluster(with_fault(fault));
         status.node_id = 3;
         status.nodes[0].reachable = reaches_leader;
         status.nodes[2].serving = is_serving;

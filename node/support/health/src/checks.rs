@@ -1,19 +1,17 @@
-//! The pool's health model: findings derived from a snapshot of the nodes' reports.
+//! Derives one coin's findings from the reports of all nodes.
 //!
-//! The cluster status, `doctor`, the panel, the public page, notifications and metrics all use it.
 //! The thresholds match `ops/prometheus/raftpool.rules.yml`. Slow disks, slow commits and API
 //! errors are detected only by Prometheus.
 
 use std::collections::BTreeSet;
 
-use super::losses::outcome_findings;
-use super::types::{Gauges, HealthFinding, Severity};
-use crate::cluster::node_types::Daemon;
-use crate::cluster::types::{ClusterNode, ClusterStatus, Health};
-use crate::dto::enums::Role;
 use raftpool_alarms::{AlarmKind, Alert, Effect, LAG_ENTRIES_MAX, TEMPLATE_AGE_MS_MAX};
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
+use raftpool_dto::enums::Role;
 use raftpool_ledger::text::{duration, pluralize};
+
+use crate::losses::outcome_findings;
+use crate::{ClusterNode, ClusterStatus, Daemon, Gauges, Health, HealthFinding, Severity};
 
 /// Wide, because the reports have different ages. For a coin with slow blocks, each node raises
 /// [`AlarmKind::DaemonBehind`] much earlier.
@@ -25,9 +23,9 @@ const CERTIFICATE_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const NOTIFICATION_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 
 /// Last segment of the finding key for a node that is not serving miners.
-pub(super) const NOT_SERVING: &str = "not_serving";
+pub(crate) const NOT_SERVING: &str = "not_serving";
 /// The same for the pause of a restored ledger.
-pub(super) const AWAITS_RECOVERY: &str = "awaits_recovery";
+pub(crate) const AWAITS_RECOVERY: &str = "awaits_recovery";
 /// The key of the finding that lists the missing links.
 const LINKS: &str = "links";
 
@@ -49,7 +47,7 @@ pub fn mark_recovery(cluster: &mut ClusterStatus) {
 }
 
 /// Derives the health and the problems of a status from its findings.
-pub(super) fn derive_health(cluster: &mut ClusterStatus) {
+pub(crate) fn derive_health(cluster: &mut ClusterStatus) {
     let found = cluster.findings.iter();
     let problems =
         found.filter(|finding| finding.severity < Severity::Info && !finding.is_outcome());
@@ -64,7 +62,7 @@ pub(super) fn derive_health(cluster: &mut ClusterStatus) {
 }
 
 /// Returns the part of the health that concerns connections and shares.
-pub(crate) fn public_health(cluster: &ClusterStatus, is_unavailable: bool) -> Health {
+pub fn public_health(cluster: &ClusterStatus, is_unavailable: bool) -> Health {
     let are_all_serving = cluster.nodes.iter().all(|node| node.serving);
     let is_service_intact = are_all_serving && !has_effect(cluster, Effect::DegradesService);
     match cluster.health {

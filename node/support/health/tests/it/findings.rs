@@ -1,15 +1,13 @@
 //! Which findings are problems, and which explain an outcome.
 
 use raftpool_alarms::Alert;
-use raftpool_api::health::types::{HealthFinding, NodeHealth, Severity};
-use raftpool_api::health::{evaluate, mark_recovery};
+use raftpool_health::{HealthFinding, NodeHealth, Severity, evaluate, mark_recovery};
 
-use crate::panel::health::{cluster, with_fault};
-use crate::support::NOW_MS;
+use crate::support::{NOW_MS, cluster, with_fault};
 
-#[tokio::test]
-async fn problems_omit_outcomes_and_informational_findings() {
-    let mut status = cluster(with_fault("disk_low")).await;
+#[test]
+fn problems_omit_outcomes_and_informational_findings() {
+    let mut status = cluster(with_fault("disk_low"));
     status.nodes[0].vitals.get_or_insert_default().gauges.has_wallet_check_failed = true;
     evaluate(&mut status, Some("maintenance"), NOW_MS);
     let keys = Vec::from_iter(status.findings.iter().map(|it| it.key.as_str()));
@@ -17,20 +15,20 @@ async fn problems_omit_outcomes_and_informational_findings() {
     assert_eq!(status.problems, ["node 3: disk_low: look"]);
 }
 
-#[tokio::test]
-async fn only_the_leaders_wallet_check_counts() {
+#[test]
+fn only_the_leaders_wallet_check_counts() {
     let mut report = NodeHealth::default();
     report.gauges.has_wallet_check_failed = true;
-    let mut status = cluster(report).await;
+    let mut status = cluster(report);
     for (leader_id, expected) in [(Some(3), true), (Some(1), false), (None, false)] {
         status.leader_id = leader_id;
         assert_eq!(status.has_wallet_check_failed(), expected, "{leader_id:?}");
     }
 }
 
-#[tokio::test]
-async fn pause_of_a_restored_ledger_names_the_recovery_command() {
-    let mut status = cluster(with_fault("disk_low")).await;
+#[test]
+fn pause_of_a_restored_ledger_names_the_recovery_command() {
+    let mut status = cluster(with_fault("disk_low"));
     evaluate(&mut status, Some("restored"), NOW_MS);
     mark_recovery(&mut status);
     let marked = Vec::from_iter(status.findings.iter().map(HealthFinding::awaits_recovery));

@@ -1,15 +1,14 @@
 //! Records what the released alarms and alerts mean. Nodes of different releases exchange the kinds,
 //! and operators' tools match on the alerts, so a row changes only on purpose.
 
-use raftpool_api::cluster::node_types::Daemon;
-use raftpool_api::cluster::types::{ClusterStatus, Health, Nodes};
-use raftpool_api::health::types::{Gauges, NodeHealth};
-use raftpool_api::health::{evaluate, merge_coin_findings};
+use raftpool_health::{
+    ClusterStatus, Daemon, Gauges, Health, NodeHealth, Service, evaluate, merge_coin_findings,
+    public_health,
+};
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::testing::SAMPLE_COIN;
 
-use super::health::{cluster, with_fault};
-use crate::support::NOW_MS;
+use crate::support::{NOW_MS, cluster, with_fault};
 
 /// Each kind with its alert (which names its runbook), severity, scope and public status.
 const KINDS: &str = "
@@ -85,17 +84,17 @@ const KINDS: &str = "
     wrong_network            PayoutAlarm             Warning   coin  delayed
 ";
 
-#[tokio::test]
-async fn reported_kinds_keep_their_meaning() {
+#[test]
+fn reported_kinds_keep_their_meaning() {
     for row in KINDS.trim().lines() {
         let cells = Vec::from_iter(row.split_whitespace());
-        let status = cluster(with_fault(cells[0])).await;
+        let status = cluster(with_fault(cells[0]));
         assert_eq!(meaning(status, None), cells[1..].join(" "), "{}", cells[0]);
     }
 }
 
-#[tokio::test]
-async fn alerts_derived_from_the_status_keep_their_meaning() {
+#[test]
+fn alerts_derived_from_the_status_keep_their_meaning() {
     type Cause = fn(&mut ClusterStatus);
     #[rustfmt::skip]
     let rows: [(&str, Cause); 13] = [
@@ -113,7 +112,7 @@ async fn alerts_derived_from_the_status_keep_their_meaning() {
         ("BackupNotCopied Warning node -", |it| gauges(it, 0).backup_copy_failures = 1),
         ("DiskFillingUp Warning node -", |it| gauges(it, 2).disk_full_in_ms = Some(1)),
     ];
-    let healthy = cluster(NodeHealth::default()).await;
+    let healthy = cluster(NodeHealth::default());
     for (expected, cause) in rows {
         let mut status = healthy.clone();
         cause(&mut status);
@@ -122,10 +121,10 @@ async fn alerts_derived_from_the_status_keep_their_meaning() {
     assert_eq!(meaning(healthy, Some("a reason")), "PayoutsPaused Info coin delayed");
 }
 
-#[tokio::test]
-async fn daemon_that_is_far_behind_is_one_finding() {
+#[test]
+fn daemon_that_is_far_behind_is_one_finding() {
     let daemons = vec![daemon(1), daemon(99)];
-    let status = cluster(NodeHealth { daemons, ..with_fault("daemon_behind") }).await;
+    let status = cluster(NodeHealth { daemons, ..with_fault("daemon_behind") });
     assert_eq!(meaning(status, None), "DaemonsApart Warning coin -");
 }
 
@@ -146,8 +145,9 @@ fn meaning(mut status: ClusterStatus, paused_reason: Option<&str>) -> String {
         (true, Some(_)) => "node",
         (true, None) => "pool",
     };
-    let public = Nodes::from(status.clone());
-    let effect = match (public.health, public.are_payouts_delayed) {
+    let service = Service::of(&status);
+    let health = public_health(&status, service.is_mining_stopped || service.is_cut_off);
+    let effect = match (health, service.are_payouts_delayed) {
         (Health::Healthy, false) => "-",
         (Health::Healthy, true) => "delayed",
         (Health::Degraded, false) => "degraded",

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raftpool_alarms::AlarmKind;
 
-use super::types::{ClusterNode, ClusterStatus};
+use crate::{ClusterNode, ClusterStatus};
 
 impl ClusterStatus {
     /// Returns the member with this ID.

@@ -1,13 +1,8 @@
-//! The thresholds at which lost shares, miners and blocks are reported.
+//! The thresholds at which lost shares and miners are reported.
 
-use raftpool_api::health::outcomes::{
-    Loss, MinerSample, Outcomes, Presence, RECENT_BLOCKS, RecentBlocks, ShareSample, WorkMonitor,
-};
 use raftpool_base::time::HOUR_MS;
+use raftpool_health::outcomes::{Loss, MinerSample, Outcomes, Presence, ShareSample, WorkMonitor};
 use raftpool_ledger::command::RejectReason;
-use raftpool_ledger::view::LedgerView;
-
-use crate::support::{NOW_MS, TestPool};
 
 const DIFFICULTY: f64 = 1_000.0;
 const SHARE_INTERVAL_MS: u64 = 10_000;
@@ -78,20 +73,6 @@ fn vanished_miners_are_reported_for_six_hours() {
         monitor.evaluate(now_ms, SHARE_INTERVAL_MS, |_, _| Presence::Gone).vanished.is_some()
     });
     assert_eq!(reported, [true, true, true, false]);
-}
-
-#[tokio::test]
-async fn third_orphan_in_a_row_is_reported() -> anyhow::Result<()> {
-    let pool = TestPool::empty().await?;
-    pool.set_up()?;
-    for (number, expected) in [(1, None), (2, None), (3, Some((3, 3))), (4, Some((4, 4)))] {
-        pool.record_block(number)?;
-        pool.orphan_block(number)?;
-        let blocks = LedgerView::new(&pool.cluster.state()).blocks(None, RECENT_BLOCKS)?;
-        let run = RecentBlocks::of(&blocks, 0, NOW_MS).orphan_run;
-        assert_eq!(run.map(|run| (run.orphaned, run.blocks)), expected, "block {number}");
-    }
-    Ok(())
 }
 
 /// Marks each step of a history at which the loss is reported with `!`.

@@ -4,8 +4,37 @@
 use raftpool_alarms::{AlarmKind, Effect};
 use serde::Serialize;
 
-use super::types::HealthFinding;
-use crate::cluster::types::{ClusterNode, ClusterStatus, Health};
+use crate::{ClusterNode, ClusterStatus, Health, HealthFinding, Problem, Severity};
+
+/// The verdict on the whole pool, whose number is the exit code of `raftpool status`. A worse one is
+/// greater.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    Working = 0,
+    NeedsAttention = 1,
+    Stopped = 2,
+    /// No report is available.
+    #[default]
+    Unknown = 3,
+}
+
+impl Verdict {
+    /// Judges the named coin's status with the problems of all coins. The pool's verdict is the
+    /// worst of its coins'.
+    pub fn of_coin(cluster: &ClusterStatus, coin: &str, problems: &[Problem]) -> Self {
+        let service = Service::of_coin(cluster, coin);
+        if service.serving_node_ids(cluster).is_empty() {
+            Self::Stopped
+        } else if service.are_payouts_delayed
+            || problems.iter().any(|problem| problem.severity < Severity::Info)
+        {
+            Self::NeedsAttention
+        } else {
+            Self::Working
+        }
+    }
+}
 
 /// What a coin's miners experience.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -27,6 +56,17 @@ impl Service {
     /// Judges the status of the named coin, whose findings may be those of all coins.
     pub fn of_coin(cluster: &ClusterStatus, coin: &str) -> Self {
         Self::judge(cluster, |finding| finding.coin.as_deref().is_none_or(|name| name == coin))
+    }
+
+    /// Returns the nodes of the judged status that are known to admit miners and store their shares.
+    pub fn serving_node_ids(self, cluster: &ClusterStatus) -> Vec<u64> {
+        cluster
+            .nodes
+            .iter()
+            .filter(|node| node.admits_miners() && cluster.health != Health::NoQuorum)
+            .map(|node| node.id)
+            .filter(|id| !self.is_cut_off || *id != cluster.node_id)
+            .collect()
     }
 
     fn judge(cluster: &ClusterStatus, is_relevant: impl Fn(&HealthFinding) -> bool) -> Self {

@@ -1,11 +1,10 @@
 //! Turns the outcomes in the nodes' reports into findings, and shows each with its known cause.
 
 use raftpool_alarms::{AlarmKind, Alert, Effect};
+use raftpool_dto::number::Decimal;
 
-use super::outcomes::{Loss, OrphanRun, Outcomes, RecentBlocks};
-use super::types::{HealthFinding, Severity};
-use crate::cluster::types::{ClusterNode, ClusterStatus};
-use crate::dto::Decimal;
+use crate::outcomes::{Loss, OrphanRun, Outcomes, RecentBlocks};
+use crate::{ClusterNode, ClusterStatus, HealthFinding, Severity};
 
 /// Last segment of the finding key for a failed check of the wallet.
 const WALLET_CHECK: &str = "wallet_check";
@@ -119,7 +118,7 @@ pub fn merge_outcomes(
 }
 
 /// Returns the findings about one coin's outcomes.
-pub(super) fn outcome_findings(cluster: &ClusterStatus) -> Vec<HealthFinding> {
+pub(crate) fn outcome_findings(cluster: &ClusterStatus) -> Vec<HealthFinding> {
     let pool_hashrate: u128 =
         cluster.trusted_nodes().filter_map(|it| it.hashrate).map(|it| it.0).sum();
     let matters = |loss: &Loss| u128::from(loss.hashrate) * 100 >= pool_hashrate * POOL_PERCENT_MIN;

@@ -1,0 +1,44 @@
+//! The pool's health model: turns the nodes' reports into a verdict and a list of problems.
+//!
+//! The server collects the reports into a [`ClusterStatus`] for each coin, and calls [`evaluate`].
+//! `status`, `doctor`, the panel, the site, the metrics and notifications only present the result.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | [`outcomes`] | Whether a node credits work, and the chain pays the pool's blocks |
+//! | `report`, `cluster` | What a node says about itself; the reports of all members |
+//! | `finding` | One thing that is wrong |
+//! | `checks`, `links`, `losses` | Derive one coin's findings |
+//! | `coins` | Merges the findings of all coins |
+//! | `causes`, `problems` | Reduce findings to their causes; group those, and add the next step |
+//! | `service` | The verdict: whether mining and payouts work |
+//!
+//! # Invariants
+//!
+//! - Nothing here does I/O, or reads a clock or a metric.
+//! - Reports and findings are released JSON, which nodes and commands of other releases read.
+
+#![forbid(unsafe_code)]
+#![cfg_attr(not(test), deny(clippy::disallowed_methods))]
+
+mod causes;
+mod checks;
+mod cluster;
+mod coins;
+mod finding;
+mod links;
+mod losses;
+pub mod outcomes;
+mod problems;
+mod report;
+mod service;
+
+pub use causes::causes;
+pub use checks::{evaluate, findings, mark_recovery, public_health};
+pub use cluster::{ClusterNode, ClusterStatus, Endpoint, Health, PublicInfo};
+pub use coins::{merge_coin_findings, qualify_commands};
+pub use finding::{HealthFinding, Severity};
+pub use losses::{WalletAudit, merge_outcomes};
+pub use problems::{Problem, problems};
+pub use report::{Certificate, Daemon, DnsReport, Fault, Gauges, NodeHealth};
+pub use service::{Service, Verdict};

@@ -1,0 +1,11 @@
+//! Gives the model reports, and checks its findings, problems and verdicts.
+
+#![forbid(unsafe_code)]
+
+mod blocks;
+mod checks;
+mod findings;
+mod links;
+mod meanings;
+mod outcomes;
+mod support;
