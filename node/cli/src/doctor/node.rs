@@ -1,6 +1,6 @@
 //! Checks the status that a running node reports for itself, its cluster and its payouts.
 
-use raftpool_alarms::{AlarmKind, Alert};
+use raftpool_alarms::{AlarmKind, Alert, Check};
 use raftpool_api::admin::types::Status;
 use raftpool_api::cluster::miner_addresses::public_name_problems;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
@@ -31,7 +31,7 @@ pub(super) async fn examine(client: &AdminClient, chains: &mut [Finding]) -> Nod
         Ok(status) => {
             let mut causes = causes(&status);
             // This host's wallet is checked directly.
-            causes.retain(|it| !it.is_wallet_check() || it.node_id != Some(status.node_id));
+            causes.retain(|it| !it.is(Check::WalletCheck) || it.node_id != Some(status.node_id));
             for coin in &coins {
                 omit_diagnosed_daemons(&mut causes, status.node_id, coin, chains);
                 withdraw_contradicted_verdicts(&causes, status.node_id, coin, chains);

@@ -312,8 +312,7 @@ pub fn rejoin_blocker(status: &ClusterStatus) -> Option<String> {
     let trusted = Vec::from_iter(status.trusted_nodes().map(|node| node.id));
     let is_relevant = |id: u64| id == status.node_id || trusted.contains(&id);
     let mut findings = status.findings.iter().filter(|it| it.node_id.is_none_or(is_relevant));
-    let kind = AlarmKind::CertificateExpired.as_str();
-    let expired = findings.find(|finding| finding.fault.as_deref() == Some(kind))?;
+    let expired = findings.find(|finding| finding.kind() == Some(AlarmKind::CertificateExpired))?;
     Some(format!("the node could not rejoin; {}", expired.line()))
 }
 

@@ -134,7 +134,7 @@ impl CoinHealth {
         };
         for alert in Alert::detected_by_nodes() {
             let found = status.findings.iter().filter(|it| !is_about_peer(it));
-            let count = found.filter(|it| it.runbook.as_deref() == Some(alert.name())).count();
+            let count = found.filter(|it| it.alert() == Some(alert)).count();
             let gauge = self.findings.with_label_values(&[alert.name()]);
             gauge.set(i64::try_from(count).unwrap_or(i64::MAX));
         }

@@ -2,7 +2,7 @@
 //!
 //! A component that detects a problem raises an [`Alarm`] of some [`AlarmKind`]. Each kind belongs
 //! to an [`Alert`], which has a severity, a scope, an effect on miners and a runbook. Other alerts
-//! have no kind, because the API derives them from the nodes' reports, or Prometheus from history.
+//! have no kind, because they follow from the nodes' reports, or from Prometheus's history.
 //!
 //! Start with `table.rs`, which declares both. The cluster status, the panel, notifications and the
 //! metrics read it, and this crate's tests generate the simple Prometheus rules and the manual's
@@ -12,11 +12,13 @@
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod macros;
+mod subject;
 mod table;
 
 use std::fmt;
 
-pub use table::{AlarmKind, Alert};
+pub use subject::{CheckRow, Subject};
+pub use table::{AlarmKind, Alert, Check};
 
 /// Maximum number of committed but unapplied entries, about one second's worth at peak load. A node
 /// with more raises [`Alert::FollowerLags`] and receives no new miners.
@@ -160,12 +162,6 @@ impl Alert {
     /// Returns the alert with this name, if this release knows it.
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|alert| alert.name() == name)
-    }
-
-    /// Returns the alert for a kind in the report of a node of any release, or `None` if the
-    /// alarm's own text says what to do.
-    pub fn for_reported_kind(name: &str) -> Option<Self> {
-        AlarmKind::from_name(name).map_or(Some(Self::FOR_UNKNOWN_KINDS), AlarmKind::alert)
     }
 
     /// Returns the alerts that a health finding can have.

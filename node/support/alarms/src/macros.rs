@@ -79,4 +79,32 @@ macro_rules! kinds {
     };
 }
 
-pub(crate) use {alerts, kinds};
+macro_rules! checks {
+    ($($(#[$doc:meta])+ $check:ident $name:literal => $alert:expr, $severity:ident, $scope:ident;)+) => {
+        /// A finding of the health model that has no alert of its own.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum Check {
+            $($(#[$doc])+ $check,)+
+        }
+
+        impl Check {
+            /// Every check, in the order of the table.
+            pub const ALL: &[Self] = &[$(Self::$check,)+];
+
+            /// Returns the check's properties.
+            pub fn row(self) -> &'static crate::CheckRow {
+                use Alert::*;
+                match self {
+                    $(Self::$check => &crate::CheckRow {
+                        name: $name,
+                        alert: $alert,
+                        severity: crate::Severity::$severity,
+                        scope: crate::Scope::$scope,
+                    },)+
+                }
+            }
+        }
+    };
+}
+
+pub(crate) use {alerts, checks, kinds};

@@ -4,7 +4,7 @@
 //! tools match on both. Run `make generated` after editing a row.
 
 use crate::Rule::{Generated, Handwritten, PrometheusOnly};
-use crate::macros::{alerts, kinds};
+use crate::macros::{alerts, checks, kinds};
 
 // By area of the manual. Each row is `Alert: Severity, Scope, Effect, Rule`, and its runbook is
 // `ops/runbooks/<Alert>.md`.
@@ -129,8 +129,8 @@ alerts! {
 }
 
 // By source. Each row is `Kind "released name" => Alert`, followed by the kind's effect if that
-// differs from the alert's. `None` is for an alarm whose own text says what to do, which is shown as
-// a warning.
+// differs from the alert's. `None` is for an alarm whose own text says what to do, which has the
+// row of `Check::Error`.
 kinds! {
     Payout {
         /// A recorded block pays a key other than the pool's. It is never settled.
@@ -285,4 +285,23 @@ kinds! {
         /// The leader's price sources fail, are frozen, or contradict the price in use.
         PriceSource "price_source" => PriceSourceFaulty;
     }
+}
+
+// Each row is `Check "released name" => Alert, Severity, Scope`. The alert lends its runbook and its
+// effect.
+checks! {
+    /// Some running nodes cannot reach each other.
+    Links "links" => None, Warning, Pool;
+    /// The cluster stops if either of its two voters does.
+    TwoVoters "two_voters" => None, Warning, Pool;
+    /// A running node does not serve miners.
+    NotServing "not_serving" => None, Warning, Coin;
+    /// A serving node is missing from the pool's DNS name.
+    Dns "dns" => None, Warning, Node;
+    /// A node has an error whose own text says what to do.
+    Error "error" => None, Warning, Node;
+    /// The leader's audit finds no usable wallet.
+    WalletCheck "wallet_check" => None, Warning, Coin;
+    /// A restored ledger pays nobody before `payout recover`.
+    AwaitsRecovery "awaits_recovery" => Some(PayoutsPaused), Info, Coin;
 }

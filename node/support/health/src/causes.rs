@@ -3,7 +3,7 @@
 //! One failure raises several findings, because each component reports what it lacks. A finding that
 //! is omitted although it has another cause reappears once the listed one is fixed.
 
-use raftpool_alarms::{AlarmKind, Alert, Effect};
+use raftpool_alarms::{AlarmKind, Alert, Check, Effect};
 
 use crate::losses::merge_outcomes;
 use crate::{ClusterStatus, HealthFinding};
@@ -27,11 +27,11 @@ fn explains(cause: &HealthFinding, finding: &HealthFinding, all: &[HealthFinding
     if cause.coin.is_some() && cause.coin != finding.coin {
         return false;
     }
-    if finding.awaits_recovery() {
+    if finding.is(Check::AwaitsRecovery) {
         return false;
     }
     // A restored ledger is expected to lack blocks and payouts, and to owe what those have paid.
-    if cause.awaits_recovery() {
+    if cause.is(Check::AwaitsRecovery) {
         return matches!(finding.kind(), Some(AlarmKind::StrayBlocks | AlarmKind::WalletShortfall))
             || matches!(
                 finding.alert(),
@@ -40,13 +40,13 @@ fn explains(cause: &HealthFinding, finding: &HealthFinding, all: &[HealthFinding
     }
     let is_same_node = cause.node_id == finding.node_id;
     if cause.alert() == Some(Alert::LinkFaulty) {
-        let is_symptom = finding.is_not_serving()
+        let is_symptom = finding.is(Check::NotServing)
             || finding.kind() == Some(AlarmKind::CutOff)
             || matches!(finding.alert(), Some(Alert::FollowerLags | Alert::NodeDown));
         return is_same_node && is_symptom || finding.effect() == Effect::StopsCluster;
     }
     // The finding about the daemon itself has the error, so it stands for the node's lack of one.
-    if cause.alert() == Some(Alert::DaemonUnhealthy) && cause.fault.is_none() {
+    if cause.is(Alert::DaemonUnhealthy) {
         let has = |is_wanted: fn(&HealthFinding) -> bool| {
             all.iter()
                 .any(|it| it.node_id == cause.node_id && it.coin == cause.coin && is_wanted(it))
@@ -56,12 +56,12 @@ fn explains(cause: &HealthFinding, finding: &HealthFinding, all: &[HealthFinding
             || matches!(finding.kind(), Some(AlarmKind::Stalled | AlarmKind::WalletUnusable));
         return is_same_node && (lacks_daemons(finding) || is_jobless && follows);
     }
-    if finding.is_not_serving() {
+    if finding.is(Check::NotServing) {
         return match cause.effect() {
             Effect::StopsCluster => true,
             // Only the leader reports the reserve, which affects every node.
             Effect::ReleasesMiners if cause.alert() == Some(Alert::ReserveExhausted) => {
-                all.iter().any(|it| it.is_not_serving() && it.node_id == cause.node_id)
+                all.iter().any(|it| it.is(Check::NotServing) && it.node_id == cause.node_id)
             }
             Effect::ReleasesMiners => is_same_node,
             _ => false,
@@ -86,6 +86,6 @@ fn lacks_daemons(finding: &HealthFinding) -> bool {
 }
 
 fn lacks_jobs(finding: &HealthFinding) -> bool {
-    finding.is_not_serving()
+    finding.is(Check::NotServing)
         || matches!(finding.alert(), Some(Alert::TemplateStale | Alert::JobsStopped))
 }

@@ -5,7 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use raftpool_alarms::{AlarmKind, Alert, Effect, LAG_ENTRIES_MAX, TEMPLATE_AGE_MS_MAX};
+use raftpool_alarms::{
+    AlarmKind, Alert, Check, Effect, LAG_ENTRIES_MAX, Subject, TEMPLATE_AGE_MS_MAX,
+};
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_dto::enums::Role;
 use raftpool_ledger::text::{duration, pluralize};
@@ -22,13 +24,6 @@ const DISK_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const CERTIFICATE_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const NOTIFICATION_WAIT_MS_MAX: u64 = 15 * MINUTE_MS;
 
-/// Last segment of the finding key for a node that is not serving miners.
-pub(crate) const NOT_SERVING: &str = "not_serving";
-/// The same for the pause of a restored ledger.
-pub(crate) const AWAITS_RECOVERY: &str = "awaits_recovery";
-/// The key of the finding that lists the missing links.
-const LINKS: &str = "links";
-
 /// Sets a status's findings and derives its health and problems from them.
 pub fn evaluate(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>, now_ms: u64) {
     cluster.findings = findings(cluster, payouts_paused_reason, now_ms);
@@ -39,10 +34,9 @@ pub fn evaluate(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>
 pub fn mark_recovery(cluster: &mut ClusterStatus) {
     let is_pause = |finding: &&mut HealthFinding| finding.alert() == Some(Alert::PayoutsPaused);
     if let Some(pause) = cluster.findings.iter_mut().find(is_pause) {
-        pause.key = AWAITS_RECOVERY.into();
-        pause.summary =
-            "payouts are paused: the ledger was restored, and awaits `raftpool payout recover`"
-                .into();
+        let summary =
+            "payouts are paused: the ledger was restored, and awaits `raftpool payout recover`";
+        *pause = HealthFinding::new(Check::AwaitsRecovery, None, summary);
     }
 }
 
@@ -150,11 +144,11 @@ impl FindingCollector {
             self.add(Alert::NoLeader, "no leader is known");
         }
         if let Some(links) = cluster.missing_links(|from, to| from.is_voter || to.is_voter) {
-            self.add_keyed(LINKS, None, format!("{links}; open the peer port between them"));
+            self.add(Check::Links, format!("{links}; open the peer port between them"));
         }
         if all == 2 {
             let summary = "a cluster with two voters stops if either one fails; add a third voter";
-            self.add_keyed("two_voters", None, summary.into());
+            self.add(Check::TwoVoters, summary);
         }
         let lacks_backup = |node: &ClusterNode| {
             let report = node.vitals.as_ref();
@@ -180,8 +174,8 @@ impl FindingCollector {
     /// Names the host whose network is at fault, in place of the findings that accuse the others.
     fn blame(&mut self, cluster: &ClusterStatus, host: &ClusterNode) {
         self.all.retain(|finding| match finding.node_id.and_then(|id| cluster.node(id)) {
-            None => finding.key != LINKS,
-            Some(node) if node.id == host.id => node.has_reported() || finding.runbook.is_some(),
+            None => !finding.is(Check::Links),
+            Some(node) if node.id == host.id => node.has_reported() || finding.alert().is_some(),
             Some(node) => {
                 let is_hidden =
                     host.id == cluster.node_id && cluster.is_running(node) && !node.has_reported();
@@ -222,20 +216,17 @@ impl FindingCollector {
             let cause = node.errors.first().filter(|_| node.vitals.is_some());
             let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
             let summary = format!("not serving miners{cause}");
-            self.add_keyed(NOT_SERVING, None, summary);
+            self.add(Check::NotServing, summary);
         }
         let Some(report) = &node.vitals else {
             // Older versions report errors only as text.
             for error in &node.errors {
-                self.add_keyed("error", None, error.clone());
+                self.add(Check::Error, error.clone());
             }
             return;
         };
         for fault in report.faults.iter().filter(|it| it.kind != AlarmKind::NoPrice.as_str()) {
-            let alert = Alert::for_reported_kind(&fault.kind);
-            if let Some(finding) = self.add_keyed(&fault.kind, alert, fault.detail.clone()) {
-                finding.fault = Some(fault.kind.clone());
-            }
+            self.add_named(Subject::of_alarm(&fault.kind), &fault.kind, fault.detail.clone());
         }
         self.check_daemons(&report.daemons);
         if node.fault(AlarmKind::DaemonBehind).is_none() {
@@ -251,7 +242,7 @@ impl FindingCollector {
         for Daemon { name, problem, .. } in daemons.iter().filter(|daemon| !daemon.healthy) {
             let problem = problem.as_deref().unwrap_or("no response yet");
             let summary = format!("daemon {name} is not in use: {problem}");
-            self.add_keyed(&format!("daemon {name}"), Some(Alert::DaemonUnhealthy), summary);
+            self.add_named(Alert::DaemonUnhealthy, &format!("daemon {name}"), summary);
         }
     }
 
@@ -325,7 +316,7 @@ impl FindingCollector {
         if is_unlisted {
             let summary = "missing from the pool's DNS name: in its configuration, set \
                            public.miner_host or its entry in [dns.nodes] to its public IP address";
-            self.add_keyed("dns", None, summary.into());
+            self.add(Check::Dns, summary);
         }
     }
 
@@ -344,42 +335,24 @@ impl FindingCollector {
                 1 => format!("the {subject} expires within a day"),
                 days => format!("the {subject} expires within {days} days"),
             };
-            self.add_keyed(&subject, Some(Alert::CertificateExpiring), summary);
+            self.add_named(Alert::CertificateExpiring, &subject, summary);
         }
         if gauges.is_api_certificate_faulty {
             self.add(Alert::CertificateFaulty, "there is a problem with the API certificate");
         }
     }
 
-    fn add(&mut self, alert: Alert, summary: impl Into<String>) {
-        self.add_keyed(alert.name(), Some(alert), summary.into());
+    fn add(&mut self, subject: impl Into<Subject>, summary: impl Into<String>) {
+        let subject = subject.into();
+        self.add_named(subject, subject.name(), summary.into());
     }
 
-    /// Adds a finding and returns it. If the node already has a finding on this subject, appends to
-    /// that one and returns `None`.
-    fn add_keyed(
-        &mut self,
-        subject: &str,
-        alert: Option<Alert>,
-        summary: String,
-    ) -> Option<&mut HealthFinding> {
-        let key = match self.node_id {
-            Some(node_id) => format!("{node_id}/{subject}"),
-            None => subject.to_owned(),
-        };
-        if let Some(same) = self.all.iter_mut().find(|finding| finding.key == key) {
-            same.summary = format!("{}; {summary}", same.summary);
-            return None;
+    /// Appends to the node's finding of this name, if it already has one.
+    fn add_named(&mut self, subject: impl Into<Subject>, name: &str, summary: String) {
+        let new = HealthFinding::named(subject.into(), name, self.node_id, summary);
+        match self.all.iter_mut().find(|finding| finding.key == new.key) {
+            Some(same) => same.summary = format!("{}; {}", same.summary, new.summary),
+            None => self.all.push(new),
         }
-        self.all.push(HealthFinding {
-            key,
-            severity: alert.map_or(Severity::Warning, |alert| alert.row().severity.into()),
-            node_id: self.node_id,
-            summary,
-            runbook: alert.map(|alert| alert.name().into()),
-            fault: None,
-            coin: None,
-        });
-        self.all.last_mut()
     }
 }

@@ -21,7 +21,7 @@ pub fn merge_coin_findings(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<He
     cluster.findings.clear();
     for (coin, findings) in coins {
         for finding in findings {
-            if is_about_coin(&finding) {
+            if finding.subject.scope() == Scope::Coin {
                 cluster.findings.push(with_coin(finding, &coin));
             } else if coin.params.id.is_default() {
                 cluster.findings.push(finding);
@@ -49,13 +49,6 @@ pub fn qualify_commands(message: &str, coin: &str) -> String {
         rest = after;
     }
     text + rest
-}
-
-fn is_about_coin(finding: &HealthFinding) -> bool {
-    match finding.alert() {
-        Some(alert) => alert.row().scope == Scope::Coin,
-        None => finding.is_not_serving() || finding.is_wallet_check(),
-    }
 }
 
 /// Labels a finding with its coin. The default coin's keys get no prefix, so they do not change

@@ -1,10 +1,8 @@
 //! One thing that is wrong, as a single check sees it.
 
-use raftpool_alarms::{AlarmKind, Alert, Effect};
-use serde::{Deserialize, Serialize};
+use raftpool_alarms::{AlarmKind, Alert, Check, Effect, Subject};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use utoipa::ToSchema;
-
-use crate::checks::{AWAITS_RECOVERY, NOT_SERVING};
 
 /// Severity of a finding. The most severe sorts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
@@ -30,7 +28,11 @@ impl From<raftpool_alarms::Severity> for Severity {
 
 /// A health finding that needs attention.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(remote = "Self")]
 pub struct HealthFinding {
+    /// The type of the finding, which JSON spells out as `key`, `runbook` and `fault`.
+    #[serde(skip)]
+    pub subject: Subject,
     /// Unique key, which stays the same for as long as the finding persists.
     pub key: String,
     /// Severity of the finding.
@@ -50,33 +52,76 @@ pub struct HealthFinding {
 }
 
 impl HealthFinding {
-    /// Returns the finding's alert, unless it has none or one that only another release knows.
+    /// Creates a finding about a node, or about the pool as a whole.
+    pub fn new(
+        subject: impl Into<Subject>,
+        node_id: Option<u64>,
+        summary: impl Into<String>,
+    ) -> Self {
+        let subject = subject.into();
+        Self::named(subject, subject.name(), node_id, summary.into())
+    }
+
+    /// Like [`Self::new`], with a name that tells it from the node's others on this subject.
+    pub(crate) fn named(
+        subject: Subject,
+        name: &str,
+        node_id: Option<u64>,
+        summary: String,
+    ) -> Self {
+        let is_alarm = matches!(subject, Subject::Alarm(_) | Subject::UnknownAlarm);
+        Self {
+            subject,
+            key: node_id.map_or_else(|| name.to_owned(), |id| format!("{id}/{name}")),
+            severity: subject.severity().into(),
+            node_id,
+            summary,
+            runbook: subject.alert().map(|alert| alert.name().into()),
+            fault: is_alarm.then(|| name.to_owned()),
+            coin: None,
+        }
+    }
+
+    /// Returns whether the finding has exactly this subject. An alarm is not its alert.
+    pub fn is(&self, subject: impl Into<Subject>) -> bool {
+        self.subject == subject.into()
+    }
+
+    /// Returns the alert whose runbook applies.
     pub fn alert(&self) -> Option<Alert> {
-        Alert::from_name(self.runbook.as_deref()?)
+        self.subject.alert()
     }
 
     /// Returns the kind of alarm that a node reported, if this release knows it.
     pub fn kind(&self) -> Option<AlarmKind> {
-        AlarmKind::from_name(self.fault.as_deref()?)
+        match self.subject {
+            Subject::Alarm(kind) => Some(kind),
+            _ => None,
+        }
     }
 
-    /// Returns the effect on miners. A kind or alert that only another release knows has none.
+    /// Returns the effect on miners.
     pub fn effect(&self) -> Effect {
-        let effect = match self.fault {
-            Some(_) => self.kind().map(AlarmKind::effect),
-            None => self.alert().map(|alert| alert.row().effect),
-        };
-        effect.unwrap_or(Effect::NoEffect)
+        self.subject.effect()
     }
 
-    /// Returns whether the finding is that a node is not serving miners, which has no alert.
-    pub fn is_not_serving(&self) -> bool {
-        self.runbook.is_none() && self.key.rsplit('/').next() == Some(NOT_SERVING)
-    }
-
-    /// Returns whether the finding is that a restored ledger awaits `payout recover`.
-    pub fn awaits_recovery(&self) -> bool {
-        self.key.rsplit('/').next() == Some(AWAITS_RECOVERY)
+    /// Returns what the operator should do.
+    pub fn next_step(&self) -> String {
+        let place = self.node_id.map_or_else(String::new, |id| format!(" on node {id}"));
+        match (self.alert(), &self.runbook) {
+            _ if self.is(Check::AwaitsRecovery) => {
+                "run `raftpool payout recover`; see `raftpool help RestoreFromBackup`".into()
+            }
+            (Some(Alert::DrainedTooLong), _) => {
+                format!("after the maintenance, run `raftpool node undrain`{place}")
+            }
+            (Some(Alert::ApprovalWanted), _) => {
+                "review it with `raftpool payout status`, then run `raftpool payout approve`".into()
+            }
+            (_, Some(runbook)) => format!("see `raftpool help {runbook}`"),
+            (_, None) if self.node_id.is_some() => format!("run `raftpool doctor`{place}"),
+            (_, None) => "see `raftpool help clusters`".into(),
+        }
     }
 
     /// Formats the finding as one line, prefixed with its node and fault name.
@@ -85,4 +130,33 @@ impl HealthFinding {
         let parts = node.iter().chain(&self.fault).chain([&self.summary]);
         Vec::from_iter(parts.map(String::as_str)).join(": ")
     }
+}
+
+impl Serialize for HealthFinding {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Self::serialize(self, serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for HealthFinding {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let finding = Self::deserialize(deserializer)?;
+        Ok(Self { subject: decode_subject(&finding), ..finding })
+    }
+}
+
+/// Recovers the type of a finding from the JSON of any release.
+fn decode_subject(finding: &HealthFinding) -> Subject {
+    if let Some(name) = &finding.fault {
+        return Subject::of_alarm(name);
+    }
+    let alert = finding.runbook.as_deref().and_then(Alert::from_name);
+    let name = finding.key.rsplit('/').next();
+    Check::ALL
+        .iter()
+        .copied()
+        .find(|check| Some(check.row().name) == name && check.row().alert == alert)
+        .map(Subject::Check)
+        .or(alert.map(Subject::Alert))
+        .unwrap_or(Subject::Check(Check::Error))
 }

@@ -16,6 +16,8 @@
 //! # Invariants
 //!
 //! - Nothing here does I/O, or reads a clock or a metric.
+//! - A finding's [`raftpool_alarms::Subject`] selects its row in the table of alerts, which has its
+//!   severity and scope. No decision depends on a finding's text.
 //! - Reports and findings are released JSON, which nodes and commands of other releases read.
 
 #![forbid(unsafe_code)]

@@ -1,13 +1,11 @@
 //! Turns the outcomes in the nodes' reports into findings, and shows each with its known cause.
 
-use raftpool_alarms::{AlarmKind, Alert, Effect};
+use raftpool_alarms::{AlarmKind, Alert, Check, Effect};
 use raftpool_dto::number::Decimal;
 
 use crate::outcomes::{Loss, OrphanRun, Outcomes, RecentBlocks};
-use crate::{ClusterNode, ClusterStatus, HealthFinding, Severity};
+use crate::{ClusterNode, ClusterStatus, HealthFinding};
 
-/// Last segment of the finding key for a failed check of the wallet.
-const WALLET_CHECK: &str = "wallet_check";
 /// The part of the pool's hashrate that a loss must concern. On an idle node, anyone is a majority.
 const POOL_PERCENT_MIN: u128 = 5;
 
@@ -66,12 +64,7 @@ impl HealthFinding {
         };
         let alerts =
             [NoSharesAccepted, RejectRateHigh, VerificationSlow, HashrateDrop, OrphanRateHigh];
-        self.alert().is_some_and(|alert| alerts.contains(&alert)) || self.is_wallet_check()
-    }
-
-    /// Returns whether the finding is a failed check of the wallet, which has no alert.
-    pub fn is_wallet_check(&self) -> bool {
-        self.key.rsplit('/').next() == Some(WALLET_CHECK)
+        self.alert().is_some_and(|alert| alerts.contains(&alert)) || self.is(Check::WalletCheck)
     }
 
     /// Returns whether this finding is a known cause of an outcome. One that a working pool can
@@ -80,7 +73,7 @@ impl HealthFinding {
         if self.coin.is_some() && self.coin != outcome.coin {
             return false;
         }
-        if outcome.is_wallet_check() {
+        if outcome.is(Check::WalletCheck) {
             let is_disabled =
                 matches!(self.effect(), Effect::DisablesWallet | Effect::DisablesDaemons);
             return self.node_id == outcome.node_id
@@ -90,7 +83,7 @@ impl HealthFinding {
         if outcome.alert() == Some(Alert::OrphanRateHigh) {
             return matches!(self.alert(), Some(Alert::TemplateStale | Alert::NetworkStalled));
         }
-        let harms_miners = self.is_not_serving()
+        let harms_miners = self.is(Check::NotServing)
             || self.effect() == Effect::DegradesService
             || matches!(self.alert(), Some(Alert::JobsStopped | Alert::LinkFaulty));
         self.effect() == Effect::StopsCluster || harms_miners && self.node_id == outcome.node_id
@@ -125,16 +118,17 @@ pub(crate) fn outcome_findings(cluster: &ClusterStatus) -> Vec<HealthFinding> {
     let mut found = Vec::new();
     for node in &cluster.nodes {
         if let Some((alert, summary)) = node.outcomes().and_then(|it| worst_loss(it, matters)) {
-            found.push(finding(Some(node.id), Some(alert), summary));
+            found.push(HealthFinding::new(alert, Some(node.id), summary));
         }
     }
     let run = cluster.recent_blocks().and_then(|blocks| blocks.orphan_run.as_ref());
     if let Some(OrphanRun { blocks, orphaned, reason }) = run {
         let summary = format!("{orphaned} of the last {blocks} blocks are orphaned: {reason}");
-        found.push(finding(None, Some(Alert::OrphanRateHigh), summary));
+        found.push(HealthFinding::new(Alert::OrphanRateHigh, None, summary));
     }
     if cluster.has_wallet_check_failed() {
-        found.push(finding(cluster.leader_id, None, "the last check of the wallet failed".into()));
+        let summary = "the last check of the wallet failed";
+        found.push(HealthFinding::new(Check::WalletCheck, cluster.leader_id, summary));
     }
     found
 }
@@ -160,18 +154,4 @@ fn worst_loss(outcomes: &Outcomes, matters: impl Fn(&Loss) -> bool) -> Option<(A
     let percent = percent(outcomes.vanished)?;
     let summary = format!("miners with {percent} % of its work have stopped sending shares");
     Some((Alert::HashrateDrop, summary))
-}
-
-/// Only the wallet's check has no alert.
-fn finding(node_id: Option<u64>, alert: Option<Alert>, summary: String) -> HealthFinding {
-    let subject = alert.map_or(WALLET_CHECK, Alert::name);
-    HealthFinding {
-        key: node_id.map_or_else(|| subject.to_owned(), |id| format!("{id}/{subject}")),
-        severity: alert.map_or(Severity::Warning, |alert| alert.row().severity.into()),
-        node_id,
-        summary,
-        runbook: alert.map(|alert| alert.name().into()),
-        fault: None,
-        coin: None,
-    }
 }

@@ -1,6 +1,6 @@
 //! Lists each problem once, whatever the number of nodes that have it, with its next step.
 
-use raftpool_alarms::Alert;
+use raftpool_alarms::Subject;
 use serde::Serialize;
 
 use crate::{ClusterStatus, HealthFinding, Severity, causes, qualify_commands};
@@ -8,6 +8,11 @@ use crate::{ClusterStatus, HealthFinding, Severity, causes, qualify_commands};
 /// A cause on all nodes that have it.
 #[derive(Debug, Clone, Serialize)]
 pub struct Problem {
+    #[serde(skip)]
+    pub subject: Subject,
+    /// The keys of its findings.
+    #[serde(skip)]
+    pub keys: Vec<String>,
     pub severity: Severity,
     pub alert: Option<String>,
     /// The name of the alarm, if a node reported one.
@@ -33,10 +38,10 @@ pub fn problems(status: &ClusterStatus) -> Vec<Problem> {
     groups.iter().map(|group| Problem::new(group)).collect()
 }
 
-/// Returns what the findings of one problem have in common.
-fn identity(finding: &HealthFinding) -> [Option<&str>; 3] {
-    let subject = finding.runbook.as_deref().or(finding.key.rsplit('/').next());
-    [finding.coin.as_deref(), subject, finding.fault.as_deref()]
+/// Returns what the findings of one problem have in common. The names tell apart the subjects that
+/// only another release knows.
+fn identity(finding: &HealthFinding) -> (Subject, [&Option<String>; 3]) {
+    (finding.subject, [&finding.coin, &finding.runbook, &finding.fault])
 }
 
 impl Problem {
@@ -64,31 +69,15 @@ impl Problem {
         let mut node_ids = Vec::from_iter(group.iter().filter_map(|it| it.node_id));
         node_ids.dedup();
         Self {
+            subject: first.subject,
+            keys: group.iter().map(|it| it.key.clone()).collect(),
             severity: first.severity,
             alert: first.runbook.clone(),
             kind: first.fault.clone(),
             coin: first.coin.clone(),
             node_ids,
             summary: qualify(Vec::from_iter(own.map(|it| it.summary.as_str())).join("; ")),
-            next_step: qualify(next_step(first)),
+            next_step: qualify(first.next_step()),
         }
-    }
-}
-
-fn next_step(finding: &HealthFinding) -> String {
-    let place = finding.node_id.map_or_else(String::new, |id| format!(" on node {id}"));
-    match (finding.alert(), &finding.runbook) {
-        _ if finding.awaits_recovery() => {
-            "run `raftpool payout recover`; see `raftpool help RestoreFromBackup`".into()
-        }
-        (Some(Alert::DrainedTooLong), _) => {
-            format!("after the maintenance, run `raftpool node undrain`{place}")
-        }
-        (Some(Alert::ApprovalWanted), _) => {
-            "review it with `raftpool payout status`, then run `raftpool payout approve`".into()
-        }
-        (_, Some(runbook)) => format!("see `raftpool help {runbook}`"),
-        (_, None) if finding.node_id.is_some() => format!("run `raftpool doctor`{place}"),
-        (_, None) => "see `raftpool help clusters`".into(),
     }
 }

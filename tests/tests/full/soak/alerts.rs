@@ -175,7 +175,7 @@ pub async fn findings(member: &Member) -> Result<Vec<(Sighting, String)>> {
     let response = admin.get("http://localhost/admin/v1/cluster").send().await?;
     let status: Status = response.error_for_status()?.json().await?;
     let sighting = |finding: HealthFinding| {
-        let subject = finding.key.rsplit('/').next().unwrap_or_default().to_owned();
+        let subject = finding.subject.name().to_owned();
         let sighting = Sighting {
             alert: finding.runbook.unwrap_or(subject),
             kind: finding.fault,

@@ -1,7 +1,7 @@
 //! Which findings are problems, and which explain an outcome.
 
-use raftpool_alarms::Alert;
-use raftpool_health::{HealthFinding, NodeHealth, Severity, evaluate, mark_recovery};
+use raftpool_alarms::{AlarmKind, Alert, Check, Subject};
+use raftpool_health::{HealthFinding, NodeHealth, evaluate, mark_recovery};
 
 use crate::support::{NOW_MS, cluster, with_fault};
 
@@ -31,22 +31,14 @@ fn pause_of_a_restored_ledger_names_the_recovery_command() {
     let mut status = cluster(with_fault("disk_low"));
     evaluate(&mut status, Some("restored"), NOW_MS);
     mark_recovery(&mut status);
-    let marked = Vec::from_iter(status.findings.iter().map(HealthFinding::awaits_recovery));
+    let marked = Vec::from_iter(status.findings.iter().map(|it| it.is(Check::AwaitsRecovery)));
     assert_eq!(marked, [false, true]);
     assert!(status.findings[1].summary.contains("raftpool payout recover"));
 }
 
 #[test]
 fn loss_is_explained_by_a_stopped_cluster_or_a_harmful_fault_of_its_node() {
-    let finding = |alert: Alert, node_id| HealthFinding {
-        key: alert.name().into(),
-        severity: Severity::Warning,
-        node_id,
-        summary: String::new(),
-        runbook: Some(alert.name().into()),
-        fault: None,
-        coin: None,
-    };
+    let finding = |alert: Alert, node_id| HealthFinding::new(alert, node_id, "");
     let loss = finding(Alert::RejectRateHigh, Some(1));
     for (alert, node_id, expected) in [
         (Alert::NoLeader, None, true),
@@ -57,5 +49,18 @@ fn loss_is_explained_by_a_stopped_cluster_or_a_harmful_fault_of_its_node() {
     ] {
         let cause = finding(alert, node_id);
         assert_eq!(cause.causes(&loss), expected, "{cause:?}");
+    }
+}
+
+#[test]
+fn every_finding_keeps_its_type_in_the_released_json() {
+    let alerts = Alert::ALL.iter().copied().map(Subject::Alert);
+    let alarms = AlarmKind::ALL.iter().copied().map(Subject::Alarm);
+    let checks = Check::ALL.iter().copied().map(Subject::Check);
+    for subject in alerts.chain(alarms).chain(checks) {
+        let finding = HealthFinding::new(subject, Some(3), "look");
+        let json = serde_json::to_value(&finding).unwrap();
+        assert_eq!(json.get("subject"), None);
+        assert_eq!(serde_json::from_value::<HealthFinding>(json).unwrap(), finding);
     }
 }
