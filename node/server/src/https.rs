@@ -17,6 +17,7 @@ use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 
 use crate::config::{Config, certificate_check};
+use crate::node::gauges::{self, SharedGauges};
 use crate::system::now_ms;
 use certificate::SiteCertificate;
 
@@ -44,6 +45,7 @@ impl Https {
         config: &Config,
         registry: &Registry,
         raft: &Arc<RaftNode>,
+        gauges: &SharedGauges,
     ) -> anyhow::Result<Self> {
         let metrics = Metrics::register(registry).context("cannot register TLS metrics")?;
         let Some(tls) = &config.raw.api.tls else {
@@ -74,6 +76,7 @@ impl Https {
             is_redirecting,
             failure,
             metrics,
+            gauges: gauges.clone(),
         };
         watcher.check();
         tokio::spawn(watcher.run());
@@ -124,6 +127,7 @@ struct CertificateWatcher {
     /// The error of the latest ACME order, if it failed.
     failure: Arc<Mutex<Option<String>>>,
     metrics: Metrics,
+    gauges: SharedGauges,
 }
 
 impl CertificateWatcher {
@@ -162,13 +166,16 @@ impl CertificateWatcher {
         }
     }
 
-    /// Updates the metrics, and enables the HTTPS redirect only while the certificate is unexpired.
+    /// Reports its state, and enables the HTTPS redirect only while the certificate is unexpired.
     /// Blocks.
     fn check(&self) {
         let expires_at_ms = self.certificate.expires_at_ms();
         let [certificate, key] = self.certificate.files();
         let faults = certificate_check::check(certificate, key, self.api_url.as_deref(), now_ms());
         let failures = usize::from(self.failure.lock().is_some());
+        let mut reported = self.gauges.lock();
+        reported.certificates = Vec::from_iter(gauges::certificate("api", expires_at_ms));
+        reported.is_api_certificate_faulty = faults.len() + failures > 0;
         self.metrics.expires.set(seconds(expires_at_ms));
         let faults = i64::try_from(faults.len() + failures);
         self.metrics.faults.set(faults.unwrap_or(i64::MAX));

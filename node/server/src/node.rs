@@ -19,7 +19,7 @@ pub(crate) mod drain;
 mod endpoints;
 mod epoch;
 mod gateways;
-mod gauges;
+pub(crate) mod gauges;
 mod health_watch;
 mod issuer;
 mod last_stop;
@@ -126,17 +126,20 @@ impl Node {
         fatal: mpsc::Receiver<String>,
     ) -> anyhow::Result<Self> {
         let state = DrainState::default();
-        let registry = start_registry(&config, &raft, &state)?;
+        let stopped_at_ms = LastStop::read(&config.raw.node.data_directory).map(|last| last.at_ms);
+        let registry = start_registry(&raft, &state, stopped_at_ms)?;
         let accounts = NodeAccounts::start(&config.raw, &registry)?;
         let coins = NodeCoin::all(&config, &raft, &registry)?;
         let live = LiveInfo::start(&raft, &coins, &state);
         let public = &config.raw.public;
         let reporter = Reporter::start(raft.clone(), coins.clone(), state.clone(), public);
+        let gauges = &reporter.observed.gauges;
+        gauges.lock().stopped_at_ms = stopped_at_ms;
         let control = ClusterAdmin::start(&config, raft.clone(), reporter.clone(), coins.clone());
         let times = drain_times(&config);
         let drainer = Drainer::new(raft.clone(), control.clone(), state.clone(), times);
         let drain: Arc<dyn raftpool_api::DrainControl> = Arc::new(drainer.clone());
-        let (backups, backup_tasks) = Backups::start(&raft, &config, &registry)?;
+        let (backups, backup_tasks) = Backups::start(&raft, &config, &registry, gauges)?;
         let (archived, verifier) = archive::open(&config, &raft, &registry, &reporter.observed)?;
         let deps = AdminDeps {
             backups: backups.clone(),
@@ -151,7 +154,7 @@ impl Node {
         let admin = AdminServer::start(&config.admin_socket(), deps).await;
         let admin = admin.context("cannot open the admin socket")?;
         let health = start_health(&config, &raft, &live, &coins).await?;
-        let https = Https::start(&config, &registry, &raft)?;
+        let https = Https::start(&config, &registry, &raft, gauges)?;
         control.set_acme_store(https.store.as_ref());
         let panel = start_panel(&config, &admin, https.tls.clone()).await?;
         let deps = ApiDeps {
@@ -402,14 +405,12 @@ fn drain_times(config: &Config) -> DrainTimes {
 
 /// Creates the metrics registry, with the Raft and storage metrics.
 fn start_registry(
-    config: &Config,
     raft: &Arc<RaftNode>,
     state: &DrainState,
+    stopped_at_ms: Option<u64>,
 ) -> anyhow::Result<prometheus::Registry> {
     let registry = prometheus::Registry::new();
-    let last = LastStop::read(&config.raw.node.data_directory);
-    let last_stop_ms = last.map_or(0, |last| last.at_ms);
-    metrics::register(&registry, raft.clone(), state.clone(), last_stop_ms)
+    metrics::register(&registry, raft.clone(), state.clone(), stopped_at_ms.unwrap_or(0))
         .context("cannot register metrics")?;
     Ok(registry)
 }

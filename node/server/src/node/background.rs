@@ -51,7 +51,7 @@ impl Background {
             registry,
         )?;
         let health = HealthWatch::new(admin.clone(), drain.clone(), observed.clone())?;
-        let disks = DiskWatch::new(config, registry)?;
+        let disks = DiskWatch::new(config, registry, observed.gauges.clone())?;
         let directory = config.raw.node.data_directory.clone();
         let archive = observed.archive.get().cloned();
         let coins = admin.coins.clone();

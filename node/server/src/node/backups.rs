@@ -21,6 +21,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
+use super::gauges::SharedGauges;
 use crate::backup::attachments;
 use crate::config::{BackupSection, Config};
 use crate::system::now_ms;
@@ -42,6 +43,7 @@ pub(super) struct Backups {
     newest_timestamp: IntGauge,
     newest_bytes: IntGauge,
     failures: IntCounter,
+    gauges: SharedGauges,
     /// Publishes the newest backup to the uploader.
     newest: watch::Sender<Option<LocalBackup>>,
     /// The newest backup that has reached every destination.
@@ -89,9 +91,10 @@ impl Backups {
         raft: &Arc<RaftNode>,
         config: &Config,
         registry: &Registry,
+        gauges: &SharedGauges,
     ) -> anyhow::Result<(Arc<Self>, Option<BackupTasks>)> {
-        let uploader = BackupUploader::new(config, raft.identity(), registry)?;
-        let backups = Self::new(raft.clone(), config, registry, uploader.subscribe())?;
+        let uploader = BackupUploader::new(config, raft.identity(), registry, gauges)?;
+        let backups = Self::new(raft.clone(), config, registry, gauges, uploader.subscribe())?;
         let backups = Arc::new(backups);
         let section = backups.section.clone();
         let uploading = uploader.run(backups.newest.subscribe());
@@ -112,6 +115,7 @@ impl Backups {
         raft: Arc<RaftNode>,
         config: &Config,
         registry: &Registry,
+        gauges: &SharedGauges,
         copied: watch::Receiver<BackedUp>,
     ) -> anyhow::Result<Self> {
         let (identity, section) = (raft.identity(), config.raw.backup.clone());
@@ -141,6 +145,7 @@ impl Backups {
             });
             if let Some((info, name, path)) = own.max_by_key(|(info, ..)| info.made_at_ms) {
                 newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
+                gauges.lock().backup_at_ms = Some(info.made_at_ms);
                 newest_bytes.set(info.size_bytes.cast_signed());
                 let created_at_ms = info.made_at_ms;
                 let contents = BackedUp::default();
@@ -154,6 +159,7 @@ impl Backups {
             newest_timestamp,
             newest_bytes,
             failures,
+            gauges: gauges.clone(),
             newest,
             copied,
         })
@@ -226,6 +232,7 @@ impl Backups {
         let created = created.map(|found| (found.name(), found.path, found.info));
         match created {
             Ok((name, path, Ok(info))) => {
+                self.gauges.lock().backup_at_ms = Some(info.made_at_ms);
                 self.newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
                 self.newest_bytes.set(info.size_bytes.cast_signed());
                 self.newest.send_replace(Some(LocalBackup {
@@ -244,6 +251,7 @@ impl Backups {
                 })
             }
             Ok((_, _, Err(error))) | Err(error) => {
+                self.gauges.lock().backup_failures += 1;
                 self.failures.inc();
                 let error = error_chain(&error.into());
                 tracing::error!(error, "backup failed");

@@ -42,7 +42,7 @@ pub(super) struct NodeCoin {
     pub(super) registry: Registry,
     pub(super) serving: ServingCell,
     pub(super) regions: Arc<Regions>,
-    /// The latest reading of the metrics that the health model uses.
+    /// The latest reading of the figures that the health model uses.
     pub(super) gauges: Mutex<Gauges>,
     /// Updated by the name server, if the node runs one.
     pub(super) dns: Mutex<Option<DnsReport>>,

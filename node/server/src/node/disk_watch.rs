@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use prometheus::{IntGauge, Registry};
 
+use super::gauges::SharedGauges;
 use crate::config::Config;
 use crate::host::disk::{Space, Usage};
 use crate::system::now_ms;
@@ -20,11 +21,17 @@ const FILE_NAME: &str = "disk-usage.json";
 #[derive(Clone)]
 pub(super) struct DiskWatch {
     file: PathBuf,
+    /// The data directory, and then that of the backups.
     volumes: Vec<(PathBuf, IntGauge)>,
+    reported: SharedGauges,
 }
 
 impl DiskWatch {
-    pub(super) fn new(config: &Config, registry: &Registry) -> prometheus::Result<Self> {
+    pub(super) fn new(
+        config: &Config,
+        registry: &Registry,
+        reported: SharedGauges,
+    ) -> prometheus::Result<Self> {
         let data = IntGauge::new(
             "raftpool_disk_until_full_seconds",
             "Forecast time until the file system of the data directory is full, or 0 if it is not \
@@ -43,7 +50,7 @@ impl DiskWatch {
             volumes.push((section.directory.clone(), backup));
         }
         let file = directory.join(FILE_NAME);
-        Ok(Self { file, volumes })
+        Ok(Self { file, volumes, reported })
     }
 
     pub(super) async fn run(self) {
@@ -59,7 +66,8 @@ impl DiskWatch {
         let bytes = std::fs::read(&self.file).unwrap_or_default();
         let before: BTreeMap<String, Usage> = serde_json::from_slice(&bytes).unwrap_or_default();
         let mut after = BTreeMap::new();
-        for (directory, gauge) in &self.volumes {
+        let mut forecasts = [None; 2];
+        for ((directory, gauge), forecast) in self.volumes.iter().zip(&mut forecasts) {
             let key = directory.display().to_string();
             let mut usage = before.get(&key).cloned().unwrap_or_default();
             let full_in_ms = space_of(directory).ok().and_then(|space| {
@@ -67,8 +75,11 @@ impl DiskWatch {
                 usage.full_in_ms(space.free_bytes)
             });
             gauge.set(full_in_ms.map_or(0, |ms| (ms / 1_000).max(1).cast_signed()));
+            *forecast = full_in_ms.map(|ms| ms.max(1_000));
             after.insert(key, usage);
         }
+        self.reported.lock().disk_full_in_ms = forecasts[0];
+        self.reported.lock().backup_disk_full_in_ms = forecasts[1];
         if after != before
             && let Ok(text) = serde_json::to_vec(&after)
             && let Err(error) = crate::host::files::write(&self.file, &text)
@@ -89,6 +100,7 @@ mod tests {
         let watch = DiskWatch {
             file: directory.join(FILE_NAME),
             volumes: vec![(directory.to_owned(), gauge.clone())],
+            reported: SharedGauges::default(),
         };
         (watch, gauge)
     }
@@ -133,5 +145,6 @@ mod tests {
         std::fs::write(&watch.file, serde_json::to_vec(&saved).unwrap()).unwrap();
         watch.sample(10 * DAY_MS, Space::of);
         assert!((1..86_400).contains(&gauge.get()), "{}", gauge.get());
+        assert!(watch.reported.lock().disk_full_in_ms.is_some_and(|ms| ms < DAY_MS));
     }
 }

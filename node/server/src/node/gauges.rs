@@ -1,63 +1,69 @@
-//! Reads the health gauges from the metrics that the Prometheus alerts use, so that both agree.
+//! Collects the figures in a node's report from the components that know them.
 
-use prometheus::Registry;
-use prometheus::proto::{MetricFamily, MetricType};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 use raftpool_health::{Certificate, Gauges};
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::view::LedgerView;
+use raftpool_raft::RaftNode;
 
-/// Each certificate's purpose and metric name prefix.
-const CERTIFICATES: [(&str, &str); 4] = [
-    ("api", "api_certificate"),
-    ("stratum", "stratum_certificate"),
-    ("peer", "peer_certificate"),
-    ("authority", "peer_authority"),
-];
+use super::coin::NodeCoin;
+use super::sampler::Observations;
+use super::serving::{Mining, Serving};
+use crate::system::now_ms;
 
-/// Reads the current values from a node's metrics. Blocks, because gathering them reads the
-/// ledger.
-pub(super) fn from_registry(registry: &Registry) -> Gauges {
-    let families = registry.gather();
-    // A value of 0 means that the metric has no data.
-    let positive = |name: &str| value_of(&families, name).filter(|value| *value > 0.0);
-    let whole = |name: &str| positive(name).map(|value| value as u64);
-    let in_ms = |name: &str| positive(name).map(|seconds| (seconds * 1e3) as u64);
-    let certificates = CERTIFICATES.iter().filter_map(|(purpose, prefix)| {
-        Some(Certificate {
-            purpose: (*purpose).into(),
-            expires_at_ms: in_ms(&format!("{prefix}_expires_timestamp_seconds"))?,
-        })
+/// The figures that background tasks keep up to date. Each task writes only its own fields.
+pub(crate) type SharedGauges = Arc<Mutex<Gauges>>;
+
+/// Returns the figures that all coins have in common. Blocks while it reads the ledger.
+pub(super) fn node_gauges(raft: &RaftNode, observed: &Observations) -> Gauges {
+    let mut gauges = observed.gauges.lock().clone();
+    if let Some(peer) = raft.status().peer {
+        gauges.certificates.extend(certificate("peer", peer.certificate_expires_at_ms));
+        gauges.certificates.extend(certificate("authority", peer.authority_expires_at_ms));
+    }
+    let funds = read(raft, |state| {
+        let view = LedgerView::new(state);
+        Ok((view.totals()?, view.accounts()?, view.open_payouts()?, view.reserve_in_use()?))
     });
-    Gauges {
-        backup_at_ms: in_ms("backup_newest_timestamp_seconds"),
-        backup_copied_at_ms: in_ms("backup_copied_timestamp_seconds"),
-        backup_failures: whole("backup_failures_total").unwrap_or(0),
-        backup_copy_failures: whole("backup_copy_failures_total").unwrap_or(0),
-        disk_full_in_ms: in_ms("disk_until_full_seconds"),
-        backup_disk_full_in_ms: in_ms("backup_disk_until_full_seconds"),
-        certificates: certificates.collect(),
-        is_api_certificate_faulty: positive("api_certificate_faults").is_some(),
-        wallet_atomic: whole("payout_wallet_atomic").map(Into::into),
-        wallet_at_ms: in_ms("payout_wallet_timestamp_seconds"),
-        wallet_owed_atomic: value_of(&families, "payout_wallet_owed_atomic")
-            .map(|owed| (owed as u64).into()),
-        has_wallet_check_failed: positive("payout_wallet_check_failed").is_some(),
-        template_age_ms: in_ms("template_age_seconds"),
-        stopped_at_ms: in_ms("raft_last_stop_timestamp_seconds"),
-        is_ledger_unreadable: value_of(&families, "ledger_readable") == Some(0.0),
-        notice_wait_ms: in_ms("notices_oldest_due_seconds"),
-        verification_capacity: whole("stratum_verification_capacity"),
-        verification_percent: value_of(&families, "stratum_verification_utilization_ratio")
-            .map(|ratio| (ratio * 100.0).round() as u64),
-        share_interval_ms: in_ms("stratum_share_interval_seconds"),
+    gauges.is_ledger_unreadable = funds.is_err();
+    gauges.notice_wait_ms = observed.notifications.get().and_then(|it| nonzero(it.overdue_ms()));
+    gauges
+}
+
+/// Adds a coin's figures to the node's.
+pub(super) fn coin_gauges(coin: &NodeCoin, mut gauges: Gauges) -> Gauges {
+    coin.serving.inspect(|serving| add_chain(&mut gauges, serving));
+    coin.serving.inspect_mining(|mining| add_mining(&mut gauges, mining));
+    gauges
+}
+
+/// Returns `None` for an expiry of 0, which stands for a certificate that is not issued yet.
+pub(crate) fn certificate(purpose: &str, expires_at_ms: u64) -> Option<Certificate> {
+    Some(Certificate { purpose: purpose.into(), expires_at_ms: nonzero(expires_at_ms)? })
+}
+
+fn add_chain(gauges: &mut Gauges, serving: &Serving) {
+    let wallet = serving.payouts.status().wallet;
+    gauges.wallet_atomic = nonzero(wallet.balance_atomic).map(Into::into);
+    gauges.wallet_at_ms = wallet.at_ms;
+    gauges.wallet_owed_atomic = Some(wallet.owed_atomic.into());
+    gauges.has_wallet_check_failed = wallet.has_failed;
+    gauges.template_age_ms =
+        serving.chain.template().map(|template| now_ms().saturating_sub(template.received_at_ms));
+}
+
+fn add_mining(gauges: &mut Gauges, mining: &Mining) {
+    let load = mining.stratum.load();
+    gauges.verification_capacity = load.capacity_per_s.map(|shares| shares as u64);
+    gauges.verification_percent = Some((load.utilization * 100.0).round() as u64);
+    gauges.share_interval_ms = nonzero((load.share_interval_s * 1_000.0) as u64);
+    if let Some(tls) = &mining.certificate {
+        gauges.certificates.extend(certificate("stratum", tls.expires_at_ms()));
     }
 }
 
-/// Returns the largest value of a gauge or counter. `name` excludes the `raftpool_` prefix.
-fn value_of(families: &[MetricFamily], name: &str) -> Option<f64> {
-    let has_name = |family: &&MetricFamily| family.name().strip_prefix("raftpool_") == Some(name);
-    let family = families.iter().find(has_name)?;
-    let is_counter = family.get_field_type() == MetricType::COUNTER;
-    let values = family.get_metric().iter().map(|metric| {
-        if is_counter { metric.get_counter().get_value() } else { metric.get_gauge().get_value() }
-    });
-    values.reduce(f64::max)
+fn nonzero(value: u64) -> Option<u64> {
+    (value > 0).then_some(value)
 }

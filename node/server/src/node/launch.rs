@@ -265,6 +265,7 @@ impl Launcher {
     ) -> anyhow::Result<Mining> {
         let (cluster, availability) = (self.cluster_for(coin), Availability::new());
         let own = stratum_config(config)?;
+        let certificate = own.certificate.clone();
         let deps = MiningDeps {
             availability: availability.clone(),
             config: own.clone(),
@@ -280,7 +281,7 @@ impl Launcher {
         let mut monitor =
             start_monitor(coin.name(), availability.clone(), raft, chain.clone(), regions);
         monitor.spawn(coin.regions.clone().record_offers(chain.clone(), own));
-        Ok(Mining { stratum, endpoints, availability, _monitor: monitor })
+        Ok(Mining { stratum, endpoints, availability, certificate, _monitor: monitor })
     }
 
     /// Installs the mining server. It starts closed if the node is already disconnecting miners or

@@ -1,4 +1,4 @@
-//! Samples the parts of a node's report that need I/O: metrics, outcomes, disk space and the key check.
+//! Samples the parts of a node's report that need I/O: gauges, outcomes, disk space and the key check.
 //!
 //! They are sampled periodically, so that reports can be built from memory.
 
@@ -9,7 +9,6 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use prometheus::{IntGauge, Registry};
 use raftpool_api::DrainControl;
-use raftpool_health::Gauges;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
@@ -21,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 use super::accounts::keys::KeyStatus;
 use super::archive::NodeArchive;
 use super::coin::NodeCoins;
-use super::gauges::from_registry;
+use super::gauges::{SharedGauges, coin_gauges, node_gauges};
 use super::onboarding::NodeGateways;
 use super::outcomes::OutcomeWatch;
 use crate::host::disk::{Level, Space};
@@ -31,6 +30,7 @@ const INTERVAL: Duration = Duration::from_secs(5);
 /// The latest observations of the background tasks.
 #[derive(Default)]
 pub(super) struct Observations {
+    pub(super) gauges: SharedGauges,
     pub(super) key_status: watch::Sender<KeyStatus>,
     /// The free space level and the free bytes.
     pub(super) disk: Mutex<(Level, u64)>,
@@ -133,13 +133,9 @@ impl HealthSampler {
                 );
             }
         }
-        let node = from_registry(&self.coins[0].registry);
+        let node = node_gauges(&self.raft, &self.observed);
         for coin in self.coins.iter() {
-            let gauges = if coin.id.is_default() {
-                node.clone()
-            } else {
-                with_node_gauges(from_registry(&coin.registry), node.clone())
-            };
+            let gauges = coin_gauges(coin, node.clone());
             *coin.gauges.lock() = gauges;
         }
         self.sample_outcomes();
@@ -154,23 +150,5 @@ impl HealthSampler {
             let outcomes = watch.lock().sample(coin, is_serving);
             *coin.outcomes.lock() = outcomes;
         }
-    }
-}
-
-/// Adds the process-wide gauges to a coin's, excluding those of the default coin.
-fn with_node_gauges(mut coin: Gauges, node: Gauges) -> Gauges {
-    let certificates = node.certificates.into_iter();
-    let shared = certificates.filter(|certificate| certificate.purpose != "stratum");
-    coin.certificates.extend(shared);
-    Gauges {
-        backup_at_ms: node.backup_at_ms,
-        backup_copied_at_ms: node.backup_copied_at_ms,
-        backup_failures: node.backup_failures,
-        backup_copy_failures: node.backup_copy_failures,
-        is_api_certificate_faulty: node.is_api_certificate_faulty,
-        stopped_at_ms: node.stopped_at_ms,
-        is_ledger_unreadable: node.is_ledger_unreadable,
-        notice_wait_ms: node.notice_wait_ms,
-        ..coin
     }
 }

@@ -31,6 +31,7 @@ pub(super) struct Mining {
     /// The endpoints advertised to miners.
     pub(super) endpoints: Vec<MinerEndpoint>,
     pub(super) availability: Availability,
+    pub(super) certificate: Option<Arc<ServerCertificate>>,
     /// Keeps `availability` and the record of recent offers up to date until it is dropped.
     pub(super) _monitor: JoinSet<()>,
 }

@@ -1,6 +1,7 @@
 //! The crate's metrics, all named `raftpool_notices_…`.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry};
 use raftpool_ledger::command::Delivery;
@@ -13,7 +14,8 @@ pub struct Metrics {
     attempts: IntCounterVec,
     pub(crate) outages: Arc<Outages>,
     pub(crate) waiting: IntGauge,
-    pub(crate) oldest_due_s: IntGauge,
+    overdue_ms: Arc<AtomicU64>,
+    oldest_due_s: IntGauge,
     pub(crate) watched_workers: IntGauge,
     pub(crate) offline_workers: IntGauge,
 }
@@ -32,6 +34,7 @@ impl Metrics {
         let metrics = Self {
             attempts,
             outages: Arc::default(),
+            overdue_ms: Arc::default(),
             waiting: gauge(
                 "waiting",
                 "Notifications in the outbox, whether or not they are due; reported by the leader",
@@ -65,6 +68,16 @@ impl Metrics {
     /// latest response.
     pub fn failing(&self, now_ms: u64) -> Option<String> {
         self.outages.describe(now_ms)
+    }
+
+    /// Returns how long the oldest queued notification has been due, or 0 if none is.
+    pub fn overdue_ms(&self) -> u64 {
+        self.overdue_ms.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_overdue_ms(&self, overdue_ms: u64) {
+        self.overdue_ms.store(overdue_ms, Ordering::Relaxed);
+        self.oldest_due_s.set((overdue_ms / 1_000).cast_signed());
     }
 
     pub(crate) fn attempts(&self, transport: Transport, delivery: Delivery) -> IntCounter {

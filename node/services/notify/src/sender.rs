@@ -93,7 +93,7 @@ impl Sender {
         });
         let (queue, outbox, now_ms) = reading.await?;
         let due_ms = queue.first().map_or(0, |first| now_ms.saturating_sub(first.due_at_ms));
-        self.service.metrics.oldest_due_s.set((due_ms / 1_000) as i64);
+        self.service.metrics.set_overdue_ms(due_ms);
         self.service.metrics.waiting.set(outbox.waiting as i64);
         Ok((queue, now_ms))
     }

@@ -96,7 +96,7 @@ impl Service {
                 }
                 service.metrics.outages.clear();
                 service.metrics.waiting.set(0);
-                service.metrics.oldest_due_s.set(0);
+                service.metrics.set_overdue_ms(0);
                 service.metrics.watched_workers.set(0);
                 service.metrics.offline_workers.set(0);
             }

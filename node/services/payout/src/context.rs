@@ -16,7 +16,7 @@ use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::{Chain, Tip};
 use crate::metrics::Metrics;
 use crate::wait_reason::WaitReason;
-use crate::{BackedUp, CrashPoint, PayoutConfig, StepHook};
+use crate::{BackedUp, CrashPoint, PayoutConfig, StepHook, WalletCheck};
 
 /// State shared by the control loops.
 pub struct Context {
@@ -29,6 +29,7 @@ pub struct Context {
     pub(crate) metrics: Metrics,
     /// The topoheight up to which the scanner has searched for pool blocks. Set only on the leader.
     pub(crate) scanned_up_to: Mutex<Option<u64>>,
+    pub(crate) wallet_check: Mutex<WalletCheck>,
 }
 
 /// A command body with its step name and the hook points around its proposal.
@@ -42,6 +43,15 @@ pub(crate) struct Proposal {
 impl Context {
     pub(crate) fn now_ms(&self) -> u64 {
         self.clock.now_ms()
+    }
+
+    pub fn wallet_check(&self) -> WalletCheck {
+        *self.wallet_check.lock()
+    }
+
+    pub(crate) fn set_wallet_check_failed(&self, has_failed: bool) {
+        self.wallet_check.lock().has_failed = has_failed;
+        self.metrics.wallet_check_failed.set(has_failed.into());
     }
 
     pub(crate) fn run_hook(&self, point: CrashPoint) {

@@ -127,7 +127,7 @@ impl PayoutDriver {
             self.lane = Lane::new(&self.ctx);
             self.alarms.clear_all();
             self.ctx.metrics.oldest_wait_seconds.set(0);
-            self.ctx.metrics.wallet_check_failed.set(0);
+            self.ctx.set_wallet_check_failed(false);
             *self.driver_view.lock() = DriverView::default();
             return PayoutStep::NotLeading;
         };

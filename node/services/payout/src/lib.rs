@@ -117,4 +117,4 @@ pub use queries::PayoutQueries;
 pub use reconciliation::{Reconciliation, Statements, UncertainTransfer};
 pub use service::{PayoutDeps, PayoutService, StartError};
 pub use settler::Payment;
-pub use status::{BlockStep, PayoutStep, ScanStep, ServiceStatus, StepRecord};
+pub use status::{BlockStep, PayoutStep, ScanStep, ServiceStatus, StepRecord, WalletCheck};

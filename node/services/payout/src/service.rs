@@ -59,6 +59,7 @@ pub struct PayoutService {
     credits: LoopHandle<CreditStep>,
     wallet: WalletWatch,
     queries: PayoutQueries,
+    ctx: Arc<Context>,
     stop: watch::Sender<bool>,
 }
 
@@ -80,7 +81,8 @@ impl PayoutService {
             scans: LoopHandle::start("scans", &ctx, stopped.clone(), Scanner::new),
             credits: LoopHandle::start("credits", &ctx, stopped.clone(), CreditRunner::new),
             wallet: WalletWatch::start(&ctx, stopped),
-            queries: PayoutQueries::new(ctx, driver_view.unwrap_or_default()),
+            queries: PayoutQueries::new(ctx.clone(), driver_view.unwrap_or_default()),
+            ctx,
             stop,
         })
     }
@@ -107,6 +109,7 @@ impl PayoutService {
             scans,
             scans_acted,
             alarms,
+            wallet: self.ctx.wallet_check(),
         }
     }
 
@@ -140,6 +143,7 @@ impl Context {
             hook: deps.step_hook,
             metrics,
             scanned_up_to: Mutex::default(),
+            wallet_check: Mutex::default(),
         })
     }
 }

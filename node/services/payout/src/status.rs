@@ -245,4 +245,17 @@ pub struct ServiceStatus {
     pub scans_acted: Option<StepRecord<ScanStep>>,
     /// All active alarms.
     pub alarms: Vec<Alarm>,
+    pub wallet: WalletCheck,
+}
+
+/// What this node's audits have learned about the wallet.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct WalletCheck {
+    /// When the balance was last read, or `None` if it never was.
+    pub at_ms: Option<u64>,
+    pub balance_atomic: u64,
+    /// What that balance had to cover.
+    pub owed_atomic: u128,
+    /// Whether this node leads, and finds no usable wallet.
+    pub has_failed: bool,
 }

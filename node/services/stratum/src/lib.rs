@@ -112,6 +112,7 @@ pub use coin::{Coin, Handler, IncomingConnection};
 pub use config::{BanConfig, ServerLimits, StratumConfig, StratumSection, Verification};
 pub use context::Context;
 pub use difficulty::limit::{ShareLimit, limiting_window_milli};
+pub use difficulty::load::LoadReport;
 pub use difficulty::vardiff;
 pub use error::StratumError;
 pub use login::authorize::Grant;

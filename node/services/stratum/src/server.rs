@@ -27,6 +27,7 @@ pub use start::{NodeIdentity, StratumDeps};
 use std::any::Any;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use raftpool_ledger::command::Settings;
@@ -43,6 +44,7 @@ use crate::client::SessionSnapshot;
 use crate::coin::Coin;
 use crate::context::{AnyContext, Context};
 use crate::difficulty::limit::limiting_window_milli;
+use crate::difficulty::load::LoadReport;
 use crate::share::tally::ShareTally;
 use crate::shared::Shared;
 
@@ -95,9 +97,13 @@ impl StratumServer {
 
     /// Returns the number of shares accepted since the start, and their work in hashes.
     pub fn accepted(&self) -> (u64, u64) {
-        let metrics = &self.shared.metrics;
-        let shares = metrics.shares.of("accepted").get();
-        (shares, metrics.accepted_work.get())
+        let responder = &self.shared.responder;
+        (responder.accepted_shares.load(Relaxed), responder.accepted_work.load(Relaxed))
+    }
+
+    /// Returns how busy the verifiers are.
+    pub fn load(&self) -> LoadReport {
+        *self.shared.load.report.lock()
     }
 
     /// Returns the results of the shares since the previous call.

@@ -21,6 +21,7 @@ use tokio::sync::watch;
 
 use crate::backup::{NotPruned, Upload};
 use crate::config::Config;
+use crate::node::gauges::SharedGauges;
 use crate::system::now_ms;
 use crate::terminal::formatting::error_chain;
 
@@ -55,6 +56,7 @@ pub(super) struct BackupUploader {
     copied: watch::Sender<BackedUp>,
     copied_timestamp: IntGauge,
     failures: IntCounter,
+    gauges: SharedGauges,
 }
 
 impl BackupUploader {
@@ -63,6 +65,7 @@ impl BackupUploader {
         config: &Config,
         identity: Identity,
         registry: &Registry,
+        gauges: &SharedGauges,
     ) -> prometheus::Result<Self> {
         let copied_timestamp = IntGauge::new(
             "raftpool_backup_copied_timestamp_seconds",
@@ -94,6 +97,7 @@ impl BackupUploader {
             destinations,
             copied_timestamp,
             failures,
+            gauges: gauges.clone(),
         })
     }
 
@@ -153,6 +157,7 @@ impl BackupUploader {
                 if error.is::<NotPruned>() {
                     self.record_copy(destination, backup);
                 }
+                self.gauges.lock().backup_copy_failures += 1;
                 self.failures.inc();
                 let error = error_chain(&error);
                 tracing::error!(name = backup.name, error, "cannot copy the backup off the host");
@@ -167,6 +172,7 @@ impl BackupUploader {
         // Report the oldest, so that one destination cannot hide that another is behind.
         let oldest = received.iter().min_by_key(|it| (it.contents.index, it.created_at_ms));
         let oldest = oldest.unwrap_or(backup);
+        self.gauges.lock().backup_copied_at_ms = Some(oldest.created_at_ms).filter(|ms| *ms > 0);
         self.copied_timestamp.set((oldest.created_at_ms / 1_000).cast_signed());
         self.copied.send_replace(oldest.contents.clone());
     }

@@ -17,7 +17,7 @@ use crate::chain::Tip;
 use crate::chain::slots::UnknownSpend;
 use crate::context::Context;
 use crate::observations::ObservationCounter;
-use crate::status::PayoutStep;
+use crate::status::{PayoutStep, WalletCheck};
 use crate::wait_reason::WaitReason;
 
 /// Number of observation intervals between audits that find nothing new.
@@ -123,14 +123,21 @@ impl PayoutDriver {
 
     /// Evidence that is only in flux is no failure.
     fn report_wallet(&mut self, audit: &Evidence) {
-        let metrics = &self.ctx.metrics;
+        let before = self.ctx.wallet_check();
         let has_failed = match &audit.wallet {
             Ok((_, funds)) => {
-                metrics.record_wallet(&funds.holdings, funds.owed_atomic, self.ctx.now_ms());
+                let now_ms = self.ctx.now_ms();
+                self.ctx.metrics.record_wallet(&funds.holdings, funds.owed_atomic, now_ms);
+                *self.ctx.wallet_check.lock() = WalletCheck {
+                    at_ms: Some(now_ms),
+                    balance_atomic: funds.holdings.balance_atomic,
+                    owed_atomic: funds.owed_atomic,
+                    has_failed: false,
+                };
                 false
             }
             // A pool may run without any wallet until its first payout.
-            Err(WaitReason::NoWallet) => metrics.wallet_timestamp_seconds.get() > 0,
+            Err(WaitReason::NoWallet) => before.at_ms.is_some(),
             Err(
                 WaitReason::Wallet { .. }
                 | WaitReason::WalletOffline
@@ -139,8 +146,8 @@ impl PayoutDriver {
             ) => true,
             Err(_) => false,
         };
-        let is_new = has_failed && metrics.wallet_check_failed.get() == 0;
-        metrics.wallet_check_failed.set(has_failed.into());
+        let is_new = has_failed && !before.has_failed;
+        self.ctx.set_wallet_check_failed(has_failed);
         // One lost response must not stay in the status long enough to notify an operator.
         if is_new {
             self.audit_again_in(1);

@@ -103,6 +103,17 @@ pub(crate) struct Decision {
     pub(crate) is_busy: bool,
 }
 
+/// How busy the verifiers are.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct LoadReport {
+    /// The shares per second that they can verify, or `None` before the first share.
+    pub capacity_per_s: Option<f64>,
+    /// The part of their time that they spend hashing.
+    pub utilization: f64,
+    /// The target time between a worker's shares at this load.
+    pub share_interval_s: f64,
+}
+
 /// Connects the regulator to the verifiers and the sessions.
 #[derive(Debug, Default)]
 pub(crate) struct Load {
@@ -112,6 +123,7 @@ pub(crate) struct Load {
     backlog_shares: AtomicUsize,
     shortest_interval_ms: AtomicU64,
     floor: AtomicU64,
+    pub(crate) report: Mutex<LoadReport>,
 }
 
 impl Load {

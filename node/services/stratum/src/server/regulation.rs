@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::StratumConfig;
-use crate::difficulty::load::{Regulator, Sample};
+use crate::difficulty::load::{LoadReport, Regulator, Sample};
 use crate::shared::Shared;
 
 /// Time between two decisions, and the least that a backlog shortens it to.
@@ -37,7 +37,8 @@ impl Regulation {
 
     pub(super) async fn run(mut self, drain: CancellationToken) {
         let mut last = Instant::now();
-        self.shared.metrics.load.share_interval.set(self.target.as_secs_f64());
+        let share_interval_s = self.target.as_secs_f64();
+        self.publish(LoadReport { share_interval_s, ..LoadReport::default() });
         while drain.run_until_cancelled(self.wait_for_tick(last)).await.is_some() {
             let now = Instant::now();
             self.regulate(now, now - last);
@@ -69,16 +70,25 @@ impl Regulation {
         for client in &clients {
             client.follow(&decision);
         }
-        self.export(&sample, passed);
+        self.publish(self.measure(&sample, passed));
     }
 
-    fn export(&self, sample: &Sample, passed: Duration) {
-        let metrics = &self.shared.metrics.load;
-        let interval_s = self.regulator.actual_interval_s();
-        metrics.share_interval.set(interval_s.max(self.target.as_secs_f64()));
-        metrics.capacity.set(self.regulator.capacity_per_s().unwrap_or(0.0));
+    fn measure(&self, sample: &Sample, passed: Duration) -> LoadReport {
+        let before = self.shared.load.report.lock().utilization;
         let busy = (sample.hashing.div_duration_f64(passed) / self.threads as f64).min(1.0);
         let memory = UTILIZATION_MEMORY.powf(passed.as_secs_f64());
-        metrics.utilization.set(busy + (metrics.utilization.get() - busy) * memory);
+        LoadReport {
+            capacity_per_s: self.regulator.capacity_per_s(),
+            utilization: busy + (before - busy) * memory,
+            share_interval_s: self.regulator.actual_interval_s().max(self.target.as_secs_f64()),
+        }
+    }
+
+    fn publish(&self, report: LoadReport) {
+        *self.shared.load.report.lock() = report;
+        let metrics = &self.shared.metrics.load;
+        metrics.share_interval.set(report.share_interval_s);
+        metrics.capacity.set(report.capacity_per_s.unwrap_or(0.0));
+        metrics.utilization.set(report.utilization);
     }
 }

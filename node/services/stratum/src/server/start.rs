@@ -208,6 +208,8 @@ fn build<C: Coin>(
         bans: bans.clone(),
         grace_heights: config.section.grace_heights,
         tally: Default::default(),
+        accepted_shares: Default::default(),
+        accepted_work: Default::default(),
     });
     let (validator, batcher) = build_validator(config, deps, proposer, &responder, &coin, blocks);
     let has_threads =

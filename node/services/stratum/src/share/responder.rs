@@ -2,7 +2,7 @@
 //! so they always agree.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use raftpool_ledger::command::RejectReason;
@@ -44,6 +44,8 @@ pub(crate) struct Responder {
     /// Maximum age of a job, in heights.
     pub(crate) grace_heights: u64,
     pub(crate) tally: Mutex<ShareTally>,
+    pub(crate) accepted_shares: AtomicU64,
+    pub(crate) accepted_work: AtomicU64,
 }
 
 impl Responder {
@@ -61,6 +63,8 @@ impl Responder {
         }
         self.reports.note_difficulty(client);
         self.bans.record_accepted(client, share.difficulty);
+        self.accepted_shares.fetch_add(1, Ordering::Relaxed);
+        self.accepted_work.fetch_add(share.difficulty, Ordering::Relaxed);
         self.metrics.shares.of("accepted").inc();
         self.metrics.accepted_work.inc_by(share.difficulty);
         let late = share.heights_late;
