@@ -2,7 +2,7 @@
 
 pub(crate) mod probes;
 
-use raftpool_health::{ClusterStatus, HealthFinding, Service, merge_coin_findings, merge_outcomes};
+use raftpool_health::{ClusterStatus, HealthFinding, Service, causes, merge_coin_findings};
 use raftpool_ledger::coin::CoinId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -37,7 +37,7 @@ impl PoolHealth {
     pub fn new(cluster: ClusterStatus, coin: &str) -> Self {
         let Service { is_mining_stopped, is_cut_off, are_payouts_delayed } =
             Service::of_coin(&cluster, coin);
-        let findings = merge_outcomes(cluster.findings.clone(), HealthFinding::causes);
+        let findings = causes(&cluster);
         let public_name_problems = public_name_problems(&cluster);
         Self {
             is_mining_stopped,

@@ -30,6 +30,13 @@ pub fn evaluate(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>
     derive_health(cluster);
 }
 
+/// Replaces the pause in an evaluated status with a newer reading of the ledger.
+pub fn update_pause(cluster: &mut ClusterStatus, payouts_paused_reason: Option<&str>) {
+    cluster.findings.retain(|finding| finding.alert() != Some(Alert::PayoutsPaused));
+    cluster.findings.extend(payouts_paused_reason.map(pause_finding));
+    derive_health(cluster);
+}
+
 /// Marks the pause in an evaluated status as that of a restored ledger, which resuming cannot end.
 pub fn mark_recovery(cluster: &mut ClusterStatus) {
     let is_pause = |finding: &&mut HealthFinding| finding.alert() == Some(Alert::PayoutsPaused);
@@ -40,11 +47,13 @@ pub fn mark_recovery(cluster: &mut ClusterStatus) {
     }
 }
 
-/// Derives the health and the problems of a status from its findings.
+/// Sorts a status's findings, and derives its health and problems from them.
 pub(crate) fn derive_health(cluster: &mut ClusterStatus) {
-    let found = cluster.findings.iter();
-    let problems =
-        found.filter(|finding| finding.severity < Severity::Info && !finding.is_outcome());
+    cluster.findings.sort_by_key(|finding| finding.severity);
+    let problems = cluster
+        .findings
+        .iter()
+        .filter(|finding| finding.severity < Severity::Info && !finding.is_outcome());
     cluster.problems = problems.map(HealthFinding::line).collect();
     cluster.health = if has_effect(cluster, Effect::StopsCluster) {
         Health::NoQuorum
@@ -82,9 +91,7 @@ pub fn findings(
     let daemons = reports.flat_map(|report| &report.daemons);
     found.daemon_height_max = daemons.filter_map(|daemon| daemon.height).max().unwrap_or(0);
     found.check_price(cluster);
-    if let Some(reason) = payouts_paused_reason {
-        found.add(Alert::PayoutsPaused, format!("payouts are paused: {reason}"));
-    }
+    found.all.extend(payouts_paused_reason.map(pause_finding));
     for node in &cluster.nodes {
         found.node_id = Some(node.id);
         found.check_node(node, now_ms);
@@ -96,6 +103,10 @@ pub fn findings(
     found.all.extend(outcome_findings(cluster));
     found.all.sort_by_key(|finding| finding.severity);
     found.all
+}
+
+fn pause_finding(reason: &str) -> HealthFinding {
+    HealthFinding::new(Alert::PayoutsPaused, None, format!("payouts are paused: {reason}"))
 }
 
 /// Shortens an error chain by removing the causes that repeat the node's address, and the OS error

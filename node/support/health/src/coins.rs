@@ -28,7 +28,6 @@ pub fn merge_coin_findings(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<He
             }
         }
     }
-    cluster.findings.sort_by_key(|finding| finding.severity);
     derive_health(cluster);
 }
 

@@ -9,7 +9,7 @@ use axum::http::{HeaderMap, Method, Uri};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::{Extension, Json, Router, middleware};
 use raftpool_alarms::Alert;
-use raftpool_health::{evaluate, mark_recovery};
+use raftpool_health::{mark_recovery, update_pause};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::sales::WHOLE_CURRENCIES;
@@ -108,7 +108,7 @@ pub(crate) async fn health(
     let pauses = admin.reader.read(query.min_index, pauses).await?;
     let amend = |coin: CoinId, status: &mut ClusterStatus| {
         let (paused, awaits_recovery) = pauses.value.get(&coin).cloned().unzip();
-        evaluate(status, paused.as_deref(), admin.now_ms());
+        update_pause(status, paused.as_deref());
         if awaits_recovery == Some(true) {
             mark_recovery(status);
         }

@@ -96,6 +96,10 @@ impl ClusterControl for TestControl {
             "cluster_id": "c1", "node_id": 1, "is_member": true, "waiting_for": null,
             "health": "degraded", "leader_id": 1, "term": 4, "next_node_id": 2,
             "problems": ["node 1: disk of 10.0.0.1 is slow"], "nodes": [node],
+            "findings": [{
+                "key": "1/error", "severity": "warning", "node_id": 1,
+                "summary": "disk of 10.0.0.1 is slow",
+            }],
         });
         Box::pin(async { serde_json::from_value(status).expect("a status") })
     }

@@ -164,3 +164,12 @@ fn a_gauge_beyond_its_threshold_is_a_finding() {
         }
     }
 }
+
+#[test]
+fn errors_of_a_node_without_a_health_report_are_one_finding() {
+    let mut status = cluster(NodeHealth::default());
+    status.nodes[2].vitals = None;
+    status.nodes[2].errors = vec!["slow".into(), "hot".into()];
+    evaluate(&mut status, None, NOW_MS);
+    assert_eq!(status.problems, ["node 3: slow; hot"]);
+}

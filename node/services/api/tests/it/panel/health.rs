@@ -2,6 +2,7 @@
 
 use raftpool_api::ClusterControl;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health, Nodes};
+use raftpool_api::health::PoolHealth;
 use raftpool_health::{Fault, NodeHealth, evaluate};
 use raftpool_testkit::repository_file;
 use serde_json::json;
@@ -53,4 +54,14 @@ async fn health_shows_pause_runbook_and_errors_of_older_node() -> anyhow::Result
     let text = repository_file("ops/runbooks/PayoutsPaused.md");
     assert_eq!(fixture.read("/runbooks/PayoutsPaused").await?["markdown"], text);
     Ok(())
+}
+
+#[tokio::test]
+async fn panel_omits_a_finding_that_follows_from_another() {
+    let mut status = cluster(with_fault("cut_off")).await;
+    status.nodes[2].serving = false;
+    evaluate(&mut status, None, NOW_MS);
+    let shown = json!(PoolHealth::new(status, "xelis"));
+    assert_eq!(column(&shown["cluster"]["findings"], "key"), ["3/not_serving", "3/cut_off"]);
+    assert_eq!(column(&shown["findings"], "key"), ["3/cut_off"]);
 }
