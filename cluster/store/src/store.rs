@@ -123,7 +123,7 @@ impl Store {
 }
 
 /// Names that the store and the rest of the node create in a data directory.
-const KNOWN_NAMES: [&str; 17] = [
+const KNOWN_NAMES: [&str; 18] = [
     "FORMAT",
     "LOCK",
     "raft",
@@ -136,6 +136,7 @@ const KNOWN_NAMES: [&str; 17] = [
     "admin.sock",
     "last-stop.json",
     "disk-usage.json",
+    "interruptions.json",
     "verify-checkpoint",
     "archive",
     "certificate.pem",

@@ -21,6 +21,7 @@ mod epoch;
 mod gateways;
 pub(crate) mod gauges;
 mod health_watch;
+mod interruptions;
 mod issuer;
 mod last_stop;
 mod launch;

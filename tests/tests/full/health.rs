@@ -5,4 +5,5 @@ mod consistency;
 mod induced;
 mod outcomes;
 mod price;
+mod repeated;
 mod rules;

@@ -142,7 +142,7 @@ fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Fin
         findings.extend(status.problems.iter().map(to_finding));
     }
     findings.extend(disk_findings(status));
-    if status.health == Health::Healthy && !causes.iter().any(HealthFinding::is_outcome) {
+    if status.health == Health::Healthy && !causes.iter().any(HealthFinding::is_retrospective) {
         let message = match status.nodes.len() {
             1 => "1 node, healthy".to_owned(),
             nodes => format!("{nodes} nodes, all healthy"),

@@ -17,6 +17,7 @@ use super::cluster_admin::ClusterAdmin;
 use super::disk_watch::DiskWatch;
 use super::gateways;
 use super::health_watch::HealthWatch;
+use super::interruptions::InterruptionWatch;
 use super::price::PriceFeed;
 use super::sampler::{HealthSampler, Observations};
 use crate::config::Config;
@@ -57,6 +58,8 @@ impl Background {
         let coins = admin.coins.clone();
         let (mut tasks, stop) = (JoinSet::new(), CancellationToken::new());
         gateways::start(&config.raw, &coins, keys.as_ref(), &mut tasks, &stop)?;
+        let interruptions = InterruptionWatch::open(&directory, observed.gauges.clone());
+        tasks.spawn(interruptions.run(coins[0].clone(), drain.clone(), stop.clone()));
         let sampler = HealthSampler::new(
             raft.clone(),
             keys,

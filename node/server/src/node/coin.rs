@@ -11,7 +11,7 @@ use raftpool_alarms::Alarm;
 use raftpool_api::PoolMetadata;
 use raftpool_coin_traits::Addresses;
 use raftpool_health::outcomes::Outcomes;
-use raftpool_health::{DnsReport, Gauges};
+use raftpool_health::{DnsReport, Gauges, History};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, CoinParams};
@@ -47,6 +47,7 @@ pub(super) struct NodeCoin {
     /// Updated by the name server, if the node runs one.
     pub(super) dns: Mutex<Option<DnsReport>>,
     pub(super) outcomes: Mutex<Outcomes>,
+    pub(super) history: Mutex<History>,
     /// Price alarms that need an operator.
     pub(super) price_alarms: Mutex<Vec<Alarm>>,
     /// Gateway alarms that need an operator. Empty unless this node leads.
@@ -121,6 +122,7 @@ impl NodeCoin {
             gauges: Mutex::default(),
             dns: Mutex::default(),
             outcomes: Mutex::default(),
+            history: Mutex::default(),
             price_alarms: Mutex::default(),
             gateway_alarms: Mutex::default(),
             share_interval: Mutex::default(),

@@ -300,6 +300,8 @@ checks! {
     Dns "dns" => None, Warning, Node;
     /// A node has an error whose own text says what to do.
     Error "error" => None, Warning, Node;
+    /// A node keeps crashing, or losing the cluster.
+    Interrupted "interrupted" => Some(NodeStoppedBefore), Warning, Node;
     /// The leader's audit finds no usable wallet.
     WalletCheck "wallet_check" => None, Warning, Coin;
     /// A restored ledger pays nobody before `payout recover`.

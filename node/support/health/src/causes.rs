@@ -39,6 +39,13 @@ fn explains(cause: &HealthFinding, finding: &HealthFinding, all: &[HealthFinding
             );
     }
     let is_same_node = cause.node_id == finding.node_id;
+    if cause.is(Check::Interrupted) {
+        return finding.is(Alert::LeaderChangesOften)
+            || is_same_node && finding.is(Alert::NodeStoppedBefore);
+    }
+    if finding.is(Alert::LeaderChangesOften) {
+        return cause.kind() == Some(AlarmKind::Distance);
+    }
     if cause.alert() == Some(Alert::LinkFaulty) {
         let is_symptom = finding.is(Check::NotServing)
             || finding.kind() == Some(AlarmKind::CutOff)

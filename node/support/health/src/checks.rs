@@ -53,7 +53,7 @@ pub(crate) fn derive_health(cluster: &mut ClusterStatus) {
     let problems = cluster
         .findings
         .iter()
-        .filter(|finding| finding.severity < Severity::Info && !finding.is_outcome());
+        .filter(|finding| finding.severity < Severity::Info && !finding.is_retrospective());
     cluster.problems = problems.map(HealthFinding::line).collect();
     cluster.health = if has_effect(cluster, Effect::StopsCluster) {
         Health::NoQuorum

@@ -52,7 +52,8 @@ pub struct ClusterStatus {
     /// Descriptions of current problems.
     pub problems: Vec<String>,
     /// All findings that need an operator's attention, most severe first. `health` and `problems`
-    /// are derived from all but the outcomes. Empty if the responding node runs an older version.
+    /// are derived from all but the outcomes and repeated faults. Empty if the responding node runs
+    /// an older version.
     #[serde(default)]
     pub findings: Vec<HealthFinding>,
     /// Cluster members, ordered by ID.

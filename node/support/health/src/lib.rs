@@ -9,6 +9,7 @@
 //! | `report`, `cluster` | What a node says about itself; the reports of all members |
 //! | `finding` | One thing that is wrong |
 //! | `checks`, `links`, `losses` | Derive one coin's findings |
+//! | `history` | Amends them with what earlier surveys showed |
 //! | `coins` | Merges the findings of all coins |
 //! | `causes`, `problems` | Reduce findings to their causes; group those, and add the next step |
 //! | `service` | The verdict: whether mining and payouts work |
@@ -28,6 +29,7 @@ mod checks;
 mod cluster;
 mod coins;
 mod finding;
+mod history;
 mod links;
 mod losses;
 pub mod outcomes;
@@ -40,6 +42,7 @@ pub use checks::{evaluate, findings, mark_recovery, public_health, update_pause}
 pub use cluster::{ClusterNode, ClusterStatus, Endpoint, Health, PublicInfo};
 pub use coins::{merge_coin_findings, qualify_commands};
 pub use finding::{HealthFinding, Severity};
+pub use history::{Episodes, History, Interruptions};
 pub use losses::{WalletAudit, merge_outcomes};
 pub use problems::{Problem, problems};
 pub use report::{Certificate, Daemon, DnsReport, Fault, Gauges, NodeHealth};

@@ -56,9 +56,13 @@ impl ClusterNode {
 }
 
 impl HealthFinding {
-    /// Returns whether the finding is an outcome. An outcome can outlast its cause, and a restart
-    /// may be its remedy, so it is no part of the cluster's health, for which maintenance waits.
-    pub fn is_outcome(&self) -> bool {
+    /// Returns whether the finding can outlast its cause. A restart may be its remedy, so it is no
+    /// part of the cluster's health, for which maintenance waits.
+    pub fn is_retrospective(&self) -> bool {
+        self.is_outcome() || self.is(Check::Interrupted) || self.is(Alert::LeaderChangesOften)
+    }
+
+    fn is_outcome(&self) -> bool {
         use Alert::{
             HashrateDrop, NoSharesAccepted, OrphanRateHigh, RejectRateHigh, VerificationSlow,
         };

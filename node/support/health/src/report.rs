@@ -7,6 +7,7 @@ use raftpool_dto::number::Decimal;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::Episodes;
 use crate::outcomes::Outcomes;
 
 /// A node's report of its own health. Nodes of different versions read each other's reports.
@@ -99,6 +100,9 @@ pub struct Gauges {
     pub template_age_ms: Option<u64>,
     /// Time of the last fatal storage or consensus error.
     pub stopped_at_ms: Option<u64>,
+    /// The node's latest crashes and losses of the cluster; null if it has had none.
+    #[serde(default)]
+    pub interruptions: Option<Episodes>,
     /// Whether the node cannot read its ledger.
     pub is_ledger_unreadable: bool,
     /// How long the oldest pending notification has been due.

@@ -25,6 +25,7 @@ pub use causes::Cause;
 use super::journal::{Journal, lock};
 use super::stage::Stage;
 
+pub const HOUR: Duration = Duration::from_secs(3_600);
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Nodes reuse each other's reports for a moment, so a finding can outlast its recovery.
 const NODE_LAG: Duration = Duration::from_secs(3);
@@ -89,6 +90,7 @@ pub struct Alerts {
     episodes: Mutex<Vec<Episode>>,
     /// When an action or a fault took the leadership from a node.
     depositions: Mutex<Vec<Instant>>,
+    interrupted: Mutex<BTreeSet<u64>>,
 }
 
 impl Alerts {
@@ -111,6 +113,15 @@ impl Alerts {
             self.end_in(self.begin(Cause::changes_of_leader()), remaining);
         }
         depositions.push(Instant::now());
+        // The nodes report a longer series, and for longer.
+        if depositions.len() > 2 {
+            self.end_in(self.begin(Cause::changes_of_leader()), HOUR);
+        }
+    }
+
+    /// Records a fault that may interrupt a node, and returns whether it has had one before.
+    pub fn interrupt(&self, node_id: u64) -> bool {
+        !lock(&self.interrupted).insert(node_id)
     }
 
     pub fn is_draining(&self, node_id: u64) -> bool {

@@ -13,13 +13,12 @@ use rand::seq::IndexedRandom;
 use serde_json::json;
 use tokio::time::sleep;
 
-use super::alerts::{Cause, CauseId, ensure_recovered};
+use super::alerts::{Cause, CauseId, HOUR, ensure_recovered};
 use super::operator::{Operator, follow_runbooks};
 use super::plan::{Fault, Operation};
 use super::stage::{SURVIVOR, Stage, VOTERS, ensure_serving};
 use crate::fixtures::damage::{delete_write_ahead_files, ledger_tables};
 
-const HOUR: Duration = Duration::from_secs(3_600);
 /// The period over which Prometheus measures commits.
 const COMMIT_WINDOW: Duration = Duration::from_secs(5 * 60);
 
@@ -95,7 +94,8 @@ impl Incident {
             stage.alerts.depose_leader();
         }
         let cause = stage.alerts.begin(self.cause());
-        let stop = matches!(fault, Fault::FullDisk | Fault::Damage)
+        let is_repeated = *fault != Fault::DeadWallet && stage.alerts.interrupt(victim.id);
+        let stop = (is_repeated || matches!(fault, Fault::FullDisk | Fault::Damage))
             .then(|| stage.alerts.begin(Cause::earlier_stop(victim.id)));
         let waiting =
             (*fault != Fault::DeadWallet).then(|| stage.alerts.begin(Cause::waiting_shares()));

@@ -82,10 +82,16 @@ async fn status(member: &Member, second: u64) -> Option<Status> {
     let coins = report["coins"].as_array().filter(|coins| !coins.is_empty())?;
     let is_stopped =
         |name: &&str| coins.iter().any(|it| it["name"] == *name && it["is_mining_stopped"] == true);
+    // These warnings stay for an hour, and would pass for the alert of any later loss.
+    let is_current = |problem: &Value| {
+        problem["severity"] != "info"
+            && problem["alert"] != "NodeStoppedBefore"
+            && problem["alert"] != "LeaderChangesOften"
+    };
     Some(Status {
         second,
         node_id: member.id,
-        has_problem: !output.status.success(),
+        has_problem: report["problems"].as_array()?.iter().any(is_current),
         stopped_coins: COINS.into_iter().filter(is_stopped).collect(),
     })
 }

@@ -174,7 +174,7 @@ fn node_table(status: &ClusterStatus) -> String {
     }
     let findings = status.findings.iter();
     for note in
-        findings.filter(|finding| finding.severity == Severity::Info || finding.is_outcome())
+        findings.filter(|finding| finding.severity == Severity::Info || finding.is_retrospective())
     {
         let _ = writeln!(text, "note: {}", note.line());
     }

@@ -184,5 +184,6 @@ fn evaluate_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u
     if read(&*coin.cluster, |state| LedgerView::new(state).awaits_recovery()).unwrap_or(false) {
         mark_recovery(cluster);
     }
+    coin.history.lock().amend(cluster, now_ms());
     set_serving(&mut cluster.nodes, false);
 }

@@ -5,6 +5,7 @@
 mod blocks;
 mod checks;
 mod findings;
+mod history;
 mod links;
 mod meanings;
 mod outcomes;

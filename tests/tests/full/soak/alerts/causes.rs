@@ -87,7 +87,7 @@ impl Cause {
         Self::absence("damage", node_id).with(&["damaged", "repaired"], Scope::About(node_id))
     }
 
-    /// The note that stays for an hour after a node has stopped itself.
+    /// What stays for an hour after a node has stopped itself, or has had several faults.
     pub fn earlier_stop(node_id: u64) -> Self {
         Self::new(format!("the stop of node {node_id}"))
             .with(&["NodeStoppedBefore"], Scope::About(node_id))
@@ -99,7 +99,6 @@ impl Cause {
             .with(&["wallet_check"], Scope::Anywhere)
     }
 
-    /// Prometheus counts the elections of the last 15 minutes.
     pub fn changes_of_leader() -> Self {
         Self::new("several changes of leader").with(&["LeaderChangesOften"], Scope::Anywhere)
     }

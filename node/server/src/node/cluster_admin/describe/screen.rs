@@ -94,6 +94,7 @@ fn screen_health(NodeHealth { daemons, dns, faults, gauges, outcomes }: &mut Nod
         is_api_certificate_faulty: gauges.is_api_certificate_faulty,
         template_age_ms: gauges.template_age_ms,
         stopped_at_ms: gauges.stopped_at_ms,
+        interruptions: gauges.interruptions,
         is_ledger_unreadable: gauges.is_ledger_unreadable,
         verification_capacity: gauges.verification_capacity,
         verification_percent: gauges.verification_percent,
