@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::Command;
 use raftpool_store::Checkpoint;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::links::{running_ids, unreachable_ids};
 use crate::membership::Member;
@@ -21,6 +21,9 @@ use crate::status::Role;
 use crate::version::effective_version;
 
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
+/// Pause between the queries of a survey that waits for an election, and the timeout of each.
+const REQUERY_INTERVAL: Duration = Duration::from_millis(100);
+const REQUERY_TIMEOUT: Duration = Duration::from_millis(750);
 
 /// Handles application requests from other nodes.
 pub trait PeerService: Send + Sync + 'static {
@@ -147,7 +150,7 @@ impl RaftNode {
     pub async fn member_statuses(&self) -> Vec<(Member, Result<NodeStatus, String>)> {
         let started_at = Instant::now();
         let known = self.members_here();
-        let first = join_all(known.iter().map(|member| self.status_of(member))).await;
+        let first = self.statuses_after_election(&known).await;
         let leaders = first.iter().flatten().filter(|status| status.role == Role::Leader.name());
         let members = match leaders.max_by_key(|status| status.term) {
             Some(leader) => leader.members.iter().cloned().map(member_of).collect(),
@@ -168,6 +171,28 @@ impl RaftNode {
         let statuses =
             responses.into_iter().map(|response| Ok(NodeStatus::new(&response?, &running)));
         members.into_iter().zip(statuses).collect()
+    }
+
+    /// Queries the members. If most voters respond and none leads, they may be holding an election,
+    /// or have held one while a silent leader was awaited, so they are queried again.
+    async fn statuses_after_election(
+        &self,
+        members: &[Member],
+    ) -> Vec<Result<peer::StatusResponse, String>> {
+        let deadline = Instant::now() + STATUS_TIMEOUT;
+        let mut responses = join_all(members.iter().map(|member| self.status_of(member))).await;
+        while is_leaderless_majority(members, &responses) {
+            sleep(REQUERY_INTERVAL).await;
+            let queries = members.iter().zip(responses).map(|(member, response)| async move {
+                let earlier = response?;
+                timeout(REQUERY_TIMEOUT, self.status_of(member)).await.unwrap_or(Ok(earlier))
+            });
+            responses = join_all(queries).await;
+            if Instant::now() >= deadline {
+                break;
+            }
+        }
+        responses
     }
 
     /// Returns the status of a member, which may be this node.
@@ -220,4 +245,14 @@ impl Channels {
         let status = call.await?;
         Ok(if self.is_mining_only(peer.0) { own_status(peer.0, status) } else { status })
     }
+}
+
+fn is_leaderless_majority(
+    members: &[Member],
+    responses: &[Result<peer::StatusResponse, String>],
+) -> bool {
+    let voters = || members.iter().zip(responses).filter(|(member, _)| member.is_voter);
+    let statuses = || voters().filter_map(|(_, response)| response.as_ref().ok());
+    statuses().count() > voters().count() / 2
+        && statuses().all(|status| status.role != Role::Leader.name())
 }

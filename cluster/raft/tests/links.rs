@@ -6,7 +6,7 @@ use raftpool_raft::RaftNode;
 use tokio::time::{sleep, timeout};
 
 use crate::common::assert_rejected;
-use crate::common::cluster::Nodes;
+use crate::common::cluster::{Nodes, default_timing};
 use crate::common::network::Network;
 
 /// Long enough for a ping to time out.
@@ -64,6 +64,39 @@ async fn survey_over_hanging_links_waits_for_one_timeout() {
     let survey = timeout(Duration::from_millis(2_100), nodes.get(2).member_statuses()).await;
     let responded = Vec::from_iter(survey.unwrap().iter().map(|(_, status)| status.is_ok()));
     assert_eq!(responded, [false, true, false]);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn survey_during_a_failover_finds_the_new_leader() {
+    for is_silent in [true, false] {
+        let network = Network::new(Duration::from_millis(10));
+        let mut nodes = Nodes::form_on(&network, &[1, 2, 3], default_timing).await;
+        sleep(SETTLING).await;
+        if is_silent {
+            network.cut(1, &[2, 3]);
+        } else {
+            nodes.stop(1).await;
+        }
+        let survey = timeout(Duration::from_secs(3), nodes.get(2).member_statuses()).await.unwrap();
+        let mut roles =
+            Vec::from_iter(survey.into_iter().filter_map(|(_, it)| Some(it.ok()?.role)));
+        roles.sort();
+        assert_eq!(roles, ["follower", "leader"], "silent: {is_silent}");
+        nodes.stop_all().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn survey_of_a_node_that_lacks_only_the_leader_ends() {
+    let network = Network::new(Duration::from_millis(10));
+    let mut nodes = Nodes::form_on(&network, &[1, 2, 3], |_| {}).await;
+    network.cut(1, &[2]);
+    let survey = timeout(Duration::from_secs(3), nodes.get(2).member_statuses()).await.unwrap();
+    assert_eq!(
+        Vec::from_iter(survey.iter().map(|(_, status)| status.is_ok())),
+        [false, true, true]
+    );
     nodes.stop_all().await;
 }
 
