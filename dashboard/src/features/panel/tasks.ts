@@ -60,6 +60,7 @@ export function findingTasks({
   const tasks: Task[] = findings
     .filter(({ runbook }) => !READ_FROM_LEDGER.includes(runbook ?? ""))
     .map(({ key, severity, node_id, summary, runbook, coin }) => {
+      if (key === "no_channel") return { key, severity, ...messages.noChannel };
       const text = node_id === null ? summary : `${nodes.node(node_id)}: ${summary}`;
       const plain =
         runbook === "NodeDown" && node_id !== null && !is_cut_off

@@ -49,6 +49,11 @@ export const todo = {
   showSteps: "Show steps",
   contact: "Miners cannot contact you. Add your email address or chat as a footer link.",
   addContact: "Add link",
+  noChannel: {
+    title: "No operator has a notification channel, so the pool’s alarms reach nobody.",
+    remedy:
+      "Log in to the public site with the same password, and add a contact under Account > Notifications.",
+  },
   publicNames: "Miners lack a backup address. Give each node its own public name.",
   publicNamesSteps: {
     title: "Public names",

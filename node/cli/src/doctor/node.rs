@@ -187,6 +187,7 @@ fn disk_findings(status: &ClusterStatus) -> Vec<Finding> {
 fn convert_finding(finding: &HealthFinding) -> Finding {
     let advice = match &finding.runbook {
         Some(runbook) => format!("see `raftpool help {runbook}`"),
+        None if finding.is(Check::NoChannel) => finding.next_step(),
         None => "run `raftpool cluster status` to see every node".to_owned(),
     };
     match finding.severity {

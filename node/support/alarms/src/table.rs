@@ -294,6 +294,8 @@ checks! {
     Links "links" => None, Warning, Pool;
     /// The cluster stops if either of its two voters does.
     TwoVoters "two_voters" => None, Warning, Pool;
+    /// No operator would receive an alarm.
+    NoChannel "no_channel" => None, Info, Pool;
     /// A running node does not serve miners.
     NotServing "not_serving" => None, Warning, Coin;
     /// A serving node is missing from the pool's DNS name.

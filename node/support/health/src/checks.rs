@@ -47,6 +47,13 @@ pub fn mark_recovery(cluster: &mut ClusterStatus) {
     }
 }
 
+/// Adds to an evaluated status that no operator has an enabled contact.
+pub fn mark_missing_channel(cluster: &mut ClusterStatus) {
+    let summary = "no operator has a notification channel, so the pool's alarms reach nobody";
+    cluster.findings.push(HealthFinding::new(Check::NoChannel, None, summary));
+    derive_health(cluster);
+}
+
 /// Sorts a status's findings, and derives its health and problems from them.
 pub(crate) fn derive_health(cluster: &mut ClusterStatus) {
     cluster.findings.sort_by_key(|finding| finding.severity);

@@ -112,6 +112,9 @@ impl HealthFinding {
             _ if self.is(Check::AwaitsRecovery) => {
                 "run `raftpool payout recover`; see `raftpool help RestoreFromBackup`".into()
             }
+            _ if self.is(Check::NoChannel) => {
+                "add a contact to an operator's account; see `raftpool help notifications`".into()
+            }
             (Some(Alert::DrainedTooLong), _) => {
                 format!("after the maintenance, run `raftpool node undrain`{place}")
             }

@@ -38,7 +38,9 @@ mod report;
 mod service;
 
 pub use causes::causes;
-pub use checks::{evaluate, findings, mark_recovery, public_health, update_pause};
+pub use checks::{
+    evaluate, findings, mark_missing_channel, mark_recovery, public_health, update_pause,
+};
 pub use cluster::{ClusterNode, ClusterStatus, Endpoint, Health, PublicInfo};
 pub use coins::{merge_coin_findings, qualify_commands};
 pub use finding::{HealthFinding, Severity};

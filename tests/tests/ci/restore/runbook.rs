@@ -142,7 +142,8 @@ async fn check_status_names_only_the_recovery(pool: &Pool) -> Result<()> {
         let status: Value = serde_json::from_slice(&output.stdout)?;
         let problems = &status["problems"];
         // The severity shows that the status includes the unknown transaction.
-        ensure!(problems[0]["severity"] == "critical" && problems[1].is_null(), "{problems}");
+        ensure!(problems[0]["severity"] == "critical" && problems[2].is_null(), "{problems}");
+        ensure_contains(&problems[1]["summary"].to_string(), "no operator has a notification")?;
         ensure_contains(&problems[0]["next_step"].to_string(), "payout recover")
     })
     .await

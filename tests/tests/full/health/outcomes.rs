@@ -86,6 +86,20 @@ async fn a_failed_check_of_the_wallet_is_shown_although_no_payout_is_due() -> Re
     expect_status(&pool, 0, "ago) Nodes").await
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn status_has_a_note_while_no_operator_has_a_channel() -> Result<()> {
+    const NOTE: &str = "no operator has a notification channel";
+    let (pool, _mail) = start(PoolOptions::default()).await?;
+    wait::until_true("the note ends", || async {
+        Ok(!run_command(&pool.node, &["status"], &[])?.1.contains(NOTE))
+    })
+    .await?;
+    TestBrowser::register(api(&pool.node)?, "heir").await?;
+    pool.node.run_cli(&["account", "role"], &["heir", "owner"])?;
+    pool.node.run_cli(&["account", "role"], &["boss", "none"])?;
+    expect_status(&pool, 0, &format!("Note {NOTE}")).await
+}
+
 /// Starts a healthy pool whose operator receives mail.
 async fn start(options: PoolOptions) -> Result<(Pool, MailServer)> {
     let mut mail = MailServer::start().await?;

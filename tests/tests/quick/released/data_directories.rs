@@ -194,6 +194,7 @@ async fn wait_until_settled(node: &NodeProcess, contents: Contents) -> Result<Va
         Contents::Coins => &[
             "1/gateway_unavailable",
             "PriceUnavailable",
+            "no_channel",
             "monero/1/not_serving",
             // The recorded price has expired, so the seller's payout is due on a chain that differs
             // from the recorded one.

@@ -7,12 +7,12 @@ use futures_util::future::join_all;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health, MemberChange};
 use raftpool_api::control::{Connections, ConnectionsQuery, ShareCap};
 use raftpool_api::{ClusterControl, MemberChangeError, MemberChangeStatus};
-use raftpool_health::{evaluate, mark_recovery};
+use raftpool_health::{evaluate, mark_missing_channel, mark_recovery};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Settings;
-use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::view::{self, ContactState, LedgerView};
 use raftpool_proto::node::NodeReport;
 use raftpool_raft::ChangeError;
 use tokio::time::Instant;
@@ -184,6 +184,20 @@ fn evaluate_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u
     if read(&*coin.cluster, |state| LedgerView::new(state).awaits_recovery()).unwrap_or(false) {
         mark_recovery(cluster);
     }
+    let has_channel = read(&*coin.cluster, |state| has_operator_channel(&LedgerView::new(state)));
+    if cluster.is_member && !has_channel.unwrap_or(true) {
+        mark_missing_channel(cluster);
+    }
     coin.history.lock().amend(cluster, now_ms());
     set_serving(&mut cluster.nodes, false);
+}
+
+fn has_operator_channel(view: &LedgerView<'_>) -> view::Result<bool> {
+    for operator in view.operators()? {
+        let contacts = view.notification_settings(operator.id)?.contacts;
+        if contacts.iter().any(|contact| contact.state() == ContactState::On) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
