@@ -1,4 +1,5 @@
-//! The findings that no single survey shows: faults that come and go (guarantee P17).
+//! The findings that no single survey shows: faults that come and go (guarantee P17), and
+//! differences that last.
 
 use std::collections::BTreeMap;
 
@@ -15,6 +16,8 @@ const QUIET_MS: u64 = HOUR_MS;
 const INTERRUPTIONS_MIN: u64 = 3;
 /// Resetting each of three hosts in turn causes one less.
 const ELECTIONS_MIN: u64 = 4;
+/// Longer than a node needs to check its daemons again.
+const APART_MS_MIN: u64 = 15_000;
 
 /// A series of episodes of one fault, each within an hour of the one before.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -40,6 +43,8 @@ pub struct History {
     interruptions: BTreeMap<u64, Episodes>,
     leader: Option<Leader>,
     elections: Episodes,
+    /// By node, since when every survey has found one of its daemons behind.
+    apart_since_ms: BTreeMap<u64, u64>,
 }
 
 #[derive(Clone, Copy)]
@@ -80,7 +85,21 @@ impl History {
     pub fn amend(&mut self, cluster: &mut ClusterStatus, now_ms: u64) {
         self.check_interruptions(cluster, now_ms);
         self.check_elections(cluster, now_ms);
+        self.confirm_heights(cluster, now_ms);
         derive_health(cluster);
+    }
+
+    /// A node that was suspended reports its daemons' heights from before, until it has checked them.
+    fn confirm_heights(&mut self, cluster: &mut ClusterStatus, now_ms: u64) {
+        let earlier = std::mem::take(&mut self.apart_since_ms);
+        cluster.findings.retain(|finding| {
+            let Some(id) = finding.node_id.filter(|_| finding.is(Alert::DaemonsApart)) else {
+                return true;
+            };
+            let since_ms = earlier.get(&id).copied().unwrap_or(now_ms);
+            self.apart_since_ms.insert(id, since_ms);
+            now_ms.abs_diff(since_ms) >= APART_MS_MIN
+        });
     }
 
     fn check_interruptions(&mut self, cluster: &mut ClusterStatus, now_ms: u64) {

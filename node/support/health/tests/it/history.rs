@@ -2,7 +2,7 @@
 
 use raftpool_base::time::MINUTE_MS;
 use raftpool_health::{
-    ClusterStatus, Health, History, Interruptions, NodeHealth, Verdict, evaluate, problems,
+    ClusterStatus, Daemon, Health, History, Interruptions, NodeHealth, Verdict, evaluate, problems,
 };
 
 use crate::support::{NOW_MS, cluster};
@@ -48,6 +48,32 @@ fn repeated_faults_are_one_problem_and_block_no_maintenance() {
 #[test]
 fn removing_a_node_ends_its_warning() {
     assert_eq!(warnings(".x.x.x.r", "3/interrupted"), "......!.");
+}
+
+#[test]
+fn old_height_of_a_resumed_node_accuses_no_daemon() {
+    let daemon = |height| Daemon {
+        name: "local".into(),
+        healthy: true,
+        height: Some(height),
+        problem: None,
+    };
+    let mut history = History::default();
+    for (second, height, expected) in [
+        (0, 50, Health::Healthy),
+        (5, 100, Health::Healthy),
+        (60, 50, Health::Healthy),
+        (74, 50, Health::Healthy),
+        (75, 50, Health::Degraded),
+    ] {
+        let now_ms = NOW_MS + second * 1_000;
+        let mut status =
+            cluster(NodeHealth { daemons: vec![daemon(height)], ..NodeHealth::default() });
+        status.nodes[0].vitals.get_or_insert_default().daemons = vec![daemon(100)];
+        evaluate(&mut status, None, now_ms);
+        history.amend(&mut status, now_ms);
+        assert_eq!(status.health, expected, "second {second}");
+    }
 }
 
 /// Marks each survey that has the finding with `!`.

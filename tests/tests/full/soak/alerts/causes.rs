@@ -71,10 +71,9 @@ impl Cause {
         Self::new("the departure of all rigs").with(&["HashrateDrop"], Scope::Anywhere)
     }
 
-    /// When a frozen node continues, its requests to its daemon have timed out, and its heights
-    /// are old.
+    /// When a frozen node continues, its requests to its daemon have timed out.
     pub fn freeze(node_id: u64) -> Self {
-        let names = &["no_daemon", "DaemonUnhealthy", "DaemonsApart", "TemplateStale"];
+        let names = &["no_daemon", "DaemonUnhealthy", "TemplateStale"];
         Self::absence("pause", node_id).with(names, Scope::About(node_id))
     }
 
