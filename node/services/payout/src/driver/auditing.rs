@@ -38,6 +38,8 @@ pub(super) struct AuditState {
     observations: ObservationCounter<Difference>,
     /// Observations that the chain's next nonce is too low.
     behind: ObservationCounter<()>,
+    /// Observations that no wallet is usable.
+    wallet_failures: ObservationCounter<()>,
     /// The reported differences, until the ledger's version can store them.
     reported: Vec<Difference>,
     due_at: Instant,
@@ -51,6 +53,7 @@ impl AuditState {
             finality: Finality::default(),
             observations: ObservationCounter::new(ctx.config.observation_gap),
             behind: ObservationCounter::new(ctx.config.observation_gap),
+            wallet_failures: ObservationCounter::new(ctx.config.observation_gap),
             reported: Vec::new(),
             due_at: Instant::now() + ctx.config.audit_delay,
             has_run: false,
@@ -123,7 +126,6 @@ impl PayoutDriver {
 
     /// Evidence that is only in flux is no failure.
     fn report_wallet(&mut self, audit: &Evidence) {
-        let before = self.ctx.wallet_check();
         let has_failed = match &audit.wallet {
             Ok((_, funds)) => {
                 let now_ms = self.ctx.now_ms();
@@ -137,7 +139,7 @@ impl PayoutDriver {
                 false
             }
             // A pool may run without any wallet until its first payout.
-            Err(WaitReason::NoWallet) => before.at_ms.is_some(),
+            Err(WaitReason::NoWallet) => self.ctx.wallet_check().at_ms.is_some(),
             Err(
                 WaitReason::Wallet { .. }
                 | WaitReason::WalletOffline
@@ -146,10 +148,14 @@ impl PayoutDriver {
             ) => true,
             Err(_) => false,
         };
-        let is_new = has_failed && !before.has_failed;
-        self.ctx.set_wallet_check_failed(has_failed);
-        // One lost response must not stay in the status long enough to notify an operator.
-        if is_new {
+        let failures = &mut self.state.auditing.wallet_failures;
+        if !has_failed {
+            failures.clear();
+        }
+        // A wallet can fail in the middle of an audit, and the next one then uses another node's.
+        let is_confirmed = has_failed && failures.add(&()) >= self.ctx.config.foreign_observations;
+        self.ctx.set_wallet_check_failed(is_confirmed);
+        if has_failed && !is_confirmed {
             self.audit_again_in(1);
         }
     }

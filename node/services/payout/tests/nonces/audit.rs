@@ -46,6 +46,29 @@ async fn pay_two_blocks(fixture: &PayoutFixture, driver: &mut Node<PayoutDriver>
     height
 }
 
+#[tokio::test(start_paused = true)]
+async fn wallet_check_fails_only_after_three_audits_in_a_row() {
+    let mut fixture = PayoutFixture::new();
+    fixture.config.observation_gap = Duration::from_secs(10);
+    let mut driver = fixture.driver();
+    for (seconds, is_offline, has_failed) in [
+        (60, false, false),
+        (60, true, false),
+        (10, true, false),
+        (10, false, false),
+        (60, true, false),
+        (10, true, false),
+        (10, true, true),
+        (60, false, false),
+    ] {
+        fixture.wallet.lock().is_offline = is_offline;
+        tokio::time::advance(Duration::from_secs(seconds)).await;
+        driver.step().await;
+        let check = driver.control_loop.context().wallet_check();
+        assert_eq!((check.at_ms.is_some(), check.has_failed), (true, has_failed));
+    }
+}
+
 #[tokio::test]
 async fn missed_fork_is_reversed_and_its_return_pays_nobody_twice() {
     let fixture = PayoutFixture::new();

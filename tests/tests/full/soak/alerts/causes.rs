@@ -50,14 +50,12 @@ impl Cause {
             .with(&["DrainedTooLong"], Scope::About(node_id))
     }
 
-    /// A node is stopped, frozen or disconnected, and then returns. The leader may be borrowing its
-    /// wallet.
+    /// A node is stopped, frozen or disconnected, and then returns.
     pub fn absence(what: &str, node_id: u64) -> Self {
         Self::new(format!("the {what} of node {node_id}"))
             .with(STARTING, Scope::About(node_id))
             .with(ALONE, Scope::ReportedBy(node_id))
             .with(&["links"], Scope::Pool)
-            .with(&["wallet_check"], Scope::Anywhere)
     }
 
     /// The node still exchanges some messages, so it sees the others fail in turn.
@@ -95,7 +93,6 @@ impl Cause {
     pub fn dead_wallet(node_id: u64) -> Self {
         Self::new(format!("the dead wallets of node {node_id}"))
             .with(&["wallet_unusable"], Scope::About(node_id))
-            .with(&["wallet_check"], Scope::Anywhere)
     }
 
     pub fn changes_of_leader() -> Self {
