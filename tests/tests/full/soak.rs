@@ -106,6 +106,7 @@ async fn run_half(
         let performed = match *step {
             Step::Upgrade => upgrade::upgrade(stage).await,
             Step::Join => upgrade::join_mining_only_node(stage).await,
+            Step::Loss => losses::reject_honest_work(stage).await,
             Step::Calm(operation) => operator.perform(operation).await,
             Step::Rough(fault, operation) => {
                 faults::overlap(stage, operator, fault, operation).await

@@ -10,15 +10,18 @@ use std::time::Duration;
 use anyhow::Result;
 use futures_util::future::join_all;
 use raftpool_tests::cluster::Member;
+use raftpool_tests::wait;
 use serde_json::Value;
 use tokio::process::Command;
 use tokio::time::{sleep, timeout};
 
+use super::alerts::{Cause, findings};
 use super::journal::lock;
-use super::stage::{COINS, Stage};
+use super::stage::{COINS, SURVIVOR, Stage};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
+const REPORT_DEADLINE: Duration = Duration::from_secs(240);
 const LOST_PERCENT_MAX: usize = 5;
 /// How long a node may take to learn that the pool works again.
 const LAG_SECONDS: u64 = 5;
@@ -27,6 +30,7 @@ const LAG_SECONDS: u64 = 5;
 pub struct Observations {
     shares: Vec<Share>,
     statuses: Vec<Status>,
+    rejecting_node: Option<u64>,
 }
 
 /// An honest share. All shares of a coin have the same difficulty.
@@ -48,6 +52,28 @@ struct Status {
 pub fn record_work(stage: &Stage, coin: &'static str, node_id: u64, is_accepted: bool) {
     let share = Share { second: stage.journal.seconds(), coin, node_id, is_accepted };
     lock(&stage.observations).shares.push(share);
+}
+
+/// Makes a node reject a third of the XELIS shares until it reports that. No component fails, so only
+/// the outcomes can see this loss.
+pub async fn reject_honest_work(stage: &Stage) -> Result<()> {
+    let member = stage.pool.member(SURVIVOR)?;
+    stage.alerts.begin(Cause::rejections(member.id));
+    lock(&stage.observations).rejecting_node = Some(member.id);
+    let reported = wait::until("the rejections are reported", REPORT_DEADLINE, || async {
+        sleep(POLL_INTERVAL).await;
+        let found = findings(&member).await?;
+        Ok(found.iter().any(|(sighting, _)| sighting.is("RejectRateHigh")).then_some(()))
+    })
+    .await;
+    lock(&stage.observations).rejecting_node = None;
+    reported
+}
+
+/// Returns the node that is rejecting honest work. All rigs mine there, so that a minute has enough
+/// shares to rule out chance.
+pub fn rejecting_node(stage: &Stage) -> Option<u64> {
+    lock(&stage.observations).rejecting_node
 }
 
 /// Keeps running `raftpool status` on every node.

@@ -64,6 +64,8 @@ pub enum Step {
     Join,
     Calm(Operation),
     Rough(Fault, Operation),
+    /// A node rejects honest work, and knows no cause.
+    Loss,
 }
 
 pub struct Plan {
@@ -89,7 +91,8 @@ impl Plan {
         };
         let names = Vec::from_iter(steps.iter().map(Step::to_string));
         println!("RAFTPOOL_SOAK_STEPS={}", names.join(","));
-        let (rough, calm) = steps.into_iter().partition(|step| matches!(step, Step::Rough(..)));
+        let (rough, calm) =
+            steps.into_iter().partition(|step| matches!(step, Step::Rough(..) | Step::Loss));
         let rigs = number("RAFTPOOL_SOAK_RIGS", 8)?;
         ensure!((5..=250).contains(&rigs), "invalid RAFTPOOL_SOAK_RIGS: expected 5 to 250");
         let pages = usize::try_from(number("RAFTPOOL_SOAK_PAGES", 2)?)?;
@@ -130,6 +133,8 @@ fn draw_steps(seed: u64, minutes: u64) -> Vec<Step> {
         let pairs = faults.into_iter().zip(operations.into_iter().cycle());
         steps.extend(pairs.map(|(fault, operation)| Step::Rough(fault, operation)));
     }
+    // Its alert can outlast it by minutes, and would pass for that of a later fault.
+    steps.push(Step::Loss);
     steps
 }
 
@@ -138,6 +143,7 @@ impl Step {
         Ok(match (name, name.split_once('+')) {
             ("upgrade", _) => Self::Upgrade,
             ("join", _) => Self::Join,
+            ("loss", _) => Self::Loss,
             (_, None) => Self::Calm(named(&OPERATIONS, name)?),
             (_, Some((fault, operation))) => {
                 Self::Rough(named(&FAULTS, fault)?, named(&OPERATIONS, operation)?)
@@ -151,6 +157,7 @@ impl fmt::Display for Step {
         match *self {
             Self::Upgrade => f.write_str("upgrade"),
             Self::Join => f.write_str("join"),
+            Self::Loss => f.write_str("loss"),
             Self::Calm(operation) => f.write_str(name_of(&OPERATIONS, operation)),
             Self::Rough(fault, operation) => {
                 write!(f, "{}+{}", name_of(&FAULTS, fault), name_of(&OPERATIONS, operation))

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::configuration::SHARE_DIFFICULTY;
 use super::journal::Phase;
-use super::losses::record_work;
+use super::losses::{record_work, rejecting_node};
 use super::plan::Plan;
 use super::receipts::{self, Response, Rig, Solution, WORKER};
 use super::stage::{Stage, XELIS};
@@ -80,7 +80,10 @@ pub async fn hold_payouts(stage: Arc<Stage>) -> Result<()> {
 pub async fn mine(stage: Arc<Stage>, rig: Rig) -> Result<()> {
     let mut random = stage.plan.random(&rig.address);
     while stage.journal.phase() != Phase::Settling {
-        let member = stage.pool.members().choose(&mut random).context("no node")?.clone();
+        let member = match rejecting_node(&stage) {
+            Some(id) => stage.pool.member(id)?,
+            None => stage.pool.members().choose(&mut random).context("no node")?.clone(),
+        };
         let login = timeout(LOGIN_TIMEOUT, log_in(&rig, member.process.stratum())).await;
         // A rejected login sends the rig to another node at once, but one that hangs costs work.
         if login.is_err() {
@@ -125,8 +128,17 @@ impl Session<'_> {
             let due = Instant::now() + SHARE_INTERVAL.mul_f64(random.random_range(0.0..2.0));
             while self.miner.read_within(due - Instant::now()).await?.is_some() {}
             self.send_valid_share().await?;
-            if self.rig.is_faulty && random.random_bool(0.15) {
-                self.send_invalid_share().await?;
+            match rejecting_node(self.stage) {
+                Some(id) if id != self.node_id => break,
+                // To the node, this is the same as an honest share that its verifier miscomputes.
+                Some(id) if self.miner.accepted.is_multiple_of(2) => {
+                    self.send_invalid_share().await?;
+                    record_work(self.stage, XELIS, id, false);
+                }
+                None if self.rig.is_faulty && random.random_bool(0.15) => {
+                    self.send_invalid_share().await?;
+                }
+                _ => {}
             }
         }
         Ok(())

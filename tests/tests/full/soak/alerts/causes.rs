@@ -65,6 +65,12 @@ impl Cause {
             .with(&["LinkFaulty"], Scope::Prometheus)
     }
 
+    pub fn rejections(node_id: u64) -> Self {
+        Self::new(format!("the rejections of node {node_id}"))
+            .with(&["RejectRateHigh"], Scope::About(node_id))
+            .with(&["RejectRateHigh"], Scope::Prometheus)
+    }
+
     pub fn departure() -> Self {
         Self::new("the departure of all rigs").with(&["HashrateDrop"], Scope::Anywhere)
     }
