@@ -146,12 +146,6 @@ impl History {
     }
 }
 
-/// Returns whether a third or more of the `expected` shares are missing, with statistical
-/// significance.
-pub(crate) fn is_slump(shares: f64, expected: f64) -> bool {
-    shares < expected * 2.0 / 3.0 && deviance(shares, expected) + expected - shares >= LOG_ODDS_MIN
-}
-
 /// Returns whether `count` out of `all` deviates significantly from the expected `fraction`, using
 /// the Chernoff bound for a binomial distribution.
 fn is_significant(count: f64, all: f64, fraction: f64) -> bool {

@@ -52,4 +52,4 @@ pub use metrics::Metrics;
 pub use sender::Sender;
 pub use service::{Host, NotifyError, Service};
 pub use transports::{Transports, webhook_signature};
-pub use watcher::Watcher;
+pub use watcher::{Mining, Watcher};

@@ -15,7 +15,7 @@ use raftpool_secrets::Keyring;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::{AlarmText, AlarmWatcher, Metrics, Sender, Transports, Watcher};
+use crate::{AlarmText, AlarmWatcher, Metrics, Mining, Sender, Transports, Watcher};
 
 /// Interval between outbox polls. Workers and alarms are polled every `WATCH_INTERVAL`.
 const TICK: Duration = Duration::from_secs(1);
@@ -37,6 +37,9 @@ pub trait Host: Send + Sync + 'static {
     /// concern every coin, such as a full disk, belong to the default coin.
     fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<AlarmText>>>;
 
+    /// Returns the health verdict on mining a coin.
+    fn mining(&self, coin: CoinId) -> BoxFuture<'_, Mining>;
+
     /// Returns the longest share interval that any node has recently used for a coin. Offline
     /// detection is based on it.
     fn share_interval_ms(&self, coin: CoinId) -> u64;
@@ -49,7 +52,7 @@ pub trait Host: Send + Sync + 'static {
     fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String>;
 }
 
-/// The notification service. It runs on every node but is idle except on the leader.
+/// The notification service. It runs on every node but sends only on the leader.
 #[derive(Clone)]
 pub struct Service {
     pub cluster: Arc<dyn Cluster>,
@@ -101,7 +104,11 @@ impl Service {
                 service.metrics.offline_workers.set(0);
             }
         };
-        stop.run_until_cancelled(terms).await;
+        let mut watcher = Watcher::new(service.clone());
+        let watching = run(&mut watcher, |took: Duration| {
+            Next::After(WATCH_INTERVAL.max(took * WATCHER_IDLE_FACTOR))
+        });
+        stop.run_until_cancelled(async { tokio::join!(terms, watching) }).await;
         let _ = timeout(SHUTDOWN_TIMEOUT, sender.drain()).await;
     }
 
@@ -174,19 +181,15 @@ impl Service {
     }
 
     async fn run_as_leader(self: &Arc<Self>, sender: &mut Sender) {
-        let (mut watcher, mut alarms) =
-            (Watcher::new(self.clone()), AlarmWatcher::new(self.clone()));
+        let mut alarms = AlarmWatcher::new(self.clone());
         let sending = run(sender, |()| Next::Every(TICK));
-        let watching = run(&mut watcher, |took: Duration| {
-            Next::After(WATCH_INTERVAL.max(took * WATCHER_IDLE_FACTOR))
-        });
         let alarming = run(&mut alarms, |()| Next::After(WATCH_INTERVAL));
         let bot_updates = async {
             if let Some(bot) = &self.transports.telegram {
                 bot.run_updates(self).await;
             }
         };
-        tokio::join!(sending, watching, alarming, bot_updates);
+        tokio::join!(sending, alarming, bot_updates);
     }
 }
 

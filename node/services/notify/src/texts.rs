@@ -112,7 +112,7 @@ impl Writer<'_> {
             NotificationKind::WorkerBack => format!("Back online: {subject}"),
             NotificationKind::LowWork => format!("Low hashrate: {subject}"),
             NotificationKind::Refusals => format!("Rejected shares: {subject}"),
-            NotificationKind::PoolOutage => "Pool hashrate dropped".into(),
+            NotificationKind::PoolOutage => "Pool outage".into(),
             NotificationKind::Alarm if are_resolved => format!("Alert resolved: {subject}"),
             NotificationKind::Alarm => format!("Alert: {subject}"),
             NotificationKind::Overflow | NotificationKind::Unspecified => {
@@ -176,7 +176,9 @@ impl Writer<'_> {
                 format!("{subject} has had {observed} of {expected} shares rejected since {since}.")
             }
             NotificationKind::PoolOutage => {
-                format!("The pool's total hashrate dropped by a third or more at about {since}.")
+                format!(
+                    "Mining was interrupted for many or all of the pool's miners at about {since}."
+                )
             }
             NotificationKind::Alarm if fact.is_resolved => format!("Resolved on {at}: {text}"),
             NotificationKind::Alarm => format!("Since {since}: {text}"),

@@ -1,25 +1,29 @@
 //! Monitors the workers of all accounts that can be notified.
 //!
-//! Periods in which the pool may have been at fault never count against a worker: before this node
-//! became leader, without a quorum, and during a pool-wide slump. Slumps are tracked per coin, so
+//! Periods in which the pool may have been at fault never count against a worker. Every node follows
+//! the health verdict of each coin, so a new leader continues where the previous one stopped, and
 //! one coin's outage neither raises nor delays another's alerts.
 
 mod account;
-mod pool;
+mod availability;
 mod series;
+
+pub use availability::Mining;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::notifications::FINDINGS_MAX;
 use raftpool_ledger::worker_state::OfflineAfter;
+use tokio::time::timeout;
 
+use self::availability::Availability;
 use crate::detector::SPAN_MS;
 use crate::{NotifyError, Service};
 
-/// Time allowed for miners to reconnect after the pool recovers.
-const GRACE_MS: u64 = 600_000;
+const VERDICT_TIMEOUT: Duration = Duration::from_secs(30);
 /// Number of accounts listed per read.
 const PAGE_SIZE: usize = 200;
 
@@ -34,8 +38,7 @@ struct CoinWatcher {
     coin: CoinId,
     /// The service, scoped to this coin.
     service: Service,
-    /// The term, and the time since which the pool has been healthy in it.
-    healthy: Option<(u64, u64)>,
+    availability: Availability,
     /// The span in which the series were last evaluated.
     evaluated_span: u64,
 }
@@ -54,10 +57,10 @@ struct PollContext {
     now_ms: u64,
     /// Start of the period that counts against workers, or `None` while the pool may be at fault.
     healthy_since_ms: Option<u64>,
-    /// Whether a span has ended since the last poll.
+    /// Whether to evaluate the series, which happens once per span while the pool is healthy.
     is_new_span: bool,
-    /// Start of the most recent pool-wide slump.
-    slump_ms: Option<u64>,
+    /// Start of the outage that is in progress or has just ended.
+    outage_since_ms: Option<u64>,
     offline: OfflineAfter,
 }
 
@@ -67,28 +70,23 @@ impl Watcher {
         Self { service, coins: BTreeMap::new() }
     }
 
-    /// Checks every coin once and proposes only changes. Only acts on the leader.
+    /// Records every coin's verdict. The leader also checks the workers, and proposes only changes.
     ///
     /// # Errors
     ///
     /// Returns the first error; the other coins are still checked.
     pub async fn poll(&mut self) -> Result<(), NotifyError> {
-        let Some(term) = self.service.term() else {
-            return Ok(());
-        };
-        let coins = self.service.coins().await;
-        // Time during which the ledger is unreadable does not count against workers.
-        let coins = coins.inspect_err(|_| self.coins.clear())?;
+        let coins = self.service.coins().await?;
         let (mut total, mut result) = (Counts::default(), Ok(()));
         for coin in coins {
             let coin = coin.params.id;
             let watcher = self.coins.entry(coin).or_insert_with(|| CoinWatcher {
                 coin,
                 service: self.service.for_coin(coin),
-                healthy: None,
+                availability: Availability::default(),
                 evaluated_span: 0,
             });
-            match watcher.poll(term).await {
+            match watcher.poll().await {
                 Ok(counts) => total.add(counts),
                 Err(error) => result = result.and(Err(error)),
             }
@@ -108,8 +106,14 @@ impl Counts {
 }
 
 impl CoinWatcher {
-    async fn poll(&mut self, term: u64) -> Result<Counts, NotifyError> {
-        let poll = self.begin(term).await?;
+    async fn poll(&mut self) -> Result<Counts, NotifyError> {
+        let mining = timeout(VERDICT_TIMEOUT, self.service.host.mining(self.coin)).await;
+        let now_ms = self.service.read(|_, now_ms| Ok(now_ms)).await?;
+        self.availability.record(mining.unwrap_or(Mining::Unknown), now_ms);
+        let Some(term) = self.service.term() else {
+            return Ok(Counts::default());
+        };
+        let poll = self.begin(now_ms).await?;
         let (mut after, mut counts, mut findings) = (None, Counts::default(), Vec::new());
         loop {
             let page = self.service.read(move |view, _| view.subscribers(after, PAGE_SIZE)).await?;
@@ -131,25 +135,23 @@ impl CoinWatcher {
             }
         }
         self.service.raise(term, &findings).await?;
-        self.evaluated_span = poll.now_ms / SPAN_MS;
+        if poll.is_new_span {
+            self.evaluated_span = now_ms / SPAN_MS;
+        }
         Ok(counts)
     }
 
-    async fn begin(&mut self, term: u64) -> Result<PollContext, NotifyError> {
-        let healthy = self.healthy.take();
+    async fn begin(&self, now_ms: u64) -> Result<PollContext, NotifyError> {
         self.service.cluster.linearize().await?;
-        let reading = self.service.read(|view, now_ms| Ok((pool::examine(view, now_ms)?, now_ms)));
-        let (pool, now_ms) = reading.await?;
-        let since_ms = match healthy {
-            Some((healthy_term, since_ms)) if healthy_term == term && !pool.is_in_slump => since_ms,
-            _ => now_ms,
-        };
-        self.healthy = Some((term, since_ms));
+        let availability = self.availability;
+        let healthy_since_ms = availability.healthy_since_ms();
+        let outage_since_ms =
+            self.service.read(move |view, _| availability.outage_since_ms(view)).await?;
         Ok(PollContext {
             now_ms,
-            healthy_since_ms: (now_ms >= since_ms + GRACE_MS).then_some(since_ms),
-            is_new_span: now_ms / SPAN_MS != self.evaluated_span,
-            slump_ms: pool.slump_ms,
+            healthy_since_ms,
+            is_new_span: healthy_since_ms.is_some() && now_ms / SPAN_MS != self.evaluated_span,
+            outage_since_ms,
             offline: OfflineAfter::at_interval(self.service.host.share_interval_ms(self.coin)),
         })
     }

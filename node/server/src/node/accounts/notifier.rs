@@ -3,13 +3,14 @@
 
 use std::sync::Arc;
 
+use raftpool_alarms::Alert;
 use raftpool_api::ClusterControl;
 use raftpool_api::notifications::unsubscribe_url;
-use raftpool_health::{HealthFinding, merge_coin_findings, merge_outcomes};
+use raftpool_health::{ClusterStatus, HealthFinding, merge_coin_findings, merge_outcomes};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinId};
-use raftpool_notify::{AlarmText, Host, Metrics, Service};
+use raftpool_notify::{AlarmText, Host, Metrics, Mining, Service};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -90,6 +91,16 @@ impl Host for Notifier {
         })
     }
 
+    fn mining(&self, coin: CoinId) -> BoxFuture<'_, Mining> {
+        Box::pin(async move {
+            match self.control(coin) {
+                Some(control) => mining_of(&control.status().await),
+                // Otherwise a leader that is not configured for the coin would report no worker.
+                None => Mining::Works,
+            }
+        })
+    }
+
     fn share_interval_ms(&self, coin: CoinId) -> u64 {
         self.control(coin).map_or(0, |control| control.share_interval_ms())
     }
@@ -102,6 +113,22 @@ impl Host for Notifier {
     fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String> {
         let NodeAccounts { keys, site_url, .. } = &self.accounts;
         Some(unsubscribe_url(keys, site_url.as_deref()?, user, contact))
+    }
+}
+
+fn mining_of(status: &ClusterStatus) -> Mining {
+    let verdict = raftpool_health::Service::of(status);
+    let loses_miners = status.findings.iter().any(|finding| {
+        matches!(finding.alert(), Some(Alert::HashrateDrop | Alert::NoSharesAccepted))
+    });
+    if verdict.is_cut_off {
+        Mining::Unknown
+    } else if verdict.is_mining_stopped {
+        Mining::Stopped
+    } else if loses_miners {
+        Mining::LosesMiners
+    } else {
+        Mining::Works
     }
 }
 

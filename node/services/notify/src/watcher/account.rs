@@ -59,7 +59,7 @@ pub(super) fn examine(
         findings: Vec::new(),
         report_capacity: pool_capacity.min(REPORTS_PER_USER_MAX.saturating_sub(settings.reports)),
     };
-    account.check_slump();
+    account.check_outage();
     if poll.is_new_span {
         account.close_reports_of_retired_workers()?;
     }
@@ -104,33 +104,22 @@ pub(super) fn examine(
 }
 
 impl Account<'_> {
-    /// Reports a pool-wide slump to operators, and to subscribed users who may be affected.
-    fn check_slump(&mut self) {
-        let is_operator = self.user.role() >= Role::Viewer;
-        if !is_operator && !self.uses_coin() {
-            return;
+    /// Reports an outage once to a subscriber who operates the pool or may be affected.
+    fn check_outage(&mut self) {
+        let (kind, pool) = (NotificationKind::PoolOutage, NotificationEvent::default());
+        let is_concerned = self.user.role() >= Role::Viewer || self.uses_coin();
+        if self.poll.healthy_since_ms.is_some() {
+            self.close_report(key(kind, &pool), None);
+        } else if let Some(since_ms) = self.poll.outage_since_ms
+            && is_concerned
+            && self.switch(kind, &pool).is_on
+        {
+            self.open_report(
+                key(kind, &pool),
+                Some(fact_for(&pool, kind, since_ms)),
+                REPORT_TTL_MS,
+            );
         }
-        let had_contact = |since_ms: &u64| {
-            let mut contacts = self.settings.contacts.iter();
-            contacts.any(|contact| (1..since_ms + SPAN_MS).contains(&contact.confirmed_at_ms))
-        };
-        let Some(since_ms) = self.poll.slump_ms.filter(had_contact) else {
-            return;
-        };
-        let mut fact = NotificationEvent {
-            kind: NotificationKind::PoolOutage.into(),
-            since_ms,
-            ..NotificationEvent::default()
-        };
-        if !self.switch(NotificationKind::PoolOutage, &fact).is_on {
-            if !is_operator {
-                return;
-            }
-            fact.set_kind(NotificationKind::Alarm);
-            fact.name = "pool hashrate dropped".into();
-            fact.text = "shares and work fell by a third or more from their usual level".into();
-        }
-        self.open_report(format!("slump {since_ms}").into_bytes(), Some(fact), 2 * DAY_MS);
     }
 
     /// Otherwise the reports would count against the account's limit until they expire.

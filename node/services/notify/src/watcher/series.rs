@@ -19,7 +19,7 @@ pub(super) fn day(now_ms: u64) -> SeriesQuery {
     }
 }
 
-pub(super) fn span_index(span: &Span, day: SeriesQuery) -> usize {
+fn span_index(span: &Span, day: SeriesQuery) -> usize {
     (span.start_ms.saturating_sub(day.since_ms) / SPAN_MS) as usize
 }
 

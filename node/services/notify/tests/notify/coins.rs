@@ -3,7 +3,7 @@
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{NotificationKind, Share};
 use raftpool_ledger::testing;
-use raftpool_notify::{AlarmText, AlarmWatcher, Transport, Watcher};
+use raftpool_notify::{AlarmText, AlarmWatcher, Mining, Transport, Watcher};
 use serde_json::Value;
 
 use crate::internet::{config, contact};
@@ -127,10 +127,12 @@ async fn outage_of_one_coin_does_not_affect_alerts_of_another() {
     let before = [(XELIS, &users[..]), (MONERO, &users[..8])];
     assert_eq!(mine(&pool, &mut watcher, 70, &before).await, NOTHING);
 
+    pool.host.mining.lock().insert(MONERO, Mining::Stopped);
     let mut titles = mine(&pool, &mut watcher, 10, &[(XELIS, &users[..8])]).await;
+    pool.host.mining.lock().clear();
     let after = [(XELIS, &users[..8]), (MONERO, &users[..8])];
     titles.extend(mine(&pool, &mut watcher, 30, &after).await);
-    assert_eq!(titles, ["4: Offline: rig", "10: [Monero] Pool hashrate dropped"]);
+    assert_eq!(titles, ["4: Offline: rig", "6: [Monero] Pool outage"]);
 }
 
 #[tokio::test]

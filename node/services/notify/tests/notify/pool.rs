@@ -17,7 +17,7 @@ use raftpool_ledger::testing::{self, MemoryCluster};
 use raftpool_ledger::view::{self, LedgerView, Notification, NotificationState};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_notify::{
-    AlarmText, Config, Contact, Host, Metrics, Sender, Service, Transport, Transports,
+    AlarmText, Config, Contact, Host, Metrics, Mining, Sender, Service, Transport, Transports,
 };
 use raftpool_secrets::{Keyring, Purpose};
 
@@ -30,11 +30,17 @@ pub struct FakeHost {
     /// A coin without an entry has unknown alarms.
     pub alarms: Mutex<BTreeMap<CoinId, Vec<AlarmText>>>,
     pub share_intervals_ms: Mutex<BTreeMap<CoinId, u64>>,
+    /// A coin without an entry works.
+    pub mining: Mutex<BTreeMap<CoinId, Mining>>,
 }
 
 impl Host for FakeHost {
     fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<AlarmText>>> {
         Box::pin(async move { self.alarms.lock().get(&coin.params.id).cloned() })
+    }
+
+    fn mining(&self, coin: CoinId) -> BoxFuture<'_, Mining> {
+        Box::pin(async move { self.mining.lock().get(&coin).copied().unwrap_or(Mining::Works) })
     }
 
     fn share_interval_ms(&self, coin: CoinId) -> u64 {

@@ -1,6 +1,8 @@
 //! Feeds shares into the real ledger minute by minute and checks the webhooks that the watcher
 //! triggers.
 
+use std::time::Duration;
+
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
@@ -8,7 +10,9 @@ use raftpool_ledger::command::{NotificationKind, RejectCount, RejectReason, Role
 use raftpool_ledger::testing;
 use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::worker_state::{OfflineAfter, Presence};
-use raftpool_notify::{AlarmText, AlarmWatcher, Transport, Watcher};
+use raftpool_notify::{AlarmText, AlarmWatcher, Config, Mining, Transport, Watcher};
+use tokio::time;
+use tokio_util::sync::CancellationToken;
 
 use crate::internet::{config, contact};
 use crate::pool::{Pool, address, session, share};
@@ -32,9 +36,13 @@ impl Farm {
         Self { watcher: Watcher::new(pool.service().into()), pool, rejections: Vec::new() }
     }
 
-    fn change_leader(&mut self) {
+    fn restart(&mut self) {
         self.pool.elect(1);
         self.watcher = Watcher::new(self.pool.service().into());
+    }
+
+    fn set_verdict(&self, mining: Mining) {
+        self.pool.host.mining.lock().insert(CoinId::DEFAULT, mining);
     }
 
     /// Returns the state that the API shows for a worker of account 1.
@@ -67,6 +75,10 @@ impl Farm {
     }
 }
 
+pub fn titles(received: Vec<String>) -> Vec<String> {
+    received.iter().map(|text| text.split_once(" | ").unwrap().0.to_owned()).collect()
+}
+
 pub fn grant_operator_role(pool: &Pool) {
     pool.apply(testing::manage_user(1, Action::SetRole(Role::Viewer.into())));
 }
@@ -85,7 +97,7 @@ async fn fast_worker_is_reported_offline_before_slow_one_and_once() {
          UTC.",
     ];
     assert_eq!(farm.run(30, &[]).await, offline_alerts);
-    farm.change_leader();
+    farm.restart();
     let before = farm.pool.cluster.proposal_count();
     assert_eq!(farm.run(45, &[]).await, NOTHING);
     assert_eq!(farm.pool.cluster.proposal_count(), before);
@@ -101,7 +113,7 @@ async fn retired_worker_is_no_longer_counted_and_its_report_ends_silently() {
     farm.run(30, &[(1, "old", 12)]).await;
     assert_eq!(farm.run(10, &[(1, "renamed", 12)]).await.len(), 1);
     farm.pool.advance_minutes(7 * 24 * 60);
-    assert_eq!(farm.run(1, &[(1, "renamed", 12)]).await, NOTHING);
+    assert_eq!(farm.run(11, &[(1, "renamed", 12)]).await, NOTHING);
     farm.pool.assert_metric("watched_workers 1");
     farm.pool.assert_metric("offline_workers 0");
     assert_eq!(farm.pool.read(|view| view.reports(1)), []);
@@ -159,13 +171,13 @@ async fn longer_share_interval_delays_offline_report() {
 }
 
 #[tokio::test]
-async fn stopped_farm_sends_one_notification_after_leader_grace() {
+async fn stopped_farm_sends_one_notification_after_restart_grace() {
     let mut farm = Farm::with_accounts(1).await;
     let names: Vec<_> = (0..600).map(|number| format!("rig{number:03}")).collect();
     let rigs: Vec<_> = names.iter().map(|name| (1, name.as_str(), 6)).collect();
     farm.run(10, &rigs).await;
     farm.pool.advance_minutes(30);
-    farm.change_leader();
+    farm.restart();
     let [received] = farm.run(13, &[]).await.try_into().unwrap();
     assert!(received.starts_with("11: Offline: rig000 and 599 more |"), "{received}");
     assert!(received.ends_with("\nAnd 590 more."), "{received}");
@@ -208,28 +220,96 @@ async fn rejections_are_reported_unless_caused_by_pool() {
 }
 
 #[tokio::test]
-async fn ten_minute_pool_outage_sends_one_notification() {
-    let rigs: Vec<_> = (1..=8).map(|user| (user, "rig", 12)).collect();
-    for (minutes_before, has_leader) in
-        [(70, true), (73, true), (75, true), (77, true), (75, false)]
-    {
-        let mut farm = Farm::with_accounts(8).await;
-        grant_operator_role(&farm.pool);
-        (1..=8).for_each(|user| farm.pool.switch_on(user, NotificationKind::LowWork));
-        let mut received = farm.run(minutes_before, &rigs).await;
-        if has_leader {
-            received.extend(farm.run(10, &[]).await);
-        } else {
-            farm.pool.advance_minutes(10);
-            farm.change_leader();
+async fn farm_that_is_most_of_the_pool_is_reported_as_soon_as_a_small_miner() {
+    let mut farm = Farm::with_accounts(6).await;
+    let large = ["a", "b", "c", "d", "e", "f"].map(|name| (1, name, 12));
+    let small: Vec<_> = (2..=6).map(|user| (user, "rig", 12)).collect();
+    farm.run(80, &[&large[..], &small].concat()).await;
+    assert_eq!(titles(farm.run(10, &small).await), ["4: Offline: a and 5 more"]);
+    assert_eq!(titles(farm.run(10, &small[1..]).await), ["4: Offline: rig"]);
+}
+
+#[tokio::test]
+async fn elections_postpone_no_offline_report() {
+    let pool = Pool::new(Config { telegram: None, ..config() }).await;
+    pool.account(1, &contact(Transport::Webhook));
+    pool.elect(2);
+    time::pause();
+    tokio::spawn(pool.service().run(CancellationToken::new()));
+    // Each step comes just before a poll. This node leads at few polls, and some find no leader.
+    time::sleep(Duration::from_millis(59_900)).await;
+    for minute in 1..=23 {
+        if minute <= 20 {
+            pool.apply(pool.batch(vec![share(1, "rig"); 12]));
         }
-        // One worker does not return, and its owner is notified.
-        received.extend(farm.run(45, &rigs[..7]).await);
-        farm.change_leader();
-        received.extend(farm.run(2, &rigs[..7]).await);
+        pool.advance_minutes(1);
+        pool.elect(minute % 5 + 1);
+        let mining = if minute % 4 == 3 { Mining::Stopped } else { Mining::Works };
+        pool.host.mining.lock().insert(CoinId::DEFAULT, mining);
+        time::sleep(Duration::from_secs(60)).await;
+    }
+    pool.advance_minutes(1);
+    pool.elect(1);
+    pool.host.mining.lock().clear();
+    // The pool's clock stays at five minutes after the last share.
+    time::resume();
+    pool.internet.wait_for(|seen| seen.fields()["data"]["title"] == "Offline: rig").await;
+}
+
+#[tokio::test]
+async fn pool_outage_is_reported_once_to_subscribers_and_blames_no_worker() {
+    let rigs = [1, 2, 3].map(|user| (user, "rig", 12));
+    // Without a verdict, the node was suspended or down.
+    for (verdict, restarts, since) in [
+        (Some(Mining::Stopped), false, "12:26"),
+        (Some(Mining::Stopped), true, "12:26"),
+        (Some(Mining::LosesMiners), false, "12:26"),
+        (Some(Mining::Unknown), false, "12:30"),
+        (None, false, "12:30"),
+        (None, true, "12:30"),
+    ] {
+        let mut farm = Farm::with_accounts(3).await;
+        farm.pool.switch_on(1, NotificationKind::PoolOutage);
+        farm.pool.switch_on(2, NotificationKind::LowWork);
+        let mut received = farm.run(25, &rigs).await;
+        if let Some(mining) = verdict {
+            farm.set_verdict(mining);
+            received.extend(farm.run(30, &[]).await);
+        } else {
+            farm.pool.advance_minutes(30);
+        }
+        if restarts {
+            farm.restart();
+        }
+        // One worker returns at once, one after eight minutes, and one never.
+        farm.set_verdict(Mining::Works);
+        received.extend(farm.run(8, &rigs[..1]).await);
+        received.extend(farm.run(20, &rigs[..2]).await);
+        farm.restart();
+        received.extend(farm.run(2, &rigs[..2]).await);
         let [pool, worker] = received.try_into().unwrap();
-        assert!(pool.contains("Alert: pool hashrate dropped"), "{pool}");
-        assert!(worker.contains("Worker rig (...miner8) has not submitted a share"), "{worker}");
+        let outage = format!(
+            "Pool outage | Mining was interrupted for many or all of the pool's miners at about \
+             30 Mar {since} UTC."
+        );
+        assert!(pool.ends_with(&outage), "{verdict:?}: {pool}");
+        assert!(worker.starts_with("3: Offline: rig | Worker rig (...miner3)"), "{worker}");
+    }
+}
+
+#[tokio::test]
+async fn reboot_is_no_outage_and_only_a_stopped_pool_excuses_workers_for_hours() {
+    let mut farm = Farm::with_accounts(1).await;
+    farm.pool.switch_on(1, NotificationKind::PoolOutage);
+    for (mining, minutes, expected) in [
+        (Mining::Stopped, 4, &[][..]),
+        (Mining::Stopped, 90, &["6: Pool outage"]),
+        (Mining::LosesMiners, 90, &["6: Pool outage", "71: Offline: rig"]),
+    ] {
+        farm.set_verdict(Mining::Works);
+        assert_eq!(farm.run(20, &[(1, "rig", 12)]).await, NOTHING);
+        farm.set_verdict(mining);
+        assert_eq!(titles(farm.run(minutes, &[]).await), expected);
     }
 }
 
