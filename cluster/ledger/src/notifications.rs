@@ -1,14 +1,15 @@
 //! Notification settings, and the outbox that the leader delivers.
 //!
 //! An event comes from a command (`events`) or from the leader (`reports`). The `rules` select
-//! which of the user's `contacts` are notified, the `outbox` merges and limits notifications, and
-//! `delivery` records the results of sending them.
+//! which of the user's `contacts` are notified, the `outbox` merges notifications, `pacing` limits
+//! them, and `delivery` records the results of sending them.
 
 pub(crate) mod contacts;
 pub(crate) mod delivery;
 pub(crate) mod events;
 pub(crate) mod kinds;
 pub(crate) mod outbox;
+mod pacing;
 pub(crate) mod reports;
 pub(crate) mod rules;
 pub(crate) mod settings;

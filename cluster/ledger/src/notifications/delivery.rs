@@ -9,6 +9,7 @@ use raftpool_proto::ledger::{Contact, ContactState, Notification, NotificationSt
 
 use super::contacts::find;
 use super::outbox::{discard, is_guaranteed, is_waiting, may_receive, replace};
+use super::pacing::pool_sms_quota;
 use super::settings::{all_contacts, change_settings, is_on, is_reachable};
 use crate::check::invalid;
 use crate::command::{
@@ -54,7 +55,8 @@ pub(crate) fn claim(
         }
         let is_billable = notification.channel() == Channel::Sms && notification.tries == 0;
         if is_billable
-            && !quota::sms_per_pool(command.sms_per_day_max).try_take(draft, quota::POOL)?
+            && !pool_sms_quota(draft, notification.kind(), command.sms_per_day_max)?
+                .try_take(draft, quota::POOL)?
         {
             if is_guaranteed {
                 notification.due_at_ms = quota::next_day_ms(now_ms);

@@ -3,23 +3,21 @@
 //! A notification about a payment destination is guaranteed: it is never merged, no quota applies
 //! to it, and it reaches a suspended account. The changes that cause one are limited instead.
 
-use raftpool_base::time::{DAY_MS, HOUR_MS};
+use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::{
     Contact, Notification, NotificationSettings, NotificationState, Outbox, Reference, User,
 };
 
 use super::kinds::security_payload;
+use super::pacing::Pacing;
 use super::settings::{all_contacts, change_settings, is_on, is_reachable};
 use super::{is_mandatory, switch};
 use crate::Rule;
 use crate::check::invalid;
-use crate::command::{
-    Channel, NotificationEvent, NotificationKind, Role, SecurityEvent, UserState,
-};
+use crate::command::{NotificationEvent, NotificationKind, Role, SecurityEvent, UserState};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
-use crate::quota::{self, Quota};
 use crate::users::store::adjust_count;
 
 /// Maximum number of stored notifications. Beyond it, the oldest finished one is evicted.
@@ -30,9 +28,6 @@ const RESERVED_MAX: u64 = 50_000;
 pub const RETENTION_MS: u64 = 7 * DAY_MS;
 /// Maximum number of events listed in a notification. Further events are only counted.
 pub const EVENTS_PER_NOTIFICATION_MAX: usize = 10;
-
-/// Maximum number of SMS per user, category and day.
-const SMS_PER_DAY_MAX: u64 = 5;
 
 /// Notifies a user of a security event.
 pub(crate) fn warn(
@@ -79,6 +74,7 @@ pub(crate) fn notify_user(
     if event.time_ms == 0 {
         event.time_ms = draft.time_ms;
     }
+    let pacing = Pacing::classify(draft, user.id, &event)?;
     change_settings(draft, user.id, |draft, settings| {
         if kind == NotificationKind::Security && draft.has_rule(Rule::SecurityNotifications)? {
             let contacts = settings.contacts.iter_mut().chain(&mut settings.former_contacts);
@@ -86,7 +82,7 @@ pub(crate) fn notify_user(
                 if is_guaranteed {
                     enqueue_unmerged(draft, user.id, contact, &event)
                 } else {
-                    enqueue(draft, user.id, contact, kind, &event)
+                    enqueue(draft, pacing, contact, kind, &event)
                 }
             });
         }
@@ -96,7 +92,7 @@ pub(crate) fn notify_user(
         for (position, contact) in contacts.enumerate() {
             let is_forced = position == 0 && is_mandatory(kind);
             if is_forced || (is_wanted && !contact.muted_kinds.contains(&event.kind)) {
-                enqueue(draft, user.id, contact, kind, &event)?;
+                enqueue(draft, pacing, contact, kind, &event)?;
             }
         }
         Ok(())
@@ -160,31 +156,24 @@ pub(super) fn may_receive(user: &User, kind: NotificationKind) -> bool {
 /// new one.
 fn enqueue(
     draft: &mut Draft<'_>,
-    user_id: u64,
+    pacing: Pacing,
     contact: &mut Contact,
     kind: NotificationKind,
     event: &NotificationEvent,
 ) -> Result<(), CommandError> {
-    let now_ms = draft.time_ms;
     // Amounts of different coins must not be added.
     let slot = i32::from(kind) | (event.coin.cast_signed() << 16);
     let newest = contact.newest_notices.get(&slot);
-    let due_at_ms = match (newest.map_or(Ok(None), |id| draft.view().notification(*id))?, kind) {
-        (Some(open), _) if is_waiting(&open) && open.tries == 0 => {
+    let last = match newest.map_or(Ok(None), |id| draft.view().notification(*id))? {
+        Some(mut open) if is_waiting(&open) && open.tries == 0 => {
+            pacing.expedite(draft, &mut open)?;
             return merge(draft, open, event);
         }
-        (Some(last), NotificationKind::PayoutSent) => {
-            now_ms.max(last.changed_at_ms.saturating_add(HOUR_MS))
-        }
-        (_, NotificationKind::Overflow) => quota::next_day_ms(now_ms),
-        _ => now_ms,
+        last => last,
     };
-    let quota_key = [&user_id.to_be_bytes()[..], &contact.channel.to_be_bytes()].concat();
-    if kind != NotificationKind::Overflow
-        && !quota_of(kind, contact.channel()).try_take(draft, &quota_key)?
-    {
-        return enqueue(draft, user_id, contact, NotificationKind::Overflow, event);
-    }
+    let Some(due_at_ms) = pacing.schedule(draft, kind, contact.channel(), last.as_ref())? else {
+        return enqueue(draft, pacing, contact, NotificationKind::Overflow, event);
+    };
     let Some(id) = allocate_id(draft, NOTIFICATIONS_MAX)? else {
         return count_dropped(draft);
     };
@@ -192,7 +181,7 @@ fn enqueue(
     let notification = Notification {
         due_at_ms,
         coin: event.coin,
-        ..new_notification(draft, id, user_id, contact, kind)
+        ..new_notification(draft, id, pacing.user_id, contact, kind)
     };
     merge(draft, notification, event)
 }
@@ -229,21 +218,6 @@ fn merge(
     }
     notification.amount_atomic = notification.amount_atomic.saturating_add(event.amount_atomic);
     replace(draft, notification.id, Some(&notification))
-}
-
-fn quota_of(kind: NotificationKind, channel: Channel) -> Quota {
-    let quota = match kind {
-        NotificationKind::Alarm => quota::ALARM_NOTIFICATIONS,
-        NotificationKind::PayoutSent
-        | NotificationKind::PayoutFailed
-        | NotificationKind::BlockFound => quota::PAYOUT_NOTIFICATIONS,
-        kind if is_mandatory(kind) => quota::SECURITY_NOTIFICATIONS,
-        _ => quota::WORKER_NOTIFICATIONS,
-    };
-    match channel {
-        Channel::Sms => quota.with_max(SMS_PER_DAY_MAX),
-        _ => quota,
-    }
 }
 
 /// Returns the ID for a new notification, evicting a finished one if needed. Returns `None` if

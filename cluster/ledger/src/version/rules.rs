@@ -164,6 +164,9 @@ rules! {
         MoreStrayBlocks "100,000 stray blocks instead of 1,000";
         RegionCap "The `mining_only_hashrate_max` setting";
     }
+    16 in "0.8.0" {
+        NotificationPacing "Payouts and blocks are reported in digests, and urgent notifications have a [reserve](../mining/notifications.md#daily-limits)";
+    }
 }
 
 impl Rule {

@@ -2,10 +2,18 @@
 
 use prost::Message;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
+use raftpool_ledger::Rule;
 use raftpool_ledger::notifications::NOTIFICATIONS_MAX;
 use raftpool_ledger::testing::{abandon_payout, set_paused};
 
 use super::fixture::*;
+
+fn before_pacing(channel: Channel) -> TestLedger {
+    let mut ledger = TestLedger::of_version(Rule::NotificationPacing.version() - 1);
+    ledger.apply_ok(add_contact("s", 1, channel, b"first"));
+    ledger.apply_ok(confirm_contact(1, 1));
+    ledger
+}
 
 fn due(ledger: &TestLedger) -> Vec<Notification> {
     ledger.view().due_notifications(ledger.now_ms, 999).unwrap()
@@ -23,8 +31,12 @@ fn send(ledger: &mut TestLedger, delivery: Delivery) -> Vec<NotificationKind> {
 }
 
 #[test]
-fn payout_is_notified_once_and_later_ones_are_batched_hourly() {
-    let mut ledger = TestLedger::with_contact(Channel::Email);
+fn payout_is_notified_once_and_later_ones_are_batched() {
+    check_payout_batches(before_pacing(Channel::Email), HOUR_MS);
+    check_payout_batches(TestLedger::with_contact(Channel::Email), DAY_MS);
+}
+
+fn check_payout_batches(mut ledger: TestLedger, interval_ms: u64) {
     for (payout_id, expected) in [(1, 1), (2, 0), (3, 0)] {
         ledger.reserve(payout_id);
         ledger.apply_ok(sign_payout(payout_id));
@@ -37,7 +49,7 @@ fn payout_is_notified_once_and_later_ones_are_batched_hourly() {
         ledger.apply_ok(confirm.clone());
         ledger.apply_ok(confirm);
         assert_eq!(send(&mut ledger, Delivery::Sent).len(), expected);
-        ledger.now_ms += 20 * MINUTE_MS;
+        ledger.now_ms += interval_ms / 3;
     }
     assert_eq!(send(&mut ledger, Delivery::Sent), [NotificationKind::PayoutSent]);
     let amounts = Vec::from_iter(ledger.notifications().iter().map(|each| each.amount_atomic));
@@ -171,10 +183,23 @@ fn postponed_notification_accumulates_later_events() {
 }
 
 #[test]
-fn daily_limit_merges_the_overflow_and_exempts_security_events() {
+fn logins_do_not_displace_a_hold_or_a_security_event() {
+    let mut ledger = TestLedger::with_contact(Channel::Sms);
+    for number in 0..6 {
+        ledger.apply_ok(log_in(1, CredentialKind::Session, &number.to_string()));
+        assert_eq!(send(&mut ledger, Delivery::Sent).len(), usize::from(number < 5));
+    }
+    ledger.apply_ok(hold("a", true));
+    assert_eq!(send(&mut ledger, Delivery::Sent), [NotificationKind::PayoutHeld]);
+    ledger.own("s", "a");
+    assert_eq!(send(&mut ledger, Delivery::Sent), [NotificationKind::Security]);
+}
+
+#[test]
+fn former_daily_limit_merges_the_overflow_and_exempts_security_events() {
     // The confirmation code used one of the pool's four daily SMS.
     for (channel, bound, sent) in [(Channel::Email, 20, 20), (Channel::Sms, 5, 3)] {
-        let mut ledger = TestLedger::with_contact(channel);
+        let mut ledger = before_pacing(channel);
         for number in 0..bound + 7 {
             ledger.apply_ok(worker_offline(&number.to_string()));
             assert_eq!(send(&mut ledger, Delivery::Sent).len(), usize::from(number < bound));

@@ -50,7 +50,7 @@ export const notices = {
       "A worker has a high rate of rejected (stale or invalid) shares.",
     ],
     block_found: ["Block found", "One of your workers has found a block."],
-    payout_sent: ["Payout sent", "Hourly summary of your payouts."],
+    payout_sent: ["Payout sent", "Daily summary of your payouts; hourly for webhooks."],
     payout_held: ["Payouts on hold", "The operator has put your payouts on hold."],
     payout_failed: ["Payout failed", "The amount was returned to your balance."],
     threshold_changed: ["Minimum payout changed", "The minimum payout of an address was changed."],

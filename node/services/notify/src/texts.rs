@@ -1,6 +1,8 @@
 //! Renders a notification: a title that is sufficient on a lock screen, one line per event, and one
 //! link.
 
+use std::collections::BTreeSet;
+
 use raftpool_ledger::coin::{Amount, Coin};
 use raftpool_ledger::command::{NotificationEvent, NotificationKind, SecurityEvent};
 use raftpool_ledger::notifications::{all_contacts, kind_name};
@@ -84,9 +86,9 @@ impl Writer<'_> {
     fn title(&self, notification: &Notification) -> String {
         let count = notification.facts.len() as u64 + notification.more;
         let first = notification.facts.first().map(name).unwrap_or_default();
-        let subject = match count {
+        let subject = match count - repeated_workers(&notification.facts) {
             0 | 1 => first,
-            _ => format!("{first} and {} more", count - 1),
+            subjects => format!("{first} and {} more", subjects - 1),
         };
         let are_resolved =
             notification.more == 0 && notification.facts.iter().all(|fact| fact.is_resolved);
@@ -348,6 +350,13 @@ fn is_sale(fact: &NotificationEvent) -> bool {
 /// Returns whether an offline worker is banned, in which case `text` holds the ban reason.
 fn is_ban(fact: &NotificationEvent) -> bool {
     fact.kind() == NotificationKind::WorkerSilent && !fact.text.is_empty()
+}
+
+/// Counts the events about a worker that an earlier event already names.
+fn repeated_workers(facts: &[NotificationEvent]) -> u64 {
+    let workers: Vec<_> =
+        facts.iter().filter_map(|fact| Some((&fact.miner, fact.worker.as_ref()?))).collect();
+    (workers.len() - BTreeSet::from_iter(&workers).len()) as u64
 }
 
 fn offline_line(fact: &NotificationEvent, subject: &str, since: &str) -> String {

@@ -48,7 +48,7 @@ export const notices = {
     low_work: ["算力偏低", "矿机或分组的算力低于平时。"],
     refusals: ["份额被拒绝", "矿机的份额拒绝率（过期或无效）过高。"],
     block_found: ["爆块", "您的一台矿机挖出了区块。"],
-    payout_sent: ["支付已发出", "每小时汇总您的支付。"],
+    payout_sent: ["支付已发出", "每天汇总您的支付；Webhook 为每小时。"],
     payout_held: ["支付已暂停", "运营方已暂停向您支付。"],
     payout_failed: ["支付失败", "金额已退回您的余额。"],
     threshold_changed: ["起付额变更", "某个地址的起付额已更改。"],

@@ -12,6 +12,7 @@ mod contacts;
 mod leader_crashes;
 mod mail;
 mod outbox;
+mod pacing;
 mod quiet_hours;
 mod simulation;
 mod telegram;
