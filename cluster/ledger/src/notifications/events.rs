@@ -5,6 +5,7 @@ use raftpool_proto::ledger as row;
 use row::payout::End;
 
 use super::outbox::{change_totals, notify_user};
+use super::switch;
 use crate::Rule;
 use crate::check::hex;
 use crate::coin::CoinId;
@@ -76,13 +77,14 @@ pub(crate) fn block_found(draft: &mut Draft<'_>, block: &row::Block) -> Result<(
     announce(draft, event)
 }
 
-/// Queues an event. Does nothing for an address without followers, and therefore nothing before
-/// version 3.
+/// Queues an event. Does nothing if it has no recipient, and therefore nothing before version 3.
 pub(crate) fn announce(
     draft: &mut Draft<'_>,
     mut event: NotificationEvent,
 ) -> Result<(), CommandError> {
-    if keys(draft.state(), key::followers(&event.miner), 1)?.is_empty() {
+    if keys(draft.state(), key::followers(&event.miner), 1)?.is_empty()
+        && subscribed_operators(draft, &event)?.is_empty()
+    {
         return Ok(());
     }
     let mut outbox = draft.view().outbox()?;
@@ -109,7 +111,7 @@ pub(crate) fn process_events(draft: &mut Draft<'_>) -> Result<(), CommandError> 
         draft.delete(key);
         change_totals(draft, |outbox| outbox.events = outbox.events.saturating_sub(1))?;
         let coin = CoinId::new(event.coin);
-        notified += draft.in_coin(coin, |draft| notify_followers(draft, &event))?;
+        notified += draft.in_coin(coin, |draft| notify_recipients(draft, &event))?;
         if notified >= NOTIFIED_PER_STEP {
             break;
         }
@@ -117,8 +119,9 @@ pub(crate) fn process_events(draft: &mut Draft<'_>) -> Result<(), CommandError> 
     Ok(())
 }
 
-/// Notifies the followers of an address in the draft's coin, and returns their number.
-fn notify_followers(
+/// Notifies the followers of an address in the draft's coin and the subscribed operators, and
+/// returns their number.
+fn notify_recipients(
     draft: &mut Draft<'_>,
     event: &NotificationEvent,
 ) -> Result<usize, CommandError> {
@@ -139,5 +142,29 @@ fn notify_followers(
         }
         notify_user(draft, user, event)?;
     }
-    Ok(followers.len())
+    let operators = subscribed_operators(draft, event)?;
+    for operator in operators.iter().filter(|operator| !is_recipient(operator)) {
+        // The chat may be public, while the finder may be hidden and chooses the worker's name.
+        let anonymous = NotificationEvent { miner: String::new(), worker: None, ..event.clone() };
+        notify_user(draft, operator, anonymous)?;
+    }
+    Ok(followers.len() + operators.len())
+}
+
+/// Returns the operators who receive an event whichever address it concerns.
+fn subscribed_operators(
+    draft: &Draft<'_>,
+    event: &NotificationEvent,
+) -> Result<Vec<row::User>, CommandError> {
+    let kind = event.kind();
+    let mut subscribed = Vec::new();
+    if kind == NotificationKind::BlockFound && draft.has_rule(Rule::PoolBlockNotifications)? {
+        for operator in draft.view().operators()? {
+            let settings = draft.view().notification_settings(operator.id)?;
+            if switch(&settings, kind, "", None, None).is_on {
+                subscribed.push(operator);
+            }
+        }
+    }
+    Ok(subscribed)
 }

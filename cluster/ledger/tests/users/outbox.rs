@@ -88,6 +88,18 @@ fn failures_holds_and_thresholds_are_notified_only_on_change() {
 }
 
 #[test]
+fn operator_is_notified_of_untracked_blocks_only_with_the_rule() {
+    let ledgers =
+        [(before_pacing(Channel::Email), 0), (TestLedger::with_contact(Channel::Email), 1)];
+    for (mut ledger, expected) in ledgers {
+        ledger.apply_ok(set_notifications("s", NotificationKind::BlockFound, true));
+        ledger.apply_ok(manage_user(1, Action::SetRole(Role::Viewer.into())));
+        ledger.apply_ok(record_block([1; 32], 1, sample_share("b", 1, 100)));
+        assert_eq!(send(&mut ledger, Delivery::Sent), vec![NotificationKind::BlockFound; expected]);
+    }
+}
+
+#[test]
 fn followers_are_notified_in_sweep_steps() {
     let mut ledger = TestLedger::with_contact(Channel::Email);
     ledger.count_until_limit(|ledger, id| follow_address(&ledger.register(id), "a"));

@@ -49,7 +49,7 @@ export const notices = {
       "Rejected shares",
       "A worker has a high rate of rejected (stale or invalid) shares.",
     ],
-    block_found: ["Block found", "One of your workers has found a block."],
+    block_found: ["Block found", "Your workers’ blocks. Operators get all of the pool’s blocks."],
     payout_sent: ["Payout sent", "Daily summary of your payouts; hourly for webhooks."],
     payout_held: ["Payouts on hold", "The operator has put your payouts on hold."],
     payout_failed: ["Payout failed", "The amount was returned to your balance."],

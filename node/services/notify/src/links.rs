@@ -10,6 +10,9 @@ const GROUPS: &str = "/account/groups";
 pub(crate) fn page_path(notification: &Notification, coin_name: Option<&str>) -> String {
     let path = match notification.kind() {
         NotificationKind::NewLogIn | NotificationKind::Security => "/account/security".into(),
+        NotificationKind::BlockFound if notification.facts.iter().any(|it| it.miner.is_empty()) => {
+            "/blocks".into()
+        }
         NotificationKind::WorkerSilent
         | NotificationKind::WorkerBack
         | NotificationKind::LowWork

@@ -165,6 +165,9 @@ impl Writer<'_> {
                 )
             }
             NotificationKind::Security => self.security_line(fact, &at),
+            NotificationKind::BlockFound if fact.miner.is_empty() => {
+                format!("The pool found a block at height {number} on {at}.")
+            }
             NotificationKind::BlockFound => {
                 format!("{subject} found a block at height {number} on {at}.")
             }

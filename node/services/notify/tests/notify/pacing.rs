@@ -9,6 +9,7 @@ use crate::internet::{config, contact};
 use crate::pool::{DAY_MINUTES, Pool, address, share};
 use crate::services::text;
 use crate::texts::pay;
+use crate::watcher::grant_operator_role;
 
 /// The minute of the last shares of the farm, which is before midnight.
 const STOP_MINUTE: u64 = 300;
@@ -106,6 +107,34 @@ async fn routine_sms_leave_a_quarter_of_the_pools_budget() {
     pool.send().await;
     let [offline] = take_texts(&pool).try_into().unwrap();
     assert!(offline.starts_with("Pool: Offline: rig"), "{offline}");
+}
+
+#[tokio::test]
+async fn operator_who_subscribes_gets_every_block_of_the_pool_in_hourly_messages() {
+    let pool = Pool::with_account(Transport::Telegram).await;
+    grant_operator_role(&pool);
+    // This subscriber has no role and finds no block.
+    pool.account(2, &contact(Transport::Telegram));
+    pool.switch_on(2, NotificationKind::BlockFound);
+    let find_block = async |height: u8, finder: u64| {
+        pool.apply(testing::record_block([height; 32], height.into(), share(finder, "rig")));
+        pool.service().sweep().await.unwrap();
+        pool.send().await;
+        pool.advance_minutes(20);
+        take_texts(&pool)
+    };
+    assert!(find_block(1, 3).await.is_empty());
+    pool.switch_on(1, NotificationKind::BlockFound);
+    let first = "Pool: Block found\nThe pool found a block at height 2 on 30 Mar 12:20 UTC.\n\n\
+                 https://pool.test/blocks";
+    assert_eq!(find_block(2, 3).await, [first]);
+    // A block of the operator's own address counts once, and no daily limit applies.
+    for height in (3..108).step_by(3) {
+        assert!(find_block(height, 1).await.is_empty());
+        assert!(find_block(height + 1, 3).await.is_empty());
+        let [digest] = find_block(height + 2, 3).await.try_into().unwrap();
+        assert!(digest.starts_with("Pool: 3 blocks found\nWorker rig (...miner1)"), "{digest}");
+    }
 }
 
 mod external {

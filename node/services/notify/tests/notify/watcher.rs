@@ -75,7 +75,7 @@ impl Farm {
     }
 }
 
-pub fn titles(received: Vec<String>) -> Vec<String> {
+fn titles(received: Vec<String>) -> Vec<String> {
     received.iter().map(|text| text.split_once(" | ").unwrap().0.to_owned()).collect()
 }
 
