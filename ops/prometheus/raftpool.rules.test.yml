@@ -8,7 +8,7 @@ tests:
       - { series: 'up{job="raftpool",instance="node-1:9100"}', values: '0x10' }
     alert_rule_test:
       - alertname: NodeDown
-        eval_time: 2m
+        eval_time: 6m
         exp_alerts:
           - exp_labels: { job: 'raftpool', instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:
@@ -107,7 +107,7 @@ tests:
       - { series: 'raftpool_raft_voters{instance="node-1:9100"}', values: '3x10' }
     alert_rule_test:
       - alertname: NodeDown
-        eval_time: 2m
+        eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
@@ -446,7 +446,7 @@ tests:
       - { series: 'raftpool_chain_warning{instance="node-3:9100",coin="monero",kind="daemon_behind"}', values: '0x10' }
     alert_rule_test:
       - alertname: DaemonsApart
-        eval_time: 2m
+        eval_time: 6m
         exp_alerts:
           - exp_labels: { coin: 'monero', instance: 'node-1:9100', severity: 'ticket' }
             exp_annotations:

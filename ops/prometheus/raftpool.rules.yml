@@ -10,7 +10,7 @@ groups:
     rules:
       - alert: NodeDown
         expr: 'up{job="raftpool"} == 0 or max(raftpool_raft_voters) > count(up{job="raftpool"})'
-        for: 1m
+        for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.instance }}{{ . }} is not responding{{ else }}a voter is not monitored by Prometheus{{ end }}'
@@ -62,7 +62,7 @@ groups:
           runbook: raftpool help LeaderChangesOften
       - alert: FollowerLags
         expr: 'max(raftpool_raft_committed_index) - on() group_right() raftpool_raft_applied_index > 1000'
-        for: 2m
+        for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ $labels.instance }} is {{ $value }} log entries behind'
@@ -121,7 +121,7 @@ groups:
       # Scrapes have different ages, so a lag of a few Monero blocks counts only if the node confirms it.
       - alert: DaemonsApart
         expr: 'max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 20 or (max by (coin) (raftpool_daemon_height) - on (coin) group_right () min by (coin, instance) (raftpool_daemon_height) > 2 and on (coin, instance) raftpool_chain_warning{kind="daemon_behind"} == 1)'
-        for: 1m
+        for: 5m
         labels: { severity: ticket }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a daemon of {{ $labels.instance }} is {{ $value }} heights behind the highest in the pool'

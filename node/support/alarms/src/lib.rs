@@ -54,11 +54,15 @@ pub enum Source {
 pub struct AlertRow {
     /// The name of the alert and of its runbook.
     pub name: &'static str,
+    /// The subject of its notification: one sentence, without a full stop.
+    pub title: &'static str,
     /// The heading under which the manual lists it.
     pub area: &'static str,
     pub severity: Severity,
     pub scope: Scope,
     pub effect: Effect,
+    /// How long the problem must last before the pool or Prometheus notifies anyone.
+    pub delay_minutes: u64,
     pub rule: Rule,
 }
 
@@ -106,11 +110,14 @@ pub enum Effect {
 /// An alert's rule in `ops/prometheus/raftpool.rules.yml`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Rule {
-    /// Forwards the nodes' own gauge once it has been set for a duration, with a summary. If the
+    /// Forwards the nodes' own gauge once it has been set for the delay, with a summary. If the
     /// summary contains `{instance}` or `{kind}`, each value of that label has its own alert.
-    Generated(&'static str, &'static str),
+    Generated(&'static str),
     /// Has its own expression, and nodes detect the problem too.
     Handwritten,
+    /// The same, but with a wait of its own in place of the evidence that nodes collect before they
+    /// report the problem.
+    Estimated,
     /// Has its own expression, which needs history that nodes do not keep.
     PrometheusOnly,
 }

@@ -2,7 +2,8 @@
 
 macro_rules! alerts {
     ($($area:literal {
-        $($alert:ident: $severity:ident, $scope:ident, $effect:ident, $rule:expr;)+
+        $($alert:ident $title:literal:
+            $severity:ident, $scope:ident, $effect:ident, $delay:literal min, $rule:expr;)+
     })+) => {
         /// A problem as operators know it. Its name is that of its runbook and its Prometheus rule.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,10 +14,12 @@ macro_rules! alerts {
         /// Indexed by `Alert`.
         const ALERT_ROWS: &[crate::AlertRow] = &[$($(crate::AlertRow {
             name: stringify!($alert),
+            title: $title,
             area: $area,
             severity: crate::Severity::$severity,
             scope: crate::Scope::$scope,
             effect: crate::Effect::$effect,
+            delay_minutes: $delay,
             rule: $rule,
         },)+)+];
 
@@ -34,7 +37,8 @@ macro_rules! alerts {
 
 macro_rules! kinds {
     ($($source:ident {
-        $($(#[$doc:meta])+ $kind:ident $name:literal => $alert:expr $(, $effect:ident)?;)+
+        $($(#[$doc:meta])+ $kind:ident $name:literal => $alert:expr $(, $effect:ident)?
+            $(=> $title:literal)?;)+
     })+) => {
         /// The condition that an alarm reports.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -69,6 +73,13 @@ macro_rules! kinds {
                 }
             }
 
+            pub(crate) fn own_title(self) -> Option<&'static str> {
+                match self {
+                    $($($(Self::$kind => Some($title),)?)+)+
+                    _ => None,
+                }
+            }
+
             pub(crate) fn own_effect(self) -> Option<crate::Effect> {
                 match self {
                     $($($(Self::$kind => Some(crate::Effect::$effect),)?)+)+
@@ -80,7 +91,8 @@ macro_rules! kinds {
 }
 
 macro_rules! checks {
-    ($($(#[$doc:meta])+ $check:ident $name:literal => $alert:expr, $severity:ident, $scope:ident;)+) => {
+    ($($(#[$doc:meta])+ $check:ident $name:literal => $alert:expr, $severity:ident, $scope:ident,
+        $delay:literal min => $title:literal;)+) => {
         /// A finding of the health model that has no alert of its own.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum Check {
@@ -97,7 +109,9 @@ macro_rules! checks {
                 match self {
                     $(Self::$check => &crate::CheckRow {
                         name: $name,
+                        title: $title,
                         alert: $alert,
+                        delay_minutes: $delay,
                         severity: crate::Severity::$severity,
                         scope: crate::Scope::$scope,
                     },)+

@@ -1,6 +1,6 @@
 //! The type of a health finding, which selects its row in the table.
 
-use crate::{AlarmKind, Alert, Check, Effect, Scope, Severity};
+use crate::{AlarmKind, Alert, Check, Effect, Scope, Severity, Source};
 
 /// What a health finding is about.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -20,7 +20,9 @@ pub enum Subject {
 pub struct CheckRow {
     /// The last segment of the finding's key.
     pub name: &'static str,
+    pub title: &'static str,
     pub alert: Option<Alert>,
+    pub delay_minutes: u64,
     pub severity: Severity,
     pub scope: Scope,
 }
@@ -70,6 +72,44 @@ impl Subject {
             Self::Alarm(kind) => kind.effect(),
             Self::UnknownAlarm => Effect::NoEffect,
             _ => self.alert().map_or(Effect::NoEffect, |alert| alert.row().effect),
+        }
+    }
+
+    /// Returns the subject of the finding's notification.
+    pub fn title(self) -> &'static str {
+        if let Self::Alarm(kind) = self
+            && let Some(title) = kind.own_title()
+        {
+            return title;
+        }
+        match self.row() {
+            Row::Alert(alert) => alert.row().title,
+            Row::Check(check) => check.row().title,
+        }
+    }
+
+    /// Returns how long the finding must last before operators are notified. That is at least a
+    /// minute, because the reports in one status have different ages.
+    pub fn delay_ms(self) -> u64 {
+        let minutes = match self.row() {
+            Row::Alert(alert) => alert.row().delay_minutes,
+            Row::Check(check) => check.row().delay_minutes,
+        };
+        minutes.max(1) * 60_000
+    }
+
+    /// Returns whether the finding concerns the pool, and moves to each new leader.
+    pub fn is_reported_by_leader(self) -> bool {
+        use AlarmKind::{NotificationsFailing, PriceSource, RegionRejected};
+        match self {
+            Self::Alarm(NotificationsFailing | PriceSource | RegionRejected)
+            | Self::Alert(Alert::NoticesStuck)
+            | Self::Check(Check::WalletCheck) => true,
+            Self::Alarm(kind) => {
+                matches!(kind.source(), Source::Payout | Source::Gateway)
+                    && kind.effect() != Effect::DisablesWallet
+            }
+            _ => false,
         }
     }
 

@@ -3,134 +3,198 @@
 //! Released names do not change: nodes of different releases exchange the kinds, and operators'
 //! tools match on both. Run `make generated` after editing a row.
 
-use crate::Rule::{Generated, Handwritten, PrometheusOnly};
+use crate::Rule::{Estimated, Generated, Handwritten, PrometheusOnly};
 use crate::macros::{alerts, checks, kinds};
 
-// By area of the manual. Each row is `Alert: Severity, Scope, Effect, Rule`, and its runbook is
-// `ops/runbooks/<Alert>.md`.
+// By area of the manual. Each row is `Alert "title": Severity, Scope, Effect, delay, Rule`, and its
+// runbook is `ops/runbooks/<Alert>.md`. Whatever a reboot causes has a delay of at least 5 minutes.
 alerts! {
     "Nodes" {
-        NoLeader: Critical, Pool, StopsCluster, Handwritten;
-        InsufficientMembers: Critical, Pool, StopsCluster, Handwritten;
-        LedgerDiverged: Critical, Node, DegradesService, Handwritten;
-        NodeStopped: Critical, Node, DegradesService, Handwritten;
-        CommandRejected: Critical, Node, NoEffect,
-            Generated("1m", "{instance} rejected a command that would stop every node");
-        TestModeOnMainnet: Critical, Coin, NoEffect,
-            Generated("1m", "{instance} has a test setting on mainnet");
-        ClockWrong: Warning, Node, NoEffect,
-            Generated("1m",
-                "the clock of {instance} disagrees with the chain, its peers or the ledger");
-        NodeStoppedBefore: Info, Node, NoEffect, Handwritten;
-        NodeDown: Warning, Node, DegradesService, Handwritten;
-        LinkFaulty: Warning, Node, NoEffect,
-            Generated("1m", "{instance} reports a host whose links to several nodes fail");
-        LeaderChangesOften: Warning, Node, NoEffect, Handwritten;
-        FollowerLags: Warning, Node, DegradesService, Handwritten;
-        MixedVersions: Info, Pool, NoEffect, Handwritten;
-        DrainedTooLong: Info, Node, ReleasesMiners, Handwritten;
-        RegionRejected: Warning, Coin, NoEffect,
-            Generated("1m", "the leader rejects the work of a mining-only node");
+        NoLeader "The cluster has no leader":
+            Critical, Pool, StopsCluster, 1 min, Handwritten;
+        InsufficientMembers "Too few voters are working":
+            Critical, Pool, StopsCluster, 1 min, Handwritten;
+        LedgerDiverged "The nodes' ledgers differ":
+            Critical, Node, DegradesService, 0 min, Handwritten;
+        NodeStopped "A node has stopped after a fatal error":
+            Critical, Node, DegradesService, 0 min, Handwritten;
+        CommandRejected "A faulty ledger command was blocked":
+            Critical, Node, NoEffect, 1 min,
+            Generated("{instance} rejected a command that would stop every node");
+        TestModeOnMainnet "A test setting is active on mainnet":
+            Critical, Coin, NoEffect, 1 min,
+            Generated("{instance} has a test setting on mainnet");
+        ClockWrong "A clock is wrong":
+            Warning, Node, NoEffect, 1 min,
+            Generated("the clock of {instance} disagrees with the chain, its peers or the ledger");
+        NodeStoppedBefore "A node has restarted after a fatal error":
+            Info, Node, NoEffect, 0 min, Handwritten;
+        NodeDown "A node is unreachable":
+            Warning, Node, DegradesService, 5 min, Handwritten;
+        LinkFaulty "A node's network is faulty":
+            Warning, Node, NoEffect, 1 min,
+            Generated("{instance} reports a host whose links to several nodes fail");
+        LeaderChangesOften "The leader changes too often":
+            Warning, Node, NoEffect, 0 min, Handwritten;
+        FollowerLags "A node has fallen behind the others":
+            Warning, Node, DegradesService, 5 min, Handwritten;
+        MixedVersions "Nodes run different versions":
+            Info, Pool, NoEffect, 360 min, Handwritten;
+        DrainedTooLong "A node is drained":
+            Info, Node, ReleasesMiners, 60 min, Handwritten;
+        RegionRejected "A mining-only node's shares are rejected":
+            Warning, Coin, NoEffect, 1 min,
+            Generated("the leader rejects the work of a mining-only node");
     }
     "Disks and ledger" {
-        DiskFull: Critical, Node, DegradesService,
-            Generated("1m", "the disk of {instance} is almost full");
-        DiskLow: Warning, Node, NoEffect,
-            Generated("10m", "the disk of {instance} is low on space");
-        DiskFillingUp: Warning, Node, NoEffect, Handwritten;
-        LedgerUnreadable: Warning, Node, NoEffect, Handwritten;
-        DiskDamaged: Warning, Node, NoEffect,
-            Generated("1m", "{instance} has repaired damaged data, so its disk may be failing");
-        SlowFsync: Warning, Node, NoEffect, PrometheusOnly;
-        SlowCommit: Warning, Node, NoEffect, PrometheusOnly;
-        NoBackup: Info, Pool, NoEffect,
-            Generated("6h", "no node has a backup of the ledger");
-        BackupOld: Warning, Node, NoEffect, Handwritten;
-        BackupNotCopied: Warning, Node, NoEffect, Handwritten;
-        PayoutNotBackedUp: Warning, Coin, NoEffect,
-            Generated("1m", "a payout was sent that is missing from the backups");
-        ArchiveIncomplete: Warning, Node, NoEffect,
-            Generated("10m", "archive files are missing or damaged according to {instance}");
-        ArchiveStalled: Warning, Node, NoEffect,
-            Generated("1h", "{instance} cannot archive old history");
+        DiskFull "A disk is almost full":
+            Critical, Node, DegradesService, 1 min,
+            Generated("the disk of {instance} is almost full");
+        DiskLow "A disk is low on space":
+            Warning, Node, NoEffect, 10 min,
+            Generated("the disk of {instance} is low on space");
+        DiskFillingUp "A disk will be full within two weeks":
+            Warning, Node, NoEffect, 60 min, Handwritten;
+        LedgerUnreadable "A node cannot read its ledger":
+            Warning, Node, NoEffect, 1 min, Handwritten;
+        DiskDamaged "A disk may be failing":
+            Warning, Node, NoEffect, 1 min,
+            Generated("{instance} has repaired damaged data, so its disk may be failing");
+        SlowFsync "A disk is slow":
+            Warning, Node, NoEffect, 10 min, PrometheusOnly;
+        SlowCommit "Shares are stored slowly":
+            Warning, Node, NoEffect, 10 min, PrometheusOnly;
+        NoBackup "The ledger has no backup":
+            Info, Pool, NoEffect, 360 min,
+            Generated("no node has a backup of the ledger");
+        BackupOld "There is no recent backup":
+            Warning, Node, NoEffect, 10 min, Handwritten;
+        BackupNotCopied "Backups are not copied off the host":
+            Warning, Node, NoEffect, 10 min, Handwritten;
+        PayoutNotBackedUp "A payout is missing from the backups":
+            Warning, Coin, NoEffect, 1 min,
+            Generated("a payout was sent that is missing from the backups");
+        ArchiveIncomplete "Archived history is missing or damaged":
+            Warning, Node, NoEffect, 10 min,
+            Generated("archive files are missing or damaged according to {instance}");
+        ArchiveStalled "Old history is not being archived":
+            Warning, Node, NoEffect, 60 min,
+            Generated("{instance} cannot archive old history");
     }
     "Daemons and blocks" {
-        TemplateStale: Critical, Coin, DegradesService, Handwritten;
-        JobsStopped: Critical, Coin, ReleasesMiners, Handwritten;
-        DaemonUnhealthy: Warning, Coin, NoEffect, Handwritten;
-        DaemonsApart: Warning, Coin, NoEffect, Handwritten;
-        ForkAhead: Warning, Coin, NoEffect,
-            Generated("5m", "a hard fork is scheduled that this release does not support");
-        NetworkStalled: Warning, Coin, NoEffect,
-            Generated("1m",
-                "the network finds no blocks, and miners will be released unless it recovers");
-        DaemonsDisagree: Warning, Coin, NoEffect,
-            Generated("5m", "block settlement is waiting for the daemons to agree ({kind})");
-        OrphanRateHigh: Warning, Coin, NoEffect, Handwritten;
-        StrayBlocks: Warning, Coin, NoEffect,
-            Generated("5m", "blocks on the chain do not match the ledger");
-        LuckImplausible: Warning, Coin, NoEffect,
-            Generated("5m", "a miner or the pool finds implausibly few blocks");
+        TemplateStale "A node's mining jobs are out of date":
+            Critical, Coin, DegradesService, 1 min, Handwritten;
+        JobsStopped "A node has no jobs for its miners":
+            Critical, Coin, ReleasesMiners, 1 min, Handwritten;
+        DaemonUnhealthy "A daemon is not working":
+            Warning, Coin, NoEffect, 5 min, Handwritten;
+        DaemonsApart "A daemon has fallen behind the chain":
+            Warning, Coin, NoEffect, 5 min, Handwritten;
+        ForkAhead "Raftpool needs an upgrade before a hard fork":
+            Warning, Coin, NoEffect, 5 min,
+            Generated("a hard fork is scheduled that this release does not support");
+        NetworkStalled "The coin's network finds no blocks":
+            Warning, Coin, NoEffect, 1 min,
+            Generated("the network finds no blocks, and miners will be released unless it recovers");
+        DaemonsDisagree "The daemons cannot confirm a block":
+            Warning, Coin, NoEffect, 5 min,
+            Generated("block settlement is waiting for the daemons to agree ({kind})");
+        OrphanRateHigh "Many of the pool's blocks are orphaned":
+            Warning, Coin, NoEffect, 0 min, Handwritten;
+        StrayBlocks "A block on the chain does not match the ledger":
+            Warning, Coin, NoEffect, 5 min,
+            Generated("blocks on the chain do not match the ledger");
+        LuckImplausible "Far too few blocks are found":
+            Warning, Coin, NoEffect, 5 min,
+            Generated("a miner or the pool finds implausibly few blocks");
     }
     "Miners" {
-        NoSharesAccepted: Critical, Coin, NoEffect, Handwritten;
-        RejectRateHigh: Warning, Coin, NoEffect, Handwritten;
-        VerificationSlow: Warning, Coin, NoEffect, Handwritten;
-        HashrateDrop: Warning, Coin, NoEffect, Handwritten;
+        NoSharesAccepted "Most miners' shares are being rejected":
+            Critical, Coin, NoEffect, 0 min, Estimated;
+        RejectRateHigh "Many shares are rejected":
+            Warning, Coin, NoEffect, 0 min, Estimated;
+        VerificationSlow "Shares are accepted slowly":
+            Warning, Coin, NoEffect, 0 min, Estimated;
+        HashrateDrop "Many miners have stopped sending shares":
+            Warning, Coin, NoEffect, 0 min, Estimated;
     }
     "Payouts and funds" {
-        WalletBelowLiabilities: Critical, Coin, DelaysPayouts,
-            Generated("2m", "the wallet holds less than the pool owes its miners");
-        LedgerMismatch: Critical, Coin, DelaysPayouts,
-            Generated("2m", "the ledger differs from the chain or the wallet ({kind})");
-        ForeignSpend: Critical, Coin, DelaysPayouts,
-            Generated("0m", "the wallet spent funds that are not recorded in the ledger ({kind})");
-        ReserveExhausted: Critical, Coin, ReleasesMiners,
-            Generated("5m", "the PPS and FPPS reserve is exhausted");
-        ReserveLow: Warning, Coin, NoEffect,
-            Generated("1h", "the PPS and FPPS reserve is low");
-        PayoutStuck: Warning, Coin, DelaysPayouts, Handwritten;
-        PayoutBacklog: Warning, Coin, DelaysPayouts,
-            Generated("15m", "balances wait hours for their payout");
-        WalletLimitReached: Warning, Coin, DelaysPayouts,
-            Generated("1m", "the daily limit of a wallet delays payouts");
-        PayoutsPaused: Info, Coin, DelaysPayouts, Handwritten;
-        PayoutAlarm: Warning, Coin, DelaysPayouts,
-            Generated("5m", "a payout alarm needs attention ({kind})");
-        ApprovalWanted: Warning, Coin, DelaysPayouts,
-            Generated("10m", "a payout is waiting for approval");
-        CreditsOverdue: Warning, Coin, NoEffect, Handwritten;
-        PriceUnavailable: Warning, Coin, NoEffect,
-            Generated("10m", "the price feed or a payment gateway has no usable price");
-        PriceSourceFaulty: Warning, Coin, NoEffect,
-            Generated("10m", "a price source fails, is frozen or contradicts the price in use");
+        WalletBelowLiabilities "The wallet holds less than the pool owes":
+            Critical, Coin, DelaysPayouts, 2 min,
+            Generated("the wallet holds less than the pool owes its miners");
+        LedgerMismatch "The ledger differs from the chain or the wallet":
+            Critical, Coin, DelaysPayouts, 2 min,
+            Generated("the ledger differs from the chain or the wallet ({kind})");
+        ForeignSpend "Funds left the wallet unexpectedly":
+            Critical, Coin, DelaysPayouts, 0 min,
+            Generated("the wallet spent funds that are not recorded in the ledger ({kind})");
+        ReserveExhausted "The PPS and FPPS reserve is exhausted":
+            Critical, Coin, ReleasesMiners, 5 min,
+            Generated("the PPS and FPPS reserve is exhausted");
+        ReserveLow "The PPS and FPPS reserve is low":
+            Warning, Coin, NoEffect, 60 min,
+            Generated("the PPS and FPPS reserve is low");
+        PayoutStuck "A payout is stuck":
+            Warning, Coin, DelaysPayouts, 0 min, Handwritten;
+        PayoutBacklog "Payouts are hours behind":
+            Warning, Coin, DelaysPayouts, 15 min,
+            Generated("balances wait hours for their payout");
+        WalletLimitReached "The wallet's daily limit delays payouts":
+            Warning, Coin, DelaysPayouts, 1 min,
+            Generated("the daily limit of a wallet delays payouts");
+        PayoutsPaused "Payouts are paused":
+            Info, Coin, DelaysPayouts, 60 min, Handwritten;
+        PayoutAlarm "Payouts need attention":
+            Warning, Coin, DelaysPayouts, 5 min,
+            Generated("a payout alarm needs attention ({kind})");
+        ApprovalWanted "A payout needs approval":
+            Warning, Coin, DelaysPayouts, 10 min,
+            Generated("a payout is waiting for approval");
+        CreditsOverdue "Rebates, commissions and bonuses are overdue":
+            Warning, Coin, NoEffect, 0 min, Estimated;
+        PriceUnavailable "The coin's price is unavailable":
+            Warning, Coin, NoEffect, 10 min,
+            Generated("the price feed or a payment gateway has no usable price");
+        PriceSourceFaulty "A price source is faulty":
+            Warning, Coin, NoEffect, 10 min,
+            Generated("a price source fails, is frozen or contradicts the price in use");
     }
     "Payment gateways" {
-        GatewayUnavailable: Warning, Coin, NoEffect,
-            Generated("10m", "the leader cannot use a payment provider");
-        GatewayPaused: Warning, Coin, NoEffect,
-            Generated("10m", "a payment gateway is paused");
-        SaleUnresolved: Warning, Coin, NoEffect,
-            Generated("10m", "a sale has no known outcome, or has a refund to settle");
-        SaleApprovalWanted: Warning, Coin, NoEffect,
-            Generated("10m", "a sale is waiting for approval");
+        GatewayUnavailable "A payment provider cannot be used":
+            Warning, Coin, NoEffect, 10 min,
+            Generated("the leader cannot use a payment provider");
+        GatewayPaused "A payment gateway is paused":
+            Warning, Coin, NoEffect, 10 min,
+            Generated("a payment gateway is paused");
+        SaleUnresolved "A PayPal or Stripe payment is unresolved":
+            Warning, Coin, NoEffect, 10 min,
+            Generated("a sale has no known outcome, or has a refund to settle");
+        SaleApprovalWanted "A PayPal or Stripe payment needs approval":
+            Warning, Coin, NoEffect, 10 min,
+            Generated("a sale is waiting for approval");
     }
     "Certificates and API" {
-        CertificateExpired: Critical, Node, NoEffect,
-            Generated("1m", "a cluster certificate of {instance} has expired");
-        CertificateExpiring: Warning, Node, NoEffect, Handwritten;
-        CertificateFaulty: Warning, Node, NoEffect, Handwritten;
-        ApiErrors: Warning, Node, NoEffect, PrometheusOnly;
+        CertificateExpired "A cluster certificate has expired":
+            Critical, Node, NoEffect, 1 min,
+            Generated("a cluster certificate of {instance} has expired");
+        CertificateExpiring "A certificate needs renewal":
+            Warning, Node, NoEffect, 60 min, Handwritten;
+        CertificateFaulty "A certificate or its key has a problem":
+            Warning, Node, NoEffect, 10 min, Handwritten;
+        ApiErrors "Requests to the site fail":
+            Warning, Node, NoEffect, 5 min, PrometheusOnly;
     }
     "Accounts and notifications" {
-        AccountsKeyMismatch: Warning, Node, NoEffect, Handwritten;
-        NoticesStuck: Warning, Node, NoEffect, Handwritten;
+        AccountsKeyMismatch "A node lacks the accounts key":
+            Warning, Node, NoEffect, 5 min, Handwritten;
+        NoticesStuck "Notifications are not being delivered":
+            Warning, Node, NoEffect, 10 min, Handwritten;
     }
 }
 
-// By source. Each row is `Kind "released name" => Alert`, followed by the kind's effect if that
-// differs from the alert's. `None` is for an alarm whose own text says what to do, which has the
-// row of `Check::Error`.
+// By source. Each row is `Kind "released name" => Alert`, followed by the kind's effect and title
+// if they differ from the alert's. `None` is for an alarm whose own text says what to do, which has
+// the row of `Check::Error`.
 kinds! {
     Payout {
         /// A recorded block pays a key other than the pool's. It is never settled.
@@ -147,38 +211,50 @@ kinds! {
         /// Blocks that are not in the ledger pay the pool's address and have not been reviewed.
         StrayBlocks "stray_blocks" => StrayBlocks;
         /// The ledger rejected a command that the chain's state requires.
-        CommandRejected "command_refused" => PayoutAlarm;
+        CommandRejected "command_refused" => PayoutAlarm
+            => "The ledger rejects a block or a payout";
         /// The ledger's settings specify a different network or pool address than this node's.
-        SettingsDiffer "settings_differ" => PayoutAlarm;
+        SettingsDiffer "settings_differ" => PayoutAlarm
+            => "The leader's network or address differs from the ledger's";
         /// The daemon is on a different network.
-        WrongNetwork "wrong_network" => PayoutAlarm;
+        WrongNetwork "wrong_network" => PayoutAlarm
+            => "A daemon is on the wrong network";
         /// Payouts or the settlement of a block need a wallet, and no node has a working one.
-        NoWallet "no_wallet" => PayoutAlarm;
+        NoWallet "no_wallet" => PayoutAlarm
+            => "No node has a working wallet";
         /// The wallet is not the pool's wallet.
-        WalletAddress "wallet_address" => PayoutAlarm, DisablesWallet;
+        WalletAddress "wallet_address" => PayoutAlarm, DisablesWallet
+            => "A node has the wrong wallet";
         /// The wallet denies this node access, has been unresponsive for minutes, or cannot be
         /// brought online.
-        WalletUnusable "wallet_unusable" => PayoutAlarm, DisablesWallet;
+        WalletUnusable "wallet_unusable" => PayoutAlarm, DisablesWallet
+            => "A wallet is not working";
         /// The wallet holds less than the pool owes.
         Insolvent "insolvent" => WalletBelowLiabilities;
         /// The wallet holds less than the ledger's accounts, and no transaction explains it.
         /// Payouts continue while it covers the liabilities.
-        WalletShortfall "wallet_shortfall" => LedgerMismatch, NoEffect;
+        WalletShortfall "wallet_shortfall" => LedgerMismatch, NoEffect
+            => "Funds are missing from the wallet";
         /// The chain has dropped settled blocks or confirmed payouts.
-        ChainReorganized "chain_reorganized" => LedgerMismatch;
+        ChainReorganized "chain_reorganized" => LedgerMismatch
+            => "The chain has dropped settled blocks or payouts";
         /// The open payout's nonce was used by a transaction that is not in the ledger.
         ForeignSpend "foreign_spend" => ForeignSpend;
         /// The wallet sent a transaction that is not in the ledger. Its effect is a pause, which
         /// has its own alert and lasts until an operator resumes payouts.
         UnexplainedNonce "unexplained_nonce" => ForeignSpend, NoEffect;
         /// The chain's next nonce stays below one that the ledger has recorded as used.
-        NonceBehind "nonce_behind" => PayoutAlarm;
+        NonceBehind "nonce_behind" => PayoutAlarm
+            => "The chain lacks a recorded payout";
         /// Daemons report another pending transaction with the open payout's nonce.
-        NonceContested "nonce_contested" => PayoutAlarm;
+        NonceContested "nonce_contested" => PayoutAlarm
+            => "Another transaction competes with a payout";
         /// Every variant of the open payout was rejected, and no more may be built.
-        VariantsExhausted "variants_exhausted" => PayoutAlarm;
+        VariantsExhausted "variants_exhausted" => PayoutAlarm
+            => "The chain keeps rejecting a payout";
         /// The wallet fails to build the open payout.
-        BuildFailing "build_failing" => PayoutAlarm;
+        BuildFailing "build_failing" => PayoutAlarm
+            => "The wallet cannot build a payout";
         /// A payout was sent although no backup contains it, or a destination lacks that backup.
         NotBackedUp "not_backed_up" => PayoutNotBackedUp;
         /// A payout should be in progress, but has not advanced for most of a minute.
@@ -189,11 +265,13 @@ kinds! {
         WalletLimit "wallet_limit" => WalletLimitReached;
         /// Payees are excluded because the wallet fails on them, or no wallet can pay their
         /// addresses.
-        PayeeQuarantined "payee_quarantined" => PayoutAlarm, NoEffect;
+        PayeeQuarantined "payee_quarantined" => PayoutAlarm, NoEffect
+            => "Some miners cannot be paid";
         /// The open payout awaits an operator's approval.
         ApprovalWanted "approval_wanted" => ApprovalWanted;
         /// The pool is configured to pay the network fee, but its funds are too low.
-        PoolFeesTooLow "pool_fees_too_low" => PayoutAlarm;
+        PoolFeesTooLow "pool_fees_too_low" => PayoutAlarm
+            => "The pool's funds do not cover the network fee";
         /// An address or the pool has found implausibly few blocks for its work.
         LuckImplausible "luck_implausible" => LuckImplausible;
         /// The reserve that funds PPS and FPPS is below 1.5 times its required amount.
@@ -202,7 +280,8 @@ kinds! {
         ReserveExhausted "reserve_exhausted" => ReserveExhausted;
         /// A transaction of an abandoned payout was executed, and the cluster's command version
         /// does not yet allow charging it.
-        AbandonedExecuted "abandoned_executed" => ForeignSpend;
+        AbandonedExecuted "abandoned_executed" => ForeignSpend
+            => "An abandoned payout was executed";
         /// The daily run of rebates, commissions and bonuses has been due for an hour.
         CreditsOverdue "credits_overdue" => CreditsOverdue;
     }
@@ -257,11 +336,14 @@ kinds! {
         /// The node's ledger differs from that of other nodes.
         Diverged "diverged" => LedgerDiverged;
         /// Another process uses this node's ID.
-        Twin "twin" => None;
+        Twin "twin" => None
+            => "Two processes use one node's ID";
         /// The node cannot reach the leader or, if it was the leader, a majority.
-        CutOff "cut_off" => None, ReleasesMiners;
+        CutOff "cut_off" => None, ReleasesMiners
+            => "A node is cut off from the cluster";
         /// The round-trip time to a peer is too long for stable leadership.
-        Distance "distance" => LeaderChangesOften;
+        Distance "distance" => LeaderChangesOften
+            => "The latency between nodes is too high";
         /// A voter lacks log entries and is not storing them.
         NotReplicating "not_replicating" => FollowerLags;
         /// The node lacks a key that the ledger's secrets need.
@@ -273,7 +355,8 @@ kinds! {
         /// Old history cannot be archived.
         ArchiveStalled "archive_stalled" => ArchiveStalled;
         /// A configured coin cannot be added to the ledger.
-        CoinNotAdded "coin" => None;
+        CoinNotAdded "coin" => None
+            => "A configured coin cannot be added";
         /// The node overrides a test setting for a coin on mainnet.
         TestMode "test_mode" => TestModeOnMainnet;
         /// None of the node's own daemons is usable.
@@ -287,25 +370,34 @@ kinds! {
     }
 }
 
-// Each row is `Check "released name" => Alert, Severity, Scope`. The alert lends its runbook and its
-// effect.
+// Each row is `Check "released name" => Alert, Severity, Scope, delay => "title"`. The alert lends
+// its runbook and its effect.
 checks! {
     /// Some running nodes cannot reach each other.
-    Links "links" => None, Warning, Pool;
+    Links "links" => None, Warning, Pool, 5 min
+        => "Some nodes cannot reach each other";
     /// The cluster stops if either of its two voters does.
-    TwoVoters "two_voters" => None, Warning, Pool;
+    TwoVoters "two_voters" => None, Warning, Pool, 60 min
+        => "The cluster needs a third voter";
     /// No operator would receive an alarm.
-    NoChannel "no_channel" => None, Info, Pool;
+    NoChannel "no_channel" => None, Info, Pool, 60 min
+        => "No operator receives alarms";
     /// A running node does not serve miners.
-    NotServing "not_serving" => None, Warning, Coin;
+    NotServing "not_serving" => None, Warning, Coin, 5 min
+        => "A node is not serving miners";
     /// A serving node is missing from the pool's DNS name.
-    Dns "dns" => None, Warning, Node;
+    Dns "dns" => None, Warning, Node, 10 min
+        => "A node is missing from the pool's DNS name";
     /// A node has an error whose own text says what to do.
-    Error "error" => None, Warning, Node;
+    Error "error" => None, Warning, Node, 5 min
+        => "A node reports an error";
     /// A node keeps crashing, or losing the cluster.
-    Interrupted "interrupted" => Some(NodeStoppedBefore), Warning, Node;
+    Interrupted "interrupted" => Some(NodeStoppedBefore), Warning, Node, 0 min
+        => "A node keeps crashing or losing its connection";
     /// The leader's audit finds no usable wallet.
-    WalletCheck "wallet_check" => None, Warning, Coin;
+    WalletCheck "wallet_check" => None, Warning, Coin, 5 min
+        => "The wallet cannot be checked";
     /// A restored ledger pays nobody before `payout recover`.
-    AwaitsRecovery "awaits_recovery" => Some(PayoutsPaused), Info, Coin;
+    AwaitsRecovery "awaits_recovery" => Some(PayoutsPaused), Info, Coin, 60 min
+        => "Payouts await recovery after a restore";
 }

@@ -32,13 +32,17 @@ fn committed_alert_table_is_up_to_date() {
 }
 
 #[test]
-fn every_other_alert_has_a_handwritten_rule_with_its_severity() {
+fn every_other_alert_has_a_handwritten_rule_with_its_severity_and_delay() {
     let rules = handwritten_rules();
     let mut found = Vec::new();
     for rule in rules.split("- alert: ").skip(1) {
         let name = rule.lines().next().expect("a name");
         let alert = Alert::from_name(name).unwrap_or_else(|| panic!("the table lacks {name}"));
         assert!(rule.contains(&format!("severity: {}", severity(alert))), "{name}");
+        if alert.row().rule != Rule::Estimated {
+            let wait = rule.lines().find_map(|line| line.trim().strip_prefix("for: "));
+            assert_eq!(wait, delay(alert).as_deref(), "{name}");
+        }
         found.push(alert);
     }
     for alert in Alert::ALL {
@@ -69,7 +73,7 @@ fn handwritten_rules() -> String {
 }
 
 fn generated_rule(alert: Alert) -> Option<String> {
-    let Rule::Generated(duration, summary) = alert.row().rule else {
+    let Rule::Generated(summary) = alert.row().rule else {
         return None;
     };
     let (name, severity) = (alert.name(), severity(alert));
@@ -91,7 +95,7 @@ fn generated_rule(alert: Alert) -> Option<String> {
         Some(gauge) => format!("max{by}({gauge}) == 1"),
         None => format!("max{by}(raftpool_health_findings{{alert=\"{name}\"}}) > 0"),
     };
-    let wait = if duration == "0m" { String::new() } else { format!("\n        for: {duration}") };
+    let wait = delay(alert).map_or_else(String::new, |delay| format!("\n        for: {delay}"));
     let summary = summary.replace('\'', "''");
     Some(format!(
         "      - alert: {name}
@@ -123,6 +127,14 @@ fn alarm_gauge(alert: Alert) -> Option<String> {
     };
     let names = Vec::from_iter(kinds.into_iter().map(AlarmKind::as_str)).join("|");
     Some(format!("{metric}{{kind{operator}\"{names}\"}}"))
+}
+
+fn delay(alert: Alert) -> Option<String> {
+    match alert.row().delay_minutes {
+        0 => None,
+        minutes if minutes.is_multiple_of(60) => Some(format!("{}h", minutes / 60)),
+        minutes => Some(format!("{minutes}m")),
+    }
 }
 
 fn severity(alert: Alert) -> &'static str {
