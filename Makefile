@@ -121,7 +121,7 @@ fix: setup dashboard ## format the code and apply automatic lint fixes
 generated: alerts openapi reference ## regenerate all generated pages and documents
 
 alerts: setup dashboard ## regenerate the simple Prometheus rules and the manual's table of alerts
-	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- committed_alert_
+	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it --test notify -- committed_alert_
 
 openapi: setup dashboard ## regenerate the OpenAPI documents in dashboard/ and their types
 	UPDATE_EXPECT=1 $(cargo) test --locked --workspace --test it -- committed_openapi committed_panel_openapi committed_response_fixtures

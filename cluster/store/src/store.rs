@@ -123,7 +123,7 @@ impl Store {
 }
 
 /// Names that the store and the rest of the node create in a data directory.
-const KNOWN_NAMES: [&str; 18] = [
+const KNOWN_NAMES: [&str; 19] = [
     "FORMAT",
     "LOCK",
     "raft",
@@ -135,6 +135,7 @@ const KNOWN_NAMES: [&str; 18] = [
     replacement::DIRECTORY,
     "admin.sock",
     "last-stop.json",
+    "quorum-alarm.json",
     "disk-usage.json",
     "interruptions.json",
     "verify-checkpoint",

@@ -15,10 +15,9 @@ use crate::fixtures::accounts::{TotpApp, api, panel, text, three_nodes};
 use crate::fixtures::mail::MailServer;
 
 const MINER: &str = "miner@mail.example";
-const OPERATOR: &str = "operator@mail.example";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn next_leader_mails_payout_notification_and_node_alarm() -> Result<()> {
+async fn next_leader_mails_payout_notification() -> Result<()> {
     let mut server = MailServer::start().await?;
     let pool = three_nodes(server.sections()).await?;
     let leader = pool.member(pool.leader().await?)?;
@@ -27,8 +26,7 @@ async fn next_leader_mails_payout_notification_and_node_alarm() -> Result<()> {
     network.produce_blocks(2).await?;
     node.apply_settings("payout_approval_above_atomic = 0\npayout_two_approvals = true")?;
 
-    let mut operator = TestBrowser::register(api(node)?, "cashier").await?;
-    server.confirm(&mut operator, OPERATOR).await?;
+    TestBrowser::register(api(node)?, "cashier").await?;
     node.run_cli(&["account", "role"], &["cashier", "cashier"])?;
     let mut miner = TestBrowser::register(api(node)?, "miner").await?;
     server.confirm(&mut miner, MINER).await?;
@@ -50,9 +48,6 @@ async fn next_leader_mails_payout_notification_and_node_alarm() -> Result<()> {
     let paid = node.api(&format!("/api/v1/miners/{}", MINERS[0])).await?;
     let paid = text(&paid["paid_atomic"])?.parse::<f64>()? / 1e8;
     let mail = server.mail(MINER, &format!("{paid} XEL")).await?;
-    let alarm = format!("node {}: unreachable at", mismatched.id);
-    let alert = server.mail(OPERATOR, &alarm).await?.to_string();
-    ensure!(alert.contains("raftpool help NodeDown"), "{alert}");
     check_history_and_unsubscribe(&mut miner, &mail).await
 }
 

@@ -80,7 +80,14 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     (
         "raftpool-notify",
-        &["raftpool-leader", "raftpool-net", "raftpool-ledger", "raftpool-secrets"],
+        &[
+            "raftpool-alarms",
+            "raftpool-health",
+            "raftpool-leader",
+            "raftpool-net",
+            "raftpool-ledger",
+            "raftpool-secrets",
+        ],
     ),
     (
         "raftpool-gateway",

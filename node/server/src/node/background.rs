@@ -99,6 +99,7 @@ impl Background {
                 cluster: raft.clone(),
                 controls: Vec::from_iter(coins.iter().map(|it| (it.id, admin.control(it)))),
                 metrics,
+                data_directory: config.raw.node.data_directory.clone(),
             };
             tasks.spawn(notifier.run(key_status, stop.clone()));
         }

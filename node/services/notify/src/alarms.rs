@@ -1,37 +1,43 @@
-//! Notifies operators when an alarm of the pool or of one of its coins is raised or resolved.
+//! Notifies operators when a problem of the pool or of one of its coins begins and ends.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `observation` | The alarms in one status: its outages, and the causes among its findings |
+//! | `timers` | How long each alarm has been present or absent |
+//! | `text` | An alarm's event in the ledger, and the message that it becomes |
+//! | `quorum` | The message of a voter that cannot use the ledger |
+
+mod observation;
+mod quorum;
+pub(crate) mod text;
+mod timers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use raftpool_alarms::Outage;
+use raftpool_base::time::MINUTE_MS;
 use raftpool_ledger::coin::{Coin, CoinId};
-use raftpool_ledger::command::{Finding, NotificationEvent, NotificationKind};
-use raftpool_ledger::text::sanitize;
+use raftpool_ledger::command::{Finding, NotificationEvent};
 use raftpool_ledger::view::{self, ContactState, LedgerView, Report};
+use tokio::time::timeout;
 
-use crate::message::truncate;
+use crate::service::log_failure;
 use crate::{NotifyError, Service};
+use observation::{Alarm, KEY_PREFIX, Observation, Topic};
+pub use quorum::NotifiedContacts;
+use quorum::QuorumAlarm;
+use timers::Timers;
 
-/// Prefix of the report keys for alarms.
-const KEY_PREFIX: &str = "alarm ";
-const ALARMS_MAX: usize = 100;
-const KEY_BYTES_MAX: usize = 200;
-const TEXT_BYTES_MAX: usize = 500;
-/// Timeout for querying the host's alarms.
-const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
+/// Timeout for querying the status, and for storing alarms. Neither may hold up the message about
+/// a lost quorum.
+const STEP_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A health finding, as operators read it in a notification.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct AlarmText {
-    /// Identifies the alarm on every node for as long as it is active. Also used as the title.
-    pub key: String,
-    /// Description of the problem.
-    pub text: String,
-}
-
-/// Reports alarm changes. A change must be seen in two consecutive polls, so that a restart does
-/// not page anyone.
+/// Reports the alarms that have outlasted their delay, and their end.
+///
+/// Every voter keeps the time, so that an election postpones nothing.
 pub struct AlarmWatcher {
     service: Arc<Service>,
     coins: BTreeMap<CoinId, CoinAlarms>,
@@ -42,8 +48,16 @@ struct CoinAlarms {
     coin: Coin,
     /// The service, scoped to this coin.
     service: Service,
-    /// The alarms seen in the previous poll, by report key.
-    before: Option<BTreeMap<Vec<u8>, NotificationEvent>>,
+    timers: Timers,
+    /// Only for the default coin, because all coins share the cluster.
+    quorum: Option<QuorumAlarm>,
+}
+
+/// An operator with an enabled contact.
+struct Operator {
+    user_id: u64,
+    /// The unresolved alarms of which the operator has been notified.
+    reports: Vec<Report>,
 }
 
 impl AlarmWatcher {
@@ -51,20 +65,19 @@ impl AlarmWatcher {
         Self { service, coins: BTreeMap::new() }
     }
 
-    /// Compares the active alarms with those already reported to operators. Only acts on the
-    /// leader.
+    /// Compares the active alarms with those already reported to operators.
     ///
     /// # Errors
     ///
     /// Returns the first error; the other coins are still checked.
     pub async fn poll(&mut self) -> Result<(), NotifyError> {
-        let coins = self.service.coins().await;
-        for coin in coins.inspect_err(|_| self.coins.clear())? {
+        for coin in self.service.coins().await? {
             let id = coin.params.id;
             self.coins.entry(id).or_insert_with(|| CoinAlarms {
                 coin,
                 service: self.service.for_coin(id),
-                before: None,
+                timers: Timers::default(),
+                quorum: id.is_default().then(|| QuorumAlarm::new(self.service.clone())),
             });
         }
         // Poll concurrently, so that a coin whose status is slow does not delay the others.
@@ -78,64 +91,114 @@ impl AlarmWatcher {
 
 impl CoinAlarms {
     async fn poll(&mut self) -> Result<(), NotifyError> {
-        let before = self.before.take();
-        let operators = self.service.read(|view, _| operator_reports(view)).await?;
-        let Some(term) = self.service.term().filter(|_| !operators.is_empty()) else {
+        let operators = self.service.read(|view, _| operators(view)).await?;
+        if operators.is_empty() {
+            return Ok(());
+        }
+        let query = self.service.host.status(self.coin.params.id);
+        let Ok(Some(status)) = timeout(STEP_TIMEOUT, query).await else {
             return Ok(());
         };
-        let query = self.service.host.alarms(self.coin.clone());
-        let Ok(Some(alarms)) = tokio::time::timeout(QUERY_TIMEOUT, query).await else {
+        if let Some(quorum) = &mut self.quorum {
+            log_failure("quorum", quorum.poll(&status).await);
+        }
+        let Some(observation) = Observation::new(&status, &self.coin) else {
             return Ok(());
         };
-        let now_ms = self.service.clock.now_ms();
-        let entries = alarms.iter().take(ALARMS_MAX).map(|alarm| keyed_fact(alarm, now_ms));
-        let now = self.before.insert(entries.collect());
-        let Some(before) = before else {
+        let reports: Vec<_> = operators.iter().flat_map(|operator| &operator.reports).collect();
+        self.timers.advance(&observation, &reports, self.service.clock.now_ms());
+        let Some(term) = self.service.term() else {
             return Ok(());
         };
         let mut findings = Vec::new();
-        for (user_id, reports) in operators {
-            let mut add_finding = |key, fact, is_end| {
-                findings.push(Finding { user_id, key, fact, keep_ms: 0, is_end })
-            };
-            for (key, fact) in &before {
-                if now.contains_key(key) && !reports.iter().any(|report| report.key == *key) {
-                    add_finding(key.clone(), Some(fact.clone()), false);
-                }
-            }
-            for Report { key, fact, .. } in reports {
-                if !now.contains_key(&key) && !before.contains_key(&key) {
-                    let resolved =
-                        |fact| NotificationEvent { is_resolved: true, time_ms: now_ms, ..fact };
-                    add_finding(key, fact.map(resolved), true);
-                }
-            }
+        for operator in &operators {
+            findings.extend(self.beginnings(operator, &observation));
+            findings.extend(self.ends(operator));
         }
-        self.service.raise(term, &findings).await
+        // The next poll repeats whatever was not stored.
+        timeout(STEP_TIMEOUT, self.service.raise(term, &findings)).await.unwrap_or(Ok(()))
+    }
+
+    /// Returns the alarms to send. The outbox merges those of one command into one message.
+    fn beginnings(&self, operator: &Operator, observation: &Observation) -> Vec<Finding> {
+        let alarms = observation.alarms.iter();
+        let is_new = |alarm: &Alarm| !operator.knows(&alarm.key);
+        let is_new_outage = |alarm: &Alarm| alarm.is_outage() && is_new(alarm);
+        let is_due = |alarm: &Alarm| self.timers.is_due(alarm, observation);
+        let selected: Vec<_> = if alarms.clone().any(|it| is_new_outage(it) && is_due(it)) {
+            alarms.filter(|it| is_new_outage(it) || it.may_explain_outage()).collect()
+        } else if alarms.clone().any(is_new_outage) {
+            // Its causes wait, so that they arrive with it.
+            Vec::new()
+        } else {
+            let have_payouts_stopped =
+                alarms.clone().any(|it| it.topic == Topic::Outage(Outage::Payouts));
+            alarms
+                .filter(|it| is_new(it) && is_due(it))
+                .filter(|it| !(have_payouts_stopped && it.is_payout_warning()))
+                .collect()
+        };
+        selected.into_iter().map(|alarm| self.beginning(operator, alarm)).collect()
+    }
+
+    fn beginning(&self, operator: &Operator, alarm: &Alarm) -> Finding {
+        // The ledger ignores a key that it has, so a known cause is repeated under a temporary one.
+        let (key, keep_ms) = if operator.knows(&alarm.key) {
+            ([b"repeated ", alarm.key.as_slice()].concat(), MINUTE_MS)
+        } else {
+            (alarm.key.clone(), 0)
+        };
+        let since_ms = self.timers.since_ms(&alarm.key);
+        let fact = Some(NotificationEvent { since_ms, ..alarm.event.clone() });
+        Finding { user_id: operator.user_id, key, fact, keep_ms, is_end: false }
+    }
+
+    /// Returns the alarms to resolve. An outage takes along the others that have disappeared.
+    fn ends(&self, operator: &Operator) -> Vec<Finding> {
+        let is_outage = |report: &Report| observation::is_outage_key(&report.key);
+        // "Resolved: A payout is stuck" would read as if payouts were running again.
+        let have_payouts_stopped = operator.knows(&observation::report_key(Outage::Payouts.name()));
+        let is_over = |report: &Report| {
+            let is_cause = self.timers.topic(&report.key).is_some_and(Topic::is_payout_finding);
+            self.timers.is_over(&report.key) && !(have_payouts_stopped && is_cause)
+        };
+        let has_outage_ended = operator.reports.iter().any(|it| is_outage(it) && is_over(it));
+        let mut ended: Vec<_> = operator
+            .reports
+            .iter()
+            .filter(|it| is_over(it) || has_outage_ended && self.timers.is_absent(&it.key))
+            .collect();
+        ended.sort_by_key(|report| !is_outage(report));
+        let time_ms = self.service.clock.now_ms();
+        let resolve = |fact| NotificationEvent { is_resolved: true, time_ms, ..fact };
+        ended
+            .into_iter()
+            .map(|report| Finding {
+                user_id: operator.user_id,
+                key: report.key.clone(),
+                fact: report.fact.clone().map(resolve),
+                keep_ms: 0,
+                is_end: true,
+            })
+            .collect()
     }
 }
 
-/// Returns the operators with an enabled contact, and the alarms already reported to each.
-fn operator_reports(view: &LedgerView<'_>) -> view::Result<Vec<(u64, Vec<Report>)>> {
+impl Operator {
+    fn knows(&self, key: &[u8]) -> bool {
+        self.reports.iter().any(|report| report.key == key)
+    }
+}
+
+fn operators(view: &LedgerView<'_>) -> view::Result<Vec<Operator>> {
     let mut operators = Vec::new();
     for user in view.operators()? {
         let contacts = view.notification_settings(user.id)?.contacts;
         if contacts.iter().any(|contact| contact.state() == ContactState::On) {
             let mut reports = view.reports(user.id)?;
             reports.retain(|report| report.key.starts_with(KEY_PREFIX.as_bytes()));
-            operators.push((user.id, reports));
+            operators.push(Operator { user_id: user.id, reports });
         }
     }
     Ok(operators)
-}
-
-fn keyed_fact(alarm: &AlarmText, now_ms: u64) -> (Vec<u8>, NotificationEvent) {
-    let fact = NotificationEvent {
-        kind: NotificationKind::Alarm.into(),
-        since_ms: now_ms,
-        name: truncate(&sanitize(&alarm.key), KEY_BYTES_MAX),
-        text: truncate(&sanitize(&alarm.text), TEXT_BYTES_MAX),
-        ..NotificationEvent::default()
-    };
-    (format!("{KEY_PREFIX}{}", fact.name).into_bytes(), fact)
 }

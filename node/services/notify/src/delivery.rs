@@ -105,10 +105,7 @@ pub(crate) fn postponed(
 /// Sends a claimed notification and records the result.
 pub(crate) async fn deliver(service: Arc<Service>, notification: Notification, to: Recipient) {
     let transport = to.contact.transport;
-    let (user, settings, coin) = &*to.context;
-    let message = texts::message(&service, user, settings, coin, &notification);
-    let message = message.with_pool_name(to.pool_name);
-    let sent = service.transports.send_within(ATTEMPT_TIMEOUT, &to.contact, &message).await;
+    let sent = attempt(&service, &notification, &to).await;
     let outages = &service.metrics.outages;
     outages.record(transport, notification.user_id, &sent, service.clock.now_ms());
     let result = match sent {
@@ -127,6 +124,18 @@ pub(crate) async fn deliver(service: Arc<Service>, notification: Notification, t
         "noting",
         service.propose(Body::RecordDeliveries(RecordDeliveries { results })).await,
     );
+}
+
+/// Renders a notification and sends it once.
+pub(crate) async fn attempt(
+    service: &Service,
+    notification: &Notification,
+    to: &Recipient,
+) -> Result<(), Failure> {
+    let (user, settings, coin) = &*to.context;
+    let message = texts::message(service, user, settings, coin, notification)
+        .with_pool_name(to.pool_name.clone());
+    service.transports.send_within(ATTEMPT_TIMEOUT, &to.contact, &message).await
 }
 
 fn failure_result(

@@ -1,10 +1,10 @@
 //! Detects events that cause notifications, and delivers the notifications.
 //!
-//! [`Transports`] sends one [`Message`] to one [`Contact`]. On the leader, [`Service`] runs these
-//! loops:
+//! [`Transports`] sends one [`Message`] to one [`Contact`]. [`Service`] runs these loops, of which
+//! the watchers also keep time on followers:
 //!
 //! - The [`Watcher`] detects worker problems, using the tests in [`detector`].
-//! - The [`AlarmWatcher`] forwards the pool's alarms.
+//! - The [`AlarmWatcher`] reports the health model's verdict and problems to operators.
 //! - The [`Sender`] claims a notification in the ledger's outbox, sends it, and records the result.
 //!
 //! All coins share the outbox and the sender. Workers and alarms are watched separately for each
@@ -13,6 +13,7 @@
 //! # Invariants
 //!
 //! - Findings and deliveries are recorded in the ledger; in-memory state only controls timing.
+//!   The exception is the alarm about a lost quorum, which each voter sends and records by itself.
 //! - An SMS is retried only when it is certain that it was not sent.
 //! - Outgoing connections go only to the IP address that `guard` has checked.
 
@@ -41,7 +42,7 @@ mod texts;
 mod throttle;
 mod watcher;
 
-pub use alarms::{AlarmText, AlarmWatcher};
+pub use alarms::{AlarmWatcher, NotifiedContacts};
 pub use config::{
     Config, ConfigError, MailConfig, MailTls, SmsConfig, SmsProvider, TELEGRAM_URL, TWILIO_URL,
     TelegramConfig, VONAGE_URL,

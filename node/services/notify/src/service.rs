@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_health::ClusterStatus;
 use raftpool_leader::{ControlLoop, Next, leading_term, node_command, propose_until_known, run};
 use raftpool_ledger::cluster::{self, BoxFuture, ProposeError, ReadError};
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId};
@@ -15,10 +16,12 @@ use raftpool_secrets::Keyring;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::{AlarmText, AlarmWatcher, Metrics, Mining, Sender, Transports, Watcher};
+use crate::{AlarmWatcher, Metrics, Mining, NotifiedContacts, Sender, Transports, Watcher};
 
-/// Interval between outbox polls. Workers and alarms are polled every `WATCH_INTERVAL`.
+/// Interval between outbox polls.
 const TICK: Duration = Duration::from_secs(1);
+const ALARM_INTERVAL: Duration = Duration::from_secs(10);
+/// Interval between polls of the workers.
 const WATCH_INTERVAL: Duration = Duration::from_secs(60);
 /// The watcher sleeps for at least this multiple of the duration of its last poll.
 const WATCHER_IDLE_FACTOR: u32 = 3;
@@ -33,9 +36,15 @@ const SWEEPS_MAX: usize = 10;
 
 /// Information that the embedding node provides.
 pub trait Host: Send + Sync + 'static {
-    /// Returns the active alarms of a coin, or `None` if they are currently unknown. Alarms that
-    /// concern every coin, such as a full disk, belong to the default coin.
-    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<AlarmText>>>;
+    /// Returns the evaluated status of a coin, or `None` if this node does not know the coin.
+    fn status(&self, coin: CoinId) -> BoxFuture<'_, Option<ClusterStatus>>;
+
+    /// Returns what [`Self::store_notified`] last stored, also before a restart.
+    fn load_notified(&self) -> NotifiedContacts;
+
+    /// Records on this node whom it has notified of a lost quorum. A failure is only logged,
+    /// because a full disk must not suppress the message.
+    fn store_notified(&self, contacts: NotifiedContacts) -> BoxFuture<'_, ()>;
 
     /// Returns the health verdict on mining a coin.
     fn mining(&self, coin: CoinId) -> BoxFuture<'_, Mining>;
@@ -52,7 +61,7 @@ pub trait Host: Send + Sync + 'static {
     fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String>;
 }
 
-/// The notification service. It runs on every node but sends only on the leader.
+/// The notification service. It runs on every node but only the leader empties the outbox.
 #[derive(Clone)]
 pub struct Service {
     pub cluster: Arc<dyn Cluster>,
@@ -108,7 +117,9 @@ impl Service {
         let watching = run(&mut watcher, |took: Duration| {
             Next::After(WATCH_INTERVAL.max(took * WATCHER_IDLE_FACTOR))
         });
-        stop.run_until_cancelled(async { tokio::join!(terms, watching) }).await;
+        let mut alarms = AlarmWatcher::new(service.clone());
+        let alarming = run(&mut alarms, |()| Next::Every(ALARM_INTERVAL));
+        stop.run_until_cancelled(async { tokio::join!(terms, watching, alarming) }).await;
         let _ = timeout(SHUTDOWN_TIMEOUT, sender.drain()).await;
     }
 
@@ -181,15 +192,13 @@ impl Service {
     }
 
     async fn run_as_leader(self: &Arc<Self>, sender: &mut Sender) {
-        let mut alarms = AlarmWatcher::new(self.clone());
         let sending = run(sender, |()| Next::Every(TICK));
-        let alarming = run(&mut alarms, |()| Next::After(WATCH_INTERVAL));
         let bot_updates = async {
             if let Some(bot) = &self.transports.telegram {
                 bot.run_updates(self).await;
             }
         };
-        tokio::join!(sending, alarming, bot_updates);
+        tokio::join!(sending, bot_updates);
     }
 }
 

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use crate::delivery::transport_for;
 use crate::local_time::Zone;
-use crate::{Contact, Host, Message, Service, links};
+use crate::{Contact, Host, Message, Service, alarms, links};
 
 /// Number of trailing characters shown of an address.
 const ADDRESS_END_CHARS: usize = 6;
@@ -45,7 +45,10 @@ pub(crate) fn message(
         keys: &service.keys,
     };
     let line = |fact| sanitize(&writer.line(fact)).into_owned();
-    let mut lines: Vec<_> = notification.facts.iter().map(line).collect();
+    let mut lines = match notification.kind() {
+        NotificationKind::Alarm => alarms::text::lines(notification, &writer.zone),
+        _ => notification.facts.iter().map(line).collect(),
+    };
     if notification.more > 0 {
         lines.push(format!("And {} more.", notification.more));
     }
@@ -90,8 +93,6 @@ impl Writer<'_> {
             0 | 1 => first,
             subjects => format!("{first} and {} more", subjects - 1),
         };
-        let are_resolved =
-            notification.more == 0 && notification.facts.iter().all(|fact| fact.is_resolved);
         let are_banned = notification.more == 0 && notification.facts.iter().all(is_ban);
         match notification.kind() {
             NotificationKind::PayoutSent
@@ -115,8 +116,7 @@ impl Writer<'_> {
             NotificationKind::LowWork => format!("Low hashrate: {subject}"),
             NotificationKind::Refusals => format!("Rejected shares: {subject}"),
             NotificationKind::PoolOutage => "Pool outage".into(),
-            NotificationKind::Alarm if are_resolved => format!("Alert resolved: {subject}"),
-            NotificationKind::Alarm => format!("Alert: {subject}"),
+            NotificationKind::Alarm => alarms::text::title(notification),
             NotificationKind::Overflow | NotificationKind::Unspecified => {
                 format!("Daily notification limit exceeded by {count}")
             }

@@ -12,11 +12,13 @@
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod macros;
+mod outage;
 mod subject;
 mod table;
 
 use std::fmt;
 
+pub use outage::Outage;
 pub use subject::{CheckRow, Subject};
 pub use table::{AlarmKind, Alert, Check};
 

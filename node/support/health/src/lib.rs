@@ -45,7 +45,7 @@ pub use cluster::{ClusterNode, ClusterStatus, Endpoint, Health, PublicInfo};
 pub use coins::{merge_coin_findings, qualify_commands};
 pub use finding::{HealthFinding, Severity};
 pub use history::{Episodes, History, Interruptions};
-pub use losses::{WalletAudit, merge_outcomes};
+pub use losses::WalletAudit;
 pub use problems::{Problem, problems};
 pub use report::{Certificate, Daemon, DnsReport, Fault, Gauges, NodeHealth};
 pub use service::{Service, Verdict};

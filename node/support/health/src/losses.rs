@@ -95,7 +95,7 @@ impl HealthFinding {
 }
 
 /// Appends each outcome to the first finding that `causes` it, so that they are one problem.
-pub fn merge_outcomes(
+pub(crate) fn merge_outcomes(
     findings: Vec<HealthFinding>,
     causes: impl Fn(&HealthFinding, &HealthFinding) -> bool,
 ) -> Vec<HealthFinding> {

@@ -1,22 +1,32 @@
 //! Runs the notification service while this node's keys match the ledger, and provides it with
 //! node-level information.
 
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use raftpool_alarms::Alert;
 use raftpool_api::ClusterControl;
 use raftpool_api::notifications::unsubscribe_url;
-use raftpool_health::{ClusterStatus, HealthFinding, merge_coin_findings, merge_outcomes};
+use raftpool_health::ClusterStatus;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinId};
-use raftpool_notify::{AlarmText, Host, Metrics, Mining, Service};
+use raftpool_notify::{Host, Metrics, Mining, NotifiedContacts, Service};
 use tokio::sync::watch;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::NodeAccounts;
 use super::keys::KeyStatus;
+use crate::host::files;
 use crate::system::SystemClock;
+
+/// The file in the data directory that lists the contacts who know of the current loss of quorum.
+const NOTIFIED_FILE: &str = "quorum-alarm.json";
+/// A stalled disk may be the reason for the alarm.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The dependencies of the notification service.
 pub(in crate::node) struct Notifier {
@@ -25,6 +35,7 @@ pub(in crate::node) struct Notifier {
     /// One entry per coin, starting with the default coin.
     pub(in crate::node) controls: Vec<(CoinId, Arc<dyn ClusterControl>)>,
     pub(in crate::node) metrics: Metrics,
+    pub(in crate::node) data_directory: PathBuf,
 }
 
 impl Notifier {
@@ -78,16 +89,23 @@ async fn wait_for_may_send(
 }
 
 impl Host for Notifier {
-    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<AlarmText>>> {
+    fn status(&self, coin: CoinId) -> BoxFuture<'_, Option<ClusterStatus>> {
+        Box::pin(async move { Some(self.control(coin)?.status().await) })
+    }
+
+    fn load_notified(&self) -> NotifiedContacts {
+        let text = std::fs::read(self.data_directory.join(NOTIFIED_FILE)).unwrap_or_default();
+        serde_json::from_slice(&text).unwrap_or_default()
+    }
+
+    fn store_notified(&self, contacts: NotifiedContacts) -> BoxFuture<'_, ()> {
+        let path = self.data_directory.join(NOTIFIED_FILE);
+        let write = move || files::write(&path, &serde_json::to_vec(&contacts)?);
         Box::pin(async move {
-            let mut status = self.control(coin.params.id)?.status().await;
-            status.findings = merge_outcomes(status.findings, HealthFinding::causes);
-            if !coin.params.id.is_default() {
-                // Exclude node-level findings, which are reported for the default coin.
-                let own = std::mem::take(&mut status.findings);
-                merge_coin_findings(&mut status, vec![(Coin::default(), Vec::new()), (coin, own)]);
+            let result = timeout(WRITE_TIMEOUT, spawn_blocking(write)).await;
+            if !matches!(result, Ok(Ok(Ok(())))) {
+                tracing::warn!(?result, "cannot record who was notified of the lost quorum");
             }
-            Some(status.findings.into_iter().map(alarm_text).collect())
         })
     }
 
@@ -130,15 +148,4 @@ fn mining_of(status: &ClusterStatus) -> Mining {
     } else {
         Mining::Works
     }
-}
-
-fn alarm_text(finding: HealthFinding) -> AlarmText {
-    let mut text = match finding.node_id {
-        Some(id) => format!("node {id}: {}", finding.summary),
-        None => finding.summary,
-    };
-    if let Some(runbook) = finding.runbook {
-        text += &format!("; see `raftpool help {runbook}`");
-    }
-    AlarmText { key: finding.key, text }
 }

@@ -3,13 +3,12 @@
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{NotificationKind, Share};
 use raftpool_ledger::testing;
-use raftpool_notify::{AlarmText, AlarmWatcher, Mining, Transport, Watcher};
+use raftpool_notify::{Mining, Transport, Watcher};
 use serde_json::Value;
 
 use crate::internet::{config, contact};
 use crate::pool::{Pool, address, session, share};
 use crate::texts::pay;
-use crate::watcher::grant_operator_role;
 
 const XELIS: CoinId = CoinId::DEFAULT;
 const MONERO: CoinId = testing::SAMPLE_COIN;
@@ -133,34 +132,4 @@ async fn outage_of_one_coin_does_not_affect_alerts_of_another() {
     let after = [(XELIS, &users[..8]), (MONERO, &users[..8])];
     titles.extend(mine(&pool, &mut watcher, 30, &after).await);
     assert_eq!(titles, ["4: Offline: rig", "6: [Monero] Pool outage"]);
-}
-
-#[tokio::test]
-async fn alarms_are_tracked_per_coin() {
-    let pool = Pool::with_account(Transport::Webhook).await;
-    add_monero(&pool, 0);
-    grant_operator_role(&pool);
-    let alarm = AlarmText { key: "1/no_daemon".into(), text: "no response".into() };
-    let mut watch = AlarmWatcher::new(pool.service().into());
-    // The alarm's state per coin: active (`+`), inactive (`-`) or unknown (`?`).
-    for (states, expected) in [
-        (['+', '-'], Some("Alert: 1/no_daemon")),
-        (['+', '+'], Some("[Monero] Alert: 1/no_daemon")),
-        (['-', '?'], Some("Alert resolved: 1/no_daemon")),
-        (['-', '+'], None),
-        (['?', '-'], Some("[Monero] Alert resolved: 1/no_daemon")),
-    ] {
-        let coins = [XELIS, MONERO].into_iter().zip(states);
-        *pool.host.alarms.lock() = coins
-            .filter(|(_, state)| *state != '?')
-            .map(|(coin, state)| (coin, vec![alarm.clone(); usize::from(state == '+')]))
-            .collect();
-        for _ in 0..2 {
-            watch.poll().await.unwrap();
-            pool.advance_minutes(1);
-        }
-        let received = pool.deliver_webhooks().await;
-        let titles = received.iter().filter_map(|received| received.split(" | ").next());
-        assert_eq!(Vec::from_iter(titles), Vec::from_iter(expected));
-    }
 }

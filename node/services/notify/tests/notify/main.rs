@@ -7,6 +7,7 @@ mod pool;
 mod relay;
 mod services;
 
+mod alarms;
 mod coins;
 mod contacts;
 mod leader_crashes;

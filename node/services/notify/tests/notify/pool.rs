@@ -6,6 +6,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use prometheus::{Registry, TextEncoder};
 use raftpool_base::time::MINUTE_MS;
+use raftpool_health::ClusterStatus;
 use raftpool_ledger::cluster::{self, BoxFuture, Leadership};
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::by_user::Change;
@@ -17,7 +18,8 @@ use raftpool_ledger::testing::{self, MemoryCluster};
 use raftpool_ledger::view::{self, LedgerView, Notification, NotificationState};
 use raftpool_ledger::{Clock, Cluster, Outcome, compose};
 use raftpool_notify::{
-    AlarmText, Config, Contact, Host, Metrics, Mining, Sender, Service, Transport, Transports,
+    Config, Contact, Host, Metrics, Mining, NotifiedContacts, Sender, Service, Transport,
+    Transports,
 };
 use raftpool_secrets::{Keyring, Purpose};
 
@@ -27,16 +29,25 @@ pub const DAY_MINUTES: u64 = 1_440;
 
 #[derive(Default)]
 pub struct FakeHost {
-    /// A coin without an entry has unknown alarms.
-    pub alarms: Mutex<BTreeMap<CoinId, Vec<AlarmText>>>,
+    /// A coin without an entry has an unknown status.
+    pub statuses: Mutex<BTreeMap<CoinId, ClusterStatus>>,
+    notified: Mutex<NotifiedContacts>,
     pub share_intervals_ms: Mutex<BTreeMap<CoinId, u64>>,
     /// A coin without an entry works.
     pub mining: Mutex<BTreeMap<CoinId, Mining>>,
 }
 
 impl Host for FakeHost {
-    fn alarms(&self, coin: Coin) -> BoxFuture<'_, Option<Vec<AlarmText>>> {
-        Box::pin(async move { self.alarms.lock().get(&coin.params.id).cloned() })
+    fn status(&self, coin: CoinId) -> BoxFuture<'_, Option<ClusterStatus>> {
+        Box::pin(async move { self.statuses.lock().get(&coin).cloned() })
+    }
+
+    fn load_notified(&self) -> NotifiedContacts {
+        self.notified.lock().clone()
+    }
+
+    fn store_notified(&self, contacts: NotifiedContacts) -> BoxFuture<'_, ()> {
+        Box::pin(async move { *self.notified.lock() = contacts })
     }
 
     fn mining(&self, coin: CoinId) -> BoxFuture<'_, Mining> {

@@ -10,7 +10,7 @@ use raftpool_ledger::command::{NotificationKind, RejectCount, RejectReason, Role
 use raftpool_ledger::testing;
 use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::worker_state::{OfflineAfter, Presence};
-use raftpool_notify::{AlarmText, AlarmWatcher, Config, Mining, Transport, Watcher};
+use raftpool_notify::{Config, Mining, Transport, Watcher};
 use tokio::time;
 use tokio_util::sync::CancellationToken;
 
@@ -311,31 +311,4 @@ async fn reboot_is_no_outage_and_only_a_stopped_pool_excuses_workers_for_hours()
         farm.set_verdict(mining);
         assert_eq!(titles(farm.run(minutes, &[]).await), expected);
     }
-}
-
-#[tokio::test]
-async fn persistent_alarm_and_its_resolution_are_reported_once() {
-    let pool = Farm::with_accounts(2).await.pool;
-    grant_operator_role(&pool);
-    let alarm = AlarmText { key: "DaemonDown/2".into(), text: "no\nanswer".into() };
-    let mut received = Vec::new();
-    // One string per leader, with the alarm's state at each poll: active (`+`), inactive (`-`) or
-    // unknown (`?`).
-    for states in ["+--+++", "-++??-+", "---"] {
-        pool.elect(1);
-        let mut watch = AlarmWatcher::new(pool.service().into());
-        for state in states.chars() {
-            let alarms = vec![alarm.clone(); usize::from(state == '+')];
-            let known = (state != '?').then_some((CoinId::DEFAULT, alarms));
-            *pool.host.alarms.lock() = known.into_iter().collect();
-            watch.poll().await.unwrap();
-            received.extend(pool.deliver_webhooks().await);
-            pool.advance_minutes(1);
-        }
-    }
-    let expected = [
-        "Alert: DaemonDown/2 | Since 30 Mar 12:03 UTC: no answer",
-        "Alert resolved: DaemonDown/2 | Resolved on 30 Mar 12:14 UTC: no answer",
-    ];
-    assert_eq!(received, expected);
 }

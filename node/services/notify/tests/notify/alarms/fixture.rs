@@ -1,0 +1,123 @@
+//! Three nodes whose reports a test edits, and the inbox of their operator.
+
+use raftpool_alarms::AlarmKind;
+use raftpool_health::{ClusterNode, ClusterStatus, Daemon, Fault, History, NodeHealth, evaluate};
+use raftpool_ledger::Cluster;
+use raftpool_ledger::coin::CoinId;
+use raftpool_notify::{AlarmWatcher, Transport};
+use serde_json::{Value, json};
+
+use crate::pool::Pool;
+use crate::watcher::grant_operator_role;
+
+/// The interval at which the service polls.
+const POLL_S: u64 = 10;
+
+pub struct Fixture {
+    pub pool: Pool,
+    pub paused_reason: Option<&'static str>,
+    /// The `data` of each webhook that has arrived.
+    pub inbox: Vec<Value>,
+    watcher: AlarmWatcher,
+    history: History,
+}
+
+impl Fixture {
+    pub async fn new() -> Self {
+        let pool = Pool::with_account(Transport::Webhook).await;
+        grant_operator_role(&pool);
+        let watcher = AlarmWatcher::new(pool.service().into());
+        Self { pool, paused_reason: None, inbox: Vec::new(), watcher, history: History::default() }
+    }
+
+    pub fn restart(&mut self) {
+        self.watcher = AlarmWatcher::new(self.pool.service().into());
+    }
+
+    /// Lets time pass while the nodes have a fault, and returns the subjects that arrive.
+    pub async fn run(&mut self, seconds: u64, fault: impl Fn(&mut [ClusterNode])) -> Vec<String> {
+        let mut status = self.status(fault);
+        self.history.amend(&mut status, self.pool.now_ms());
+        self.pool.host.statuses.lock().insert(CoinId::DEFAULT, status);
+        self.wait(seconds, POLL_S).await
+    }
+
+    /// Like [`Self::run`], but nothing may arrive.
+    pub async fn run_silently(&mut self, seconds: u64, fault: impl Fn(&mut [ClusterNode])) {
+        assert_eq!(self.run(seconds, fault).await, [""; 0]);
+    }
+
+    pub async fn wait(&mut self, seconds: u64, poll_s: u64) -> Vec<String> {
+        let known = self.inbox.len();
+        for _ in 0..seconds / poll_s {
+            self.pool.internet.clock.advance(poll_s * 1_000);
+            self.watcher.poll().await.unwrap();
+            self.pool.send().await;
+            let requests = self.pool.internet.take();
+            self.inbox.extend(requests.iter().map(|request| request.fields()["data"].take()));
+        }
+        self.inbox[known..].iter().map(|data| data["title"].as_str().unwrap().to_owned()).collect()
+    }
+
+    /// Returns the evaluated status as node 1 sees it.
+    pub fn status(&self, fault: impl Fn(&mut [ClusterNode])) -> ClusterStatus {
+        let (leadership, now_ms) = (self.pool.cluster.leadership(), self.pool.now_ms());
+        let mut report = NodeHealth::default();
+        report.gauges.backup_at_ms = Some(now_ms);
+        let nodes = [1, 2, 3].map(|id| {
+            let role = if leadership.leader_id == Some(id) { "leader" } else { "follower" };
+            json!({
+                "id": id, "address": format!("node-{id}:5078"), "reachable": true, "serving": true,
+                "role": role, "is_voter": true, "version": "1.0.0", "connections": 7, "errors": [],
+                "vitals": report,
+            })
+        });
+        let status = json!({
+            "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy",
+            "leader_id": leadership.leader_id, "term": leadership.term, "next_node_id": 4,
+            "problems": [], "nodes": nodes,
+        });
+        let mut status: ClusterStatus = serde_json::from_value(status).unwrap();
+        fault(&mut status.nodes);
+        evaluate(&mut status, self.paused_reason, now_ms);
+        status
+    }
+
+    pub fn last_text(&self) -> &str {
+        self.inbox.last().unwrap()["text"].as_str().unwrap()
+    }
+
+    /// Returns the `name` of each event in the last webhook.
+    pub fn last_names(&self) -> Vec<&str> {
+        let facts = self.inbox.last().unwrap()["facts"].as_array().unwrap();
+        facts.iter().map(|fact| fact["name"].as_str().unwrap()).collect()
+    }
+}
+
+pub fn healthy(_: &mut [ClusterNode]) {}
+
+pub fn stop(node: &mut ClusterNode) {
+    (node.reachable, node.serving) = (false, false);
+    (node.connections, node.version, node.vitals) = (None, None, None);
+}
+
+pub fn raise(node: &mut ClusterNode, kind: AlarmKind) {
+    let fault = Fault { kind: kind.as_str().into(), detail: "the details".into() };
+    node.vitals.as_mut().unwrap().faults.push(fault);
+}
+
+/// The node continues with the daemons of the others.
+pub fn stop_daemon(node: &mut ClusterNode) {
+    let problem = Some("connection refused".into());
+    let daemon = Daemon { name: "localhost:8080".into(), healthy: false, height: None, problem };
+    node.vitals.as_mut().unwrap().daemons.push(daemon);
+    raise(node, AlarmKind::NoDaemon);
+}
+
+pub fn stop_all_daemons(nodes: &mut [ClusterNode]) {
+    for node in nodes {
+        stop_daemon(node);
+        raise(node, AlarmKind::JobsStopped);
+        node.serving = false;
+    }
+}
