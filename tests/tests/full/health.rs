@@ -3,6 +3,7 @@
 mod alerts;
 mod consistency;
 mod induced;
+mod outages;
 mod outcomes;
 mod price;
 mod repeated;
