@@ -21,9 +21,13 @@ mod payees;
 mod price;
 mod random;
 mod refunds;
+mod restored;
 mod retirement;
 mod rewind;
 pub mod sales;
 mod securing;
 mod security;
 mod takeover;
+
+/// The number of restores that precede the accounts of the fixture.
+const RESTORES: u64 = 0;

@@ -3,6 +3,7 @@
 use raftpool_proto::ledger::{Credential, Reference, User, UserTotals};
 
 use super::is_open;
+use crate::Rule;
 use crate::command::UserState;
 use crate::key::{self, Key, Range};
 use crate::reader::{LedgerView, Result};
@@ -24,10 +25,14 @@ impl LedgerView<'_> {
             return Ok(None);
         };
         let generation = self.user_totals()?.generation;
+        let first_version = generation.saturating_mul(VERSIONS_PER_GENERATION);
         if user.generation != generation {
             user.generation = generation;
-            user.secrets_version = generation.saturating_mul(VERSIONS_PER_GENERATION);
+            user.secrets_version = first_version;
             user.credentials.clear();
+        } else if user.secrets_version < first_version && self.has_rule(Rule::ResetAfterRestore)? {
+            // A new account counts from 0, but a reset accepts no version of an earlier generation.
+            user.secrets_version = user.secrets_version.saturating_add(first_version);
         }
         let now_ms = self.time_ms()?;
         user.credentials.retain(|each| is_open(each, now_ms));

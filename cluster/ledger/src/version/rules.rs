@@ -167,6 +167,7 @@ rules! {
     16 in "0.8.0" {
         NotificationPacing "Payouts and blocks are reported in digests, and urgent notifications have a [reserve](../mining/notifications.md#daily-limits)";
         PoolBlockNotifications "An operator's `block_found` covers all of the pool's blocks";
+        ResetAfterRestore "An account that was created after a restore can reset its password";
     }
 }
 

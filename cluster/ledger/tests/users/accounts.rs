@@ -203,7 +203,9 @@ fn deleting_a_user_leaves_only_totals() {
     let kinds = pairs.keys().map(|key| key[4]).filter(|kind| (0x70..0xd0).contains(kind));
     assert_eq!(Vec::from_iter(kinds), [0x70, 0x77]);
     assert!(!pairs.values().any(|value| value.windows(4).any(|part| part == b"farm")));
-    assert_eq!(ledger.view().user_totals().unwrap(), Default::default());
+    let mut totals = ledger.view().user_totals().unwrap();
+    totals.generation -= super::RESTORES;
+    assert_eq!(totals, Default::default());
 }
 
 #[test]

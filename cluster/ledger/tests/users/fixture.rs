@@ -14,7 +14,7 @@ use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::users::credential_hash;
 use raftpool_ledger::view::{LedgerView, User};
-use raftpool_ledger::{EntryContext, compose, verify};
+use raftpool_ledger::{EntryContext, Rule, compose, verify};
 
 #[derive(Clone)]
 pub struct TestLedger {
@@ -51,6 +51,9 @@ impl TestLedger {
     pub fn of_version(version: u32) -> Self {
         let mut ledger = Self::before_version_3();
         ledger.apply_ok(finalize_at(version, 1));
+        if Rule::ResetAfterRestore.applies_at(version) {
+            ledger.restore_without_accounts(super::RESTORES);
+        }
         ledger.apply_ok(register_user(1, "farm", "s"));
         ledger.apply_ok(follow_address("s", "a"));
         ledger
@@ -79,6 +82,15 @@ impl TestLedger {
         ledger.apply_ok(set_payee("s", "a"));
         ledger.advance(3 * DAY_MS);
         ledger
+    }
+
+    /// Records restores of a ledger whose only account was deleted.
+    pub fn restore_without_accounts(&mut self, count: u64) {
+        for _ in 0..count {
+            self.apply_ok(create_user(99, "former", Role::None));
+            self.apply_ok(manage_user(99, Action::Delete(true)));
+            self.apply_ok(record_restore());
+        }
     }
 
     /// Advances the clock, and applies a sweep so that ledger time advances too.
@@ -253,6 +265,16 @@ impl Drop for TestLedger {
             assert_eq!(verify(&self.state).unwrap(), []);
         }
     }
+}
+
+/// Logs in with the initial password of an account that was created after the fixture's restores.
+pub fn log_in(user_id: u64, kind: CredentialKind, session: &str) -> Body {
+    let secrets_version = super::RESTORES << 32;
+    Body::LogIn(LogIn {
+        user_id,
+        proof: Some(Proof { secrets_version, has_password: true, ..Proof::default() }),
+        session: Some(sample_credential(kind, session)),
+    })
 }
 
 pub fn hash(text: &str) -> Vec<u8> {

@@ -85,7 +85,9 @@ fn replayed_challenge_and_cloned_passkey_are_rejected() {
         public_key: vec![2],
         ..AddPasskey::default()
     })));
+    let secrets_version = ledger.user().secrets_version;
     let passkey = |sign_count, challenged_at_ms, is_user_verified| Proof {
+        secrets_version,
         passkey: Some(PasskeyUse {
             credential_id: vec![1],
             sign_count,
