@@ -4,6 +4,7 @@ use crate::coin::CoinId;
 use crate::command::command::Body;
 use crate::draft::Draft;
 use crate::error::CommandError;
+use crate::reader::{LedgerView, Result as ViewResult};
 use crate::{Outcome, Rejection, Rule, UserRejection, key, payouts};
 
 pub use table::{COMMAND_NAMES, command_name, path_of};
@@ -23,7 +24,7 @@ enum Scope {
 pub(crate) enum Approvals {
     /// In the panel, it needs a recent login, and funds that it credits count as moved.
     Usual,
-    /// It also changes who is paid, so payouts then count cumulatively towards the approval limit.
+    /// It also changes who is paid, so payouts may then count cumulatively towards the approval limit.
     SelectsPayees,
     /// It only refunds a payment that cannot have been sent, so the funds do not count as moved.
     Cancellation,
@@ -215,6 +216,15 @@ pub(crate) fn run(draft: &mut Draft<'_>, body: &Body) -> Result<Outcome, Command
         payouts::approval::watch(draft, &settings)?;
     }
     apply(draft, &settings, body)
+}
+
+impl LedgerView<'_> {
+    /// Returns whether a command from the panel starts or extends the cumulative approval period.
+    pub fn starts_cumulative_period(&self, body: &Body) -> ViewResult<bool> {
+        let settings = self.settings()?.unwrap_or_default();
+        Ok(approvals(&settings, body) == Approvals::SelectsPayees
+            && self.is_watched(&settings, true)?)
+    }
 }
 
 #[cfg(test)]

@@ -16,13 +16,15 @@ use crate::notifications::events;
 use crate::payouts::moved;
 use crate::payouts::open::{all_open, open, refund_payout};
 use crate::payouts::pause::pause_for;
+use crate::payouts::view::Payout;
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::{Outcome, Rejection, Rule, UserRejection, key, sales};
 
 /// Starts or extends a 24-hour period in which payouts count cumulatively, when a command changes
 /// who is paid. Otherwise one operator could split a large payout into several that need no approval.
 pub(crate) fn watch(draft: &mut Draft<'_>, settings: &Settings) -> Result<(), CommandError> {
-    if settings.payout_approval_above_atomic.is_some() && draft.has_rule(Rule::StrictApprovals)? {
+    let is_from_panel = draft.author_id != 0;
+    if draft.view().is_watched(settings, is_from_panel)? {
         let running = draft.view().approval_watch(draft.time_ms)?;
         let watch = row::ApprovalWatch {
             until_ms: draft.time_ms.saturating_add(DAY_MS),
@@ -80,6 +82,25 @@ impl LedgerView<'_> {
             total_atomic = total_atomic.saturating_add(amount_atomic);
         }
         self.needs_approval(settings, total_atomic, self.moved_part_of_payees(payees)?, now_ms)
+    }
+
+    /// Returns whether a payout exceeds the approval limit only together with the earlier ones of a
+    /// cumulative period.
+    pub fn exceeds_limit_cumulatively(&self, payout: &Payout) -> ViewResult<bool> {
+        let limit_atomic = self.settings()?.unwrap_or_default().payout_approval_above_atomic();
+        let earlier = self.approval_watch(payout.reserved_at_ms)?.unwrap_or_default();
+        let debits = payout.payees.iter().map(|it| it.debit_atomic).fold(0, u64::saturating_add);
+        Ok(debits <= limit_atomic
+            && debits.saturating_add(earlier.unapproved_atomic) > limit_atomic)
+    }
+
+    /// Guarantee P13 restricts neither the admin socket nor a pool in which one approval suffices.
+    pub(crate) fn is_watched(&self, settings: &Settings, is_from_panel: bool) -> ViewResult<bool> {
+        if self.has_rule(Rule::PanelApprovalPeriod)? {
+            return Ok(is_from_panel && moved::requires_two_approvals(settings));
+        }
+        Ok(settings.payout_approval_above_atomic.is_some()
+            && self.has_rule(Rule::StrictApprovals)?)
     }
 
     fn needs_approval(

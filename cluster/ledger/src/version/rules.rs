@@ -168,6 +168,7 @@ rules! {
         NotificationPacing "Payouts and blocks are reported in digests, and urgent notifications have a [reserve](../mining/notifications.md#daily-limits)";
         PoolBlockNotifications "An operator's `block_found` covers all of the pool's blocks";
         ResetAfterRestore "An account that was created after a restore can reset its password";
+        PanelApprovalPeriod "Only a change in the panel, under two approvals, starts the [cumulative period](../features/panel.md#cumulative-period)";
     }
 }
 

@@ -1,6 +1,7 @@
 //! Tests that two approvals require two people, and of other restrictions on operators.
 
 use raftpool_base::time::{DAY_MS, HOUR_MS};
+use raftpool_ledger::Rule;
 use raftpool_ledger::testing::move_funds;
 use raftpool_ledger::users::DELAY_MS;
 
@@ -38,6 +39,10 @@ fn approve() -> Body {
 /// Pays 2,000 unless the payout needs approval. Returns whether it was paid.
 fn is_paid(ledger: &mut TestLedger, payout_id: u64) -> bool {
     ledger.reserve(payout_id);
+    is_signed_and_confirmed(ledger, payout_id)
+}
+
+fn is_signed_and_confirmed(ledger: &mut TestLedger, payout_id: u64) -> bool {
     ledger.try_apply(sign_payout(payout_id))
         && ledger.try_apply(Body::ConfirmPayout(ConfirmPayout {
             payout_id,
@@ -55,6 +60,47 @@ fn holds_do_not_split_a_payout_into_unapproved_ones() {
         assert!(act(&mut ledger, "bob", hold("b", false)));
         is_paid(&mut ledger, 2)
     });
+}
+
+/// Guarantees P13 and P18.
+#[test]
+fn routine_work_starts_the_cumulative_period_only_in_the_panel_under_two_approvals() {
+    let credit =
+        |miner, amount| move_miner_funds(Account::Deposits, Account::Mature, miner, amount);
+    let pays_whole_balance = |ledger: &mut TestLedger, payout_id| {
+        ledger.apply_ok(credit("a", 2_000));
+        let payee = Payee { address: "a".into(), debit_atomic: 2_000, transfer_atomic: 1_990 };
+        ledger.apply_ok(reserve_payout(payout_id, vec![payee]));
+        is_signed_and_confirmed(ledger, payout_id)
+    };
+    let version = Rule::PanelApprovalPeriod.version();
+    for (version, is_from_panel, payout_two_approvals, is_cumulative) in [
+        (version, false, false, false),
+        (version, false, true, false),
+        (version, true, false, false),
+        (version, true, true, true),
+        (version - 1, false, false, true),
+    ] {
+        let settings = Settings { payout_two_approvals, ..settings(3_000) };
+        for task in [
+            request_payout("b"),
+            hold("b", true),
+            credit("b", 1),
+            change_settings(Settings { payout_threshold_atomic: 777, ..settings.clone() }),
+        ] {
+            let mut ledger = with_operators(version, 3_000);
+            ledger.apply_ok(change_settings(settings.clone()));
+            ledger.apply_ok(credit("b", 1));
+            if is_from_panel {
+                assert_eq!(ledger.view().starts_cumulative_period(&task).unwrap(), is_cumulative);
+                assert!(act(&mut ledger, "ann", task));
+            } else {
+                ledger.apply_ok(task);
+            }
+            assert!(pays_whole_balance(&mut ledger, 1));
+            assert_eq!(pays_whole_balance(&mut ledger, 2), !is_cumulative);
+        }
+    }
 }
 
 #[test]

@@ -27,6 +27,7 @@ import { Code } from "./parts";
 import { SecondFactorNotice } from "./second-factor";
 
 const CONFIRMATION_MS = 5_000;
+const WARNING_MS = 20_000;
 
 type Props<P extends ChangePath> = {
   path: P;
@@ -63,6 +64,7 @@ type ChangeControls = {
   operator: Read<"/operator">;
   show: (shown: Shown | null) => void;
   notify: (text: string) => void;
+  warn: (text: string) => void;
 };
 
 const ChangeControlsContext = createContext<ChangeControls | null>(null);
@@ -75,16 +77,12 @@ export function Changes({
   children: ReactNode;
 }) {
   const [shown, show] = useState<Shown | null>(null);
-  const [confirmation, notify] = useState("");
+  const [confirmation, notify] = useExpiringText(CONFIRMATION_MS);
+  const [warning, warn] = useExpiringText(WARNING_MS);
   const { history } = useRouter();
   useEffect(() => history.subscribe(() => show(null)), [history]);
-  useEffect(() => {
-    if (confirmation === "") return;
-    const timer = setTimeout(() => notify(""), CONFIRMATION_MS);
-    return () => clearTimeout(timer);
-  }, [confirmation]);
   return (
-    <ChangeControlsContext value={{ operator, show, notify }}>
+    <ChangeControlsContext value={{ operator, show, notify, warn }}>
       {children}
       <Dialog
         open={shown !== null}
@@ -95,6 +93,9 @@ export function Changes({
         {shown?.content}
       </Dialog>
       <div role="status" className="pointer-events-none fixed inset-x-0 bottom-5 z-40 text-center">
+        {warning && (
+          <p className="panel mx-auto mb-2 max-w-xl px-4 py-2.5 text-warn shadow-lg">{warning}</p>
+        )}
         {confirmation && (
           <State tone="good" className="panel px-4 py-2.5 shadow-lg">
             {confirmation}
@@ -159,6 +160,16 @@ export const useMay = (path: ChangePath) => useOperator().may_post.includes(ADMI
 const useIsBlocked = (path: ChangePath) =>
   useOperator().blocked_by_second_factor?.includes(ADMIN + path);
 
+function useExpiringText(lifetime_ms: number) {
+  const [text, setText] = useState("");
+  useEffect(() => {
+    if (text === "") return;
+    const timer = setTimeout(() => setText(""), lifetime_ms);
+    return () => clearTimeout(timer);
+  }, [text, lifetime_ms]);
+  return [text, setText] as const;
+}
+
 function useChangeControls(): ChangeControls {
   const controls = useContext(ChangeControlsContext);
   if (controls === null) throw new Error("a part of the panel is drawn outside of it");
@@ -166,7 +177,7 @@ function useChangeControls(): ChangeControls {
 }
 
 function ChangeForm<P extends ChangePath>(props: Props<P>) {
-  const { show, notify } = useChangeControls();
+  const { show, notify, warn } = useChangeControls();
   const box = useRef<HTMLDivElement>(null);
   const queryClient = useQueryClient();
   const send = async () => {
@@ -187,8 +198,10 @@ function ChangeForm<P extends ChangePath>(props: Props<P>) {
   const action = useAction<void, Done<P>>(send, {
     refresh: PANEL_KEY,
     onDone: (response) => {
-      const title = audit.kinds[(response as Pick<Schemas["Changed"], "change">).change];
+      const changed = response as Pick<Schemas["Changed"], "change" | "starts_cumulative_period">;
+      const title = audit.kinds[changed.change];
       notify(title);
+      if (changed.starts_cumulative_period) warn(messages.cumulativePeriod);
       props.onDone?.();
       const content = props.result?.(response);
       if (content) show({ title, content });

@@ -48,7 +48,7 @@ test("Finance leads with earned, set aside and available, and withdraws fees", a
     "/admin/v1/income": () => pages.shift(),
     "/admin/v1/accounts": { accounts },
     "/admin/v1/fees": { ...fees, recipients: [] },
-    "POST /admin/v1/fees/withdraw": { change: "funds_moved" },
+    "POST /admin/v1/fees/withdraw": { change: "funds_moved", starts_cumulative_period: true },
   });
   await screen.findByText("1.25 XEL in this period");
   const figures = {
@@ -66,6 +66,7 @@ test("Finance leads with earned, set aside and available, and withdraws fees", a
   set("Address", RECORDED.address);
   submit("profit");
   await screen.findByText("Funds moved");
+  screen.getByText(/payouts count together/);
   expect(posted("/fees/withdraw")).toEqual([
     { address: RECORDED.address, amount_atomic: "250000000", number: 4, reason: "profit" },
   ]);
@@ -81,6 +82,7 @@ test("a manual price is sent exactly, and an ambiguous one not at all", async ()
   set("Currency", "eur");
   submit();
   await screen.findByText("Manual price set");
+  expect(screen.queryByText(/payouts count together/)).toBeNull();
   const price = { currency: "EUR", price_nano: "51", lifetime_ms: SPAN.DAY, is_confirmed: false };
   expect(posted("/price")).toEqual([{ change: { set: price }, reason: "checked" }]);
 });

@@ -20,6 +20,8 @@ export const frame = {
     `${isRequired ? "" : "Optional. "}Recorded in the audit log with your username.`,
   approved: "Approved in the panel",
   reasonPublic: "Visible to miners.",
+  cumulativePeriod:
+    "For the next 24 hours, payouts count together towards the approval limit, so ordinary ones may need approval.",
   nothingYet: "No results so far.",
 };
 

@@ -168,7 +168,7 @@ impl PayoutDriver {
     async fn advance(&mut self, term: u64, turn: Turn) -> Result<PayoutStep, WaitReason> {
         let snapshot = self.read_ledger()?;
         self.state.auditing.follow(&snapshot);
-        self.update_open_payout(turn.payout(&snapshot));
+        self.update_open_payout(turn.payout(&snapshot))?;
         if !matches!(turn, Turn::Payout(_)) {
             if let Some(confirmed) = self.follow_abandoned(&snapshot).await? {
                 return Ok(confirmed);
@@ -213,7 +213,7 @@ impl PayoutDriver {
     }
 
     /// Updates the lane's open payout and the approval alarm.
-    fn update_open_payout(&mut self, open: Option<&Payout>) {
+    fn update_open_payout(&mut self, open: Option<&Payout>) -> Result<(), WaitReason> {
         let open_id = open.map(|payout| payout.id);
         self.lane.open_id = open_id.unwrap_or(0);
         if open_id.is_none() {
@@ -223,13 +223,14 @@ impl PayoutDriver {
         let is_open = |slot: &NonceInfo| Some(slot.payout_id) == open_id;
         self.lane.slot = self.lane.slot.take().filter(is_open);
         let Some(payout) = open.filter(|open| open.awaits_approval()) else {
-            return self.alarms.clear(AlarmKind::ApprovalWanted);
+            self.alarms.clear(AlarmKind::ApprovalWanted);
+            return Ok(());
         };
         let total = |of: fn(&Payee) -> u64| {
             let amounts = payout.payees.iter().map(|payee| u128::from(of(payee)));
             self.ctx.chain.currency.amount(amounts.sum::<u128>())
         };
-        let detail = format!(
+        let mut detail = format!(
             "payout {} is awaiting approval: it debits {} from balances, and sends {} to {} after \
              the network fee",
             payout.id,
@@ -237,7 +238,12 @@ impl PayoutDriver {
             total(|payee| payee.transfer_atomic),
             pluralize(payout.payees.len(), "recipient")
         );
+        if self.ctx.read(|view| view.exceeds_limit_cumulatively(payout))? {
+            detail += "; payouts count together towards the approval limit for 24 hours after an \
+                       operator changes who is paid (see `raftpool pool history`)";
+        }
         self.alarms.raise(AlarmKind::ApprovalWanted, detail, self.ctx.now_ms());
+        Ok(())
     }
 
     /// Counts failures, and raises alarms for wait reasons that need an operator.

@@ -262,6 +262,8 @@ impl Admin {
     ) -> Result<Changed, Problem> {
         main_site::check_operator(&*self.control)?;
         self.check_credited(&body).await?;
+        let starts_cumulative_period =
+            author.session_hash.is_some() && self.starts_cumulative_period(body.clone()).await?;
         let command = compose(author.name.as_str(), self.clock.now_ms(), author.wrap(body));
         let Author { name, uid, .. } = author;
         match proposing::propose(&*self.cluster, command, Audience::Operator).await {
@@ -274,7 +276,12 @@ impl Admin {
                     index,
                     "operator change applied"
                 );
-                Ok(Changed { index, change: change.into(), payout_id: None })
+                Ok(Changed {
+                    index,
+                    change: change.into(),
+                    payout_id: None,
+                    starts_cumulative_period,
+                })
             }
             Err(problem) => {
                 tracing::warn!(
@@ -287,6 +294,10 @@ impl Admin {
                 Err(problem)
             }
         }
+    }
+
+    async fn starts_cumulative_period(&self, body: Body) -> Result<bool, Problem> {
+        Ok(self.reader.read(None, move |view| view.starts_cumulative_period(&body)).await?.value)
     }
 
     /// Rejects a change that credits an address that the pool cannot pay. Debits are not checked,

@@ -235,6 +235,10 @@ pub struct Changed {
     pub change: ChangeName,
     /// ID of the affected payout; null if the change does not concern a payout.
     pub payout_id: Option<u64>,
+    /// Present and true if this change from the panel makes the payouts of the next 24 hours count
+    /// together towards the approval limit.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub starts_cumulative_period: bool,
 }
 
 impl From<view::Approval> for Approval {

@@ -145,5 +145,10 @@ async fn local_lift_response(
     }
     let Author { name, uid, .. } = author;
     tracing::info!(author = name, uid, "local ban lifted");
-    Ok(Changed { index, change: ChangeKind::BanLifted.into(), payout_id: None })
+    Ok(Changed {
+        index,
+        change: ChangeKind::BanLifted.into(),
+        payout_id: None,
+        starts_cumulative_period: false,
+    })
 }

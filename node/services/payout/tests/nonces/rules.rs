@@ -4,9 +4,10 @@
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    ApprovePayout, HoldAddress, NetworkFeePayer, RejectPayout, SetMinerPreferences, Settings,
+    ApprovePayout, CredentialKind, HoldAddress, NetworkFeePayer, RejectPayout, Role,
+    SetMinerPreferences, Settings,
 };
-use raftpool_ledger::testing::{abandon_payout, request_payout};
+use raftpool_ledger::testing::{abandon_payout, as_operator, create_user, log_in, request_payout};
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_ledger::{Outcome, Rejection};
 use raftpool_payout::testing::PayoutDriver;
@@ -97,6 +98,7 @@ async fn payout_above_limit_is_signed_only_after_approval() {
         assert_waiting(&driver.step().await, "is awaiting operator approval");
     }
     assert_eq!(driver.alarms(), [AlarmKind::ApprovalWanted]);
+    assert!(!driver.alarms.list()[0].detail.contains("count together"));
     assert_eq!(fixture.wallet.lock().builds, 0);
     // The next leader also waits for approval.
     fixture.next_term();
@@ -107,6 +109,27 @@ async fn payout_above_limit_is_signed_only_after_approval() {
     assert_eq!(driver.alarms(), []);
     let approval = fixture.confirmed()[0].approval.clone();
     assert_eq!(approval.map(|approval| approval.author), Some("test".into()));
+}
+
+#[tokio::test]
+async fn approval_alarm_names_the_cumulative_period_even_after_its_end() {
+    let fixture = fixture_with_balance(Settings {
+        payout_approval_above_atomic: Some(AMOUNT),
+        payout_two_approvals: true,
+        ..settings()
+    });
+    fixture.apply(create_user(1, "test", Role::Owner));
+    fixture.apply(log_in(1, CredentialKind::PanelSession, "session"));
+    fixture.apply(as_operator("session", request_payout(&miner(1))));
+    let mut driver = fixture.driver();
+    fixture.finish(&mut driver).await;
+    fixture.credit(&miner(2), AMOUNT);
+    for _ in 0..2 {
+        run_until_idle(&fixture, &mut driver).await;
+        assert_eq!(driver.alarms(), [AlarmKind::ApprovalWanted]);
+        assert!(driver.alarms.list()[0].detail.contains("count together"));
+        fixture.clock.advance(DAY_MS);
+    }
 }
 
 #[tokio::test]

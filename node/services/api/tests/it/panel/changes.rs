@@ -36,6 +36,18 @@ async fn two_approvals_require_two_distinct_operators() -> Result<()> {
 }
 
 #[tokio::test]
+async fn change_says_whether_it_starts_the_cumulative_period() -> Result<()> {
+    for needs_two in [false, true] {
+        let fixture = PanelFixture::start().await?;
+        fixture.require_approvals(needs_two)?;
+        let body = json!({"address": BOB, "payout_threshold_atomic": "70000"});
+        let changed = fixture.post("cashier", "/miners/preferences", body, "ok").await?;
+        assert_eq!(changed["starts_cumulative_period"] == true, needs_two);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn approver_sees_who_moved_funds_from_whom() -> Result<()> {
     let fixture = PanelFixture::start().await?;
     fixture.require_approvals(true)?;
