@@ -6,8 +6,8 @@
 //! Reward Systems" (arXiv 1112.4980), for variable incomes. A ruin probability of `p` therefore
 //! requires `R = ln(1/p) E[W^2] / (2 f E[W])`.
 //!
-//! The model assumes honest miners. Work is paid whether or not its blocks reach the chain, so any
-//! shortfall from the expected block income reduces the effective fee.
+//! The model assumes honest miners. Work is paid whether or not its blocks reach the chain, so a
+//! shortfall in block income that chance does not explain reduces the effective fee.
 //!
 //! All arithmetic uses integers, so every node reports the same figures.
 
@@ -25,12 +25,15 @@ use crate::record::load;
 use crate::reserve::ruin::{
     margin_per_million, required_atomic, ruin_per_million, weighted_income,
 };
-use crate::{StateError, StateRead, key};
+use crate::{Rule, StateError, StateRead, key};
 
 pub use ruin::INCOMES_MIN;
 
 /// Number of recent final blocks used to estimate block income.
 pub const INCOMES_KEPT: usize = 256;
+
+/// The sums of older blocks are halved at this count, so that a past problem fades.
+const OLDER_BLOCKS_MAX: u64 = 16_384;
 
 /// An exhausted reserve resumes paying for new work once it holds this many blocks above its floor.
 pub const RESUME_BLOCKS: u64 = 10;
@@ -142,6 +145,7 @@ pub(crate) fn record_income(
     block: &row::Block,
     amount_atomic: u64,
 ) -> Result<(), CommandError> {
+    let keeps_older = draft.has_rule(Rule::ReserveHistory)?;
     let placeholder = (0, block.expected_atomic);
     draft.change(key::reserve_incomes(), |incomes| {
         let known = incomes.amounts_atomic.iter_mut();
@@ -151,16 +155,39 @@ pub(crate) fn record_income(
             *amount = amount_atomic;
             return Ok(());
         }
-        for (numbers, number) in [
-            (&mut incomes.amounts_atomic, amount_atomic),
-            (&mut incomes.expected_atomic, block.expected_atomic),
-        ] {
-            numbers.push(number);
-            let surplus = numbers.len().saturating_sub(INCOMES_KEPT);
-            numbers.drain(..surplus);
-        }
+        push_income(incomes, amount_atomic, block.expected_atomic, keeps_older);
         Ok(())
     })
+}
+
+fn push_income(
+    incomes: &mut row::ReserveIncomes,
+    amount_atomic: u64,
+    expected_atomic: u64,
+    keeps_older: bool,
+) {
+    if keeps_older && incomes.amounts_atomic.len() >= INCOMES_KEPT {
+        add_oldest_to_sums(incomes);
+    }
+    for (numbers, number) in [
+        (&mut incomes.amounts_atomic, amount_atomic),
+        (&mut incomes.expected_atomic, expected_atomic),
+    ] {
+        numbers.push(number);
+        let surplus = numbers.len().saturating_sub(INCOMES_KEPT);
+        numbers.drain(..surplus);
+    }
+}
+
+fn add_oldest_to_sums(incomes: &mut row::ReserveIncomes) {
+    let divisor = if incomes.older_blocks < OLDER_BLOCKS_MAX { 1 } else { 2 };
+    for (sum, oldest) in [
+        (&mut incomes.older_blocks, Some(&1)),
+        (&mut incomes.older_amount_atomic, incomes.amounts_atomic.first()),
+        (&mut incomes.older_expected_atomic, incomes.expected_atomic.first()),
+    ] {
+        *sum = (*sum / divisor).saturating_add(oldest.copied().unwrap_or_default());
+    }
 }
 
 /// Returns the lowest fee among the offered reserve-funded schemes, net of the maximum that
@@ -200,5 +227,34 @@ impl LedgerView<'_> {
             level: ReserveLevel::Safe,
             ..reserve
         }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_testkit::Random;
+
+    use super::*;
+
+    /// Returns the margins of a 2 % fee, after each block of 0.6 XMR.
+    fn margins(incomes: &mut row::ReserveIncomes, blocks: u32, orphans_per_mille: u64) -> Vec<u32> {
+        const REWARD: u64 = 600_000_000_000;
+        let mut random = Random::new(raftpool_testkit::seed(1));
+        let mut margins = Vec::new();
+        for _ in 0..blocks {
+            let amount_atomic = if random.chance(orphans_per_mille) { 0 } else { REWARD };
+            push_income(incomes, amount_atomic, REWARD, true);
+            margins.push(margin_per_million(incomes, 200));
+        }
+        margins
+    }
+
+    #[test]
+    fn margin_follows_the_true_orphan_rate_and_not_its_streaks() {
+        let mut incomes = row::ReserveIncomes::default();
+        assert!(margins(&mut incomes, 30_000, 5).iter().all(|margin| *margin > 14_000));
+        assert!(margins(&mut incomes, 25_000, 30)[22_000..].iter().all(|margin| *margin == 0));
+        assert!(margins(&mut incomes, 25_000, 5)[24_999] > 10_000);
+        assert_eq!(margins(&mut incomes, 256, 150)[255], 0);
     }
 }

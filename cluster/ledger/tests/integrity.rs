@@ -2,15 +2,13 @@
 
 use raftpool_ledger::bans::{BANS_MAX, BANS_RESERVED_FOR_KNOWN_WORKERS};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{
-    Account, Command, OrphanBlock, ReopenBlock, Scheme, Settings, Share, WorkerReport,
-};
+use raftpool_ledger::command::{Account, Command, OrphanBlock, Scheme, Settings, WorkerReport};
 use raftpool_ledger::reserve::ReserveLevel;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::testing::{
     apply_entry, ban_worker, change_settings, create_token, credit_shares, distribute_block,
-    move_funds, orphan_block, record_block, require_token, revoke_token, sample_settings,
-    sample_share, settle_block,
+    move_funds, record_block, require_token, revoke_token, sample_settings, sample_share,
+    settle_block,
 };
 use raftpool_ledger::view::{JournalQuery, LedgerView};
 use raftpool_ledger::weights::BLOCKS_KEPT;
@@ -413,43 +411,6 @@ fn reserve_is_safe_while_no_scheme_draws_on_it() {
     let reserve = ledger.view().reserve_in_use().unwrap().unwrap();
     assert_eq!((reserve.held_atomic, reserve.required_atomic), (5, Some(0)));
     assert_eq!((reserve.level, reserve.ruin_per_million), (ReserveLevel::Safe, 0));
-}
-
-/// Work is paid whether or not its block reaches the chain.
-#[test]
-fn orphaned_block_reduces_reserve_margin() {
-    let mut ledger = Ledger::default();
-    let settings = Settings {
-        pps_offered: true,
-        pps_fee_bps: 200,
-        default_scheme: Scheme::Pps.into(),
-        ..sample_settings()
-    };
-    ledger.apply(change_settings(settings));
-    ledger.apply(move_funds(Account::Deposits, Account::Reserve, 10_000_000));
-    let finder = || Share { expected_reward_atomic: 10_000, ..sample_share("a", 1, 100) };
-    for number in 1..=20 {
-        ledger.apply(record_block([number; 32], number.into(), finder()));
-    }
-    for number in 1..=19 {
-        ledger.apply(settle_block([number; 32], 10_000, number.into()));
-    }
-    let required = |ledger: &Ledger| {
-        let reserve = ledger.view().reserve().unwrap().unwrap();
-        (reserve.required_atomic, reserve.ruin_per_million)
-    };
-    let (needed, ruin) = required(&ledger);
-    assert!(needed.is_some() && ruin < 1_000, "{needed:?}, {ruin}");
-    ledger.apply(orphan_block([20; 32], "dropped"));
-    assert_eq!(required(&ledger), (None, 1_000_000), "a twentieth is above the fee");
-    ledger.apply(Body::ReopenBlock(ReopenBlock {
-        hash: vec![20; 32],
-        reason: "ordered after all".into(),
-    }));
-    ledger.apply(settle_block([20; 32], 10_000, 20));
-    let reserve = ledger.view().reserve().unwrap().unwrap();
-    assert_eq!(reserve.blocks, 20, "it is one block");
-    assert_eq!(required(&ledger).0, needed, "as if nothing had been");
 }
 
 #[test]

@@ -19,6 +19,7 @@ mod payouts;
 mod properties;
 mod repairs;
 mod repayment;
+mod reserve;
 mod script;
 mod scripts;
 mod series;

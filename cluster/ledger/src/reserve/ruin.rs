@@ -28,8 +28,7 @@ pub(super) fn weighted_income(incomes: &[u64], expected_atomic: u64) -> u64 {
 /// Returns the pool's margin on block income in millionths: the fee, minus the shortfall from the
 /// expected income.
 ///
-/// With total expected income `X` and total actual income `W`, the paid work costs `(1 - f) X`.
-/// Income above the expectation is not counted.
+/// The newest blocks reveal a large shortfall quickly, and all blocks together a small one.
 pub(super) fn margin_per_million(incomes: &row::ReserveIncomes, fee_bps: u32) -> u32 {
     let fee = fee_bps.min(10_000) * 100;
     if incomes.amounts_atomic.len() < INCOMES_MIN {
@@ -38,9 +37,26 @@ pub(super) fn margin_per_million(incomes: &row::ReserveIncomes, fee_bps: u32) ->
     let sum = |numbers: &[u64]| numbers.iter().map(|each| u128::from(*each)).sum::<u128>();
     let actual = sum(&incomes.amounts_atomic);
     let expected = sum(&incomes.expected_atomic);
-    let cost = U256::from(expected) * U256::from(MILLION - fee);
-    let cost: u32 = cost.div_ceil(U256::from(actual.max(1))).saturating_to();
-    MILLION.saturating_sub(cost).min(fee)
+    let blocks = incomes.amounts_atomic.len() as u64;
+    margin_of(blocks, actual, expected, fee).min(margin_of(
+        blocks.saturating_add(incomes.older_blocks),
+        actual + u128::from(incomes.older_amount_atomic),
+        expected + u128::from(incomes.older_expected_atomic),
+        fee,
+    ))
+}
+
+/// Counts only the part of a shortfall that chance does not explain.
+///
+/// The square root of a count of rare events has a standard deviation of 1/2. So `n` lost blocks
+/// count as `(sqrt(n) - 2)^2`, which is four deviations less: 4 as none, and 100 as 64.
+fn margin_of(blocks: u64, actual: u128, expected: u128, fee_per_million: u32) -> u32 {
+    let block = expected / u128::from(blocks);
+    let shortfall =
+        expected.saturating_sub(actual).isqrt().saturating_sub(2 * block.isqrt()).pow(2);
+    let cost = U256::from(expected) * U256::from(MILLION - fee_per_million);
+    let cost: u32 = cost.div_ceil(U256::from((expected - shortfall).max(1))).saturating_to();
+    MILLION.saturating_sub(cost).min(fee_per_million)
 }
 
 /// Returns `ln(1/p) E[W^2] / (2 f E[W])`, rounded up.
@@ -187,26 +203,23 @@ mod tests {
         assert_eq!(weighted_income(&incomes[..19], 77), 77);
     }
 
-    /// A 3% orphan rate consumes all of a 2% fee and most of a 5% fee.
     #[test]
-    fn orphaned_blocks_reduce_margin() {
+    fn orphaned_blocks_beyond_chance_reduce_margin() {
         let incomes_with = |dropped: usize, paid: u64| row::ReserveIncomes {
             amounts_atomic: [vec![0; dropped], vec![paid; 100 - dropped]].concat(),
-            expected_atomic: vec![1_000; 100],
+            expected_atomic: vec![10_000; 100],
+            ..row::ReserveIncomes::default()
         };
-        assert_eq!(margin_per_million(&incomes_with(0, 1_000), 200), 20_000);
-        assert_eq!(margin_per_million(&incomes_with(3, 1_000), 200), 0);
-        // 1 - 0.95 / 0.97.
-        assert_eq!(margin_per_million(&incomes_with(3, 1_000), 500), 20_618);
-        assert_eq!(
-            margin_per_million(&incomes_with(0, 1_100), 200),
-            20_000,
-            "no more than the fee"
-        );
+        assert_eq!(margin_per_million(&incomes_with(4, 10_000), 200), 20_000);
+        assert_eq!(margin_per_million(&incomes_with(16, 10_000), 200), 0);
+        // 16 count as 4, which leaves 1 - 0.95 / 0.96.
+        assert_eq!(margin_per_million(&incomes_with(16, 10_000), 500), 10_416);
+        assert_eq!(margin_per_million(&incomes_with(0, 11_000), 200), 20_000, "at most the fee");
         assert_eq!(margin_per_million(&incomes_with(100, 0), 200), 0);
         let few = row::ReserveIncomes {
             amounts_atomic: vec![0; INCOMES_MIN - 1],
             expected_atomic: vec![1_000; INCOMES_MIN - 1],
+            ..row::ReserveIncomes::default()
         };
         assert_eq!(margin_per_million(&few, 200), 20_000, "too few to tell");
     }

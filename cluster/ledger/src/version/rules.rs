@@ -169,6 +169,7 @@ rules! {
         PoolBlockNotifications "An operator's `block_found` covers all of the pool's blocks";
         ResetAfterRestore "An account that was created after a restore can reset its password";
         PanelApprovalPeriod "Only a change in the panel, under two approvals, starts the [cumulative period](../features/panel.md#cumulative-period)";
+        ReserveHistory "The [reserve's required size](../operations/payouts.md#manage-the-reserve) considers the orphans among thousands of blocks";
     }
 }
 

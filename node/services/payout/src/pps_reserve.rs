@@ -7,6 +7,8 @@ use crate::alarm::{AlarmKind, Alarms};
 
 const LOW: &str = "the PPS and FPPS reserve is below 1.5 times its required level: check `raftpool \
     pool accounts`, then add funds to the reserve or raise the fee";
+const NO_MARGIN: &str = "no PPS and FPPS reserve is large enough, because nothing is left of the \
+    fee after orphaned blocks and incentives: raise the fee, or find the cause of the orphans";
 const EXHAUSTED: &str = "the PPS and FPPS reserve is exhausted, so new PPS and FPPS shares are \
     credited under PPLNS until the reserve is ten block rewards above its floor: add funds to the \
     reserve";
@@ -22,12 +24,14 @@ pub(crate) fn update_alarms(
 ) {
     let is_offered = settings.pps_offered || settings.fpps_offered;
     let level = reserve.filter(|_| is_offered).map(|reserve| reserve.level);
+    let has_margin = reserve.is_some_and(|reserve| reserve.required_atomic.is_some());
     let (kind, detail) = match level {
         None | Some(ReserveLevel::Safe) => {
             alarms.clear(AlarmKind::ReserveLow);
             return alarms.clear(AlarmKind::ReserveExhausted);
         }
-        Some(ReserveLevel::Low) => (AlarmKind::ReserveLow, LOW),
+        Some(ReserveLevel::Low) if has_margin => (AlarmKind::ReserveLow, LOW),
+        Some(ReserveLevel::Low) => (AlarmKind::ReserveLow, NO_MARGIN),
         Some(ReserveLevel::Exhausted) => (AlarmKind::ReserveExhausted, EXHAUSTED),
         Some(ReserveLevel::Stopped) => (AlarmKind::ReserveExhausted, STOPPED),
     };

@@ -1,0 +1,70 @@
+//! Orphans make a well-funded reserve low only if their rate exceeds the fee (guarantee P18).
+
+use raftpool_ledger::reserve::{Reserve, ReserveLevel};
+use raftpool_ledger::{COMMAND_VERSION, Rule};
+
+use crate::users::fixture::*;
+
+const REWARD: u64 = 30_000_000;
+
+fn block_hash(height: u64) -> [u8; 32] {
+    hash(&height.to_string()).try_into().unwrap()
+}
+
+/// Returns a pool with a PPS fee of 2 % and a reserve of 1,000 rewards, after it has found `blocks`.
+fn mined(version: u32, blocks: u64, is_orphan: fn(u64) -> bool) -> TestLedger {
+    let mut ledger = TestLedger::before_version_3();
+    ledger.apply_ok(finalize_at(version, 1));
+    ledger.apply_ok(change_settings(Settings {
+        pps_offered: true,
+        pps_fee_bps: 200,
+        default_scheme: Scheme::Pps.into(),
+        ..sample_settings()
+    }));
+    ledger.apply_ok(move_funds(Account::Deposits, Account::Reserve, 1_000 * REWARD));
+    for height in 1..=blocks {
+        let hash = block_hash(height);
+        let share = Share { expected_reward_atomic: REWARD, ..sample_share("a", 1, 100) };
+        ledger.apply_ok(record_block(hash, height, share));
+        ledger.apply_ok(if is_orphan(height) {
+            orphan_block(hash, "dropped")
+        } else {
+            settle_block(hash, REWARD, height)
+        });
+    }
+    ledger
+}
+
+fn reserve(ledger: &TestLedger) -> Reserve {
+    ledger.view().reserve().unwrap().unwrap()
+}
+
+#[test]
+fn one_orphan_leaves_a_funded_reserve_safe() {
+    let reserve = reserve(&mined(COMMAND_VERSION, 41, |height| height == 41));
+    assert_eq!(reserve.level, ReserveLevel::Safe);
+    assert!(reserve.ruin_per_million <= 1, "{reserve:?}");
+}
+
+#[test]
+fn orphan_rate_that_the_newest_blocks_cannot_prove_is_reported_after_finalization() {
+    let version = Rule::ReserveHistory.version();
+    for (version, level) in [(version - 1, ReserveLevel::Safe), (version, ReserveLevel::Low)] {
+        assert_eq!(reserve(&mined(version, 700, |height| height % 20 == 0)).level, level);
+    }
+}
+
+#[test]
+fn reopened_orphans_no_longer_count() {
+    let mut ledger = mined(COMMAND_VERSION, 20, |height| height > 10);
+    assert_eq!(reserve(&ledger).required_atomic, None);
+    for height in 11..=20 {
+        let hash = block_hash(height);
+        ledger.apply_ok(Body::ReopenBlock(ReopenBlock {
+            hash: hash.to_vec(),
+            reason: "test".into(),
+        }));
+        ledger.apply_ok(settle_block(hash, REWARD, height));
+    }
+    assert_eq!(reserve(&ledger), reserve(&mined(COMMAND_VERSION, 20, |_| false)));
+}
