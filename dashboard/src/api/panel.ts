@@ -131,22 +131,23 @@ export function useSettingsReview(settings: Schemas["AdminSettings"], enabled = 
   });
 }
 
-/** All pages of income since a time. A day can appear on two pages. */
-export function useIncome(since_ms: number, coinName?: string) {
+/** The pages of income from a time to the end of `lastDay`. A day can appear on two pages. */
+export function useIncome(since_ms: number, lastDay: number | null, coinName?: string) {
   const resource = resourceOf("/income", "", coinName);
   return useQuery({
     // Outside PANEL_KEY, or every change would wait until the journal is read again.
-    queryKey: [resource, since_ms],
-    refetchInterval: INCOME_REFRESH_MS,
+    queryKey: [resource, since_ms, lastDay],
+    refetchInterval: lastDay === null && INCOME_REFRESH_MS,
     refetchOnWindowFocus: false,
     queryFn: async ({ signal }) => {
       const days: Schemas["IncomeDay"][] = [];
       let cursor: Query | null = {};
       while (cursor !== null) {
-        const url = `${resource}?${textOf({ since_ms, ...cursor })}`;
+        const url: string = `${resource}?${textOf({ since_ms, ...cursor })}`;
         const page = await panelRequest<Read<"/income">>("GET", url, undefined, signal);
-        days.push(...page.days);
-        cursor = cursorOf(page);
+        const wanted = page.days.filter(({ day }) => lastDay === null || day <= lastDay);
+        days.push(...wanted);
+        cursor = wanted.length < page.days.length ? null : cursorOf(page);
       }
       return days;
     },

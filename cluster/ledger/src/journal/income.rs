@@ -1,22 +1,24 @@
 //! The pool's income per day, derived from the journal.
+//!
+//! Net income is the change in the pool's own funds, apart from deposits and withdrawals. Each entry
+//! counts on its own day, so a later correction never changes a period that is over.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use raftpool_proto::ledger as row;
 use row::EntryKind;
-use row::block::End;
+use row::audit::Change;
 
 use crate::command::{Account, Scheme};
 use crate::incentives::day_of;
 use crate::key;
 use crate::reader::{LedgerView, Result};
-use crate::record::damaged;
 
 /// The pool's income and expenses in a period.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Income {
-    /// Rewards of settled blocks, including the miners' part.
+    /// Rewards of settled blocks, minus those of reversed ones, including the miners' part.
     pub blocks_atomic: i128,
     /// Fees of PPLNS blocks, before donations and incentives.
     pub pplns_fees_atomic: i128,
@@ -30,15 +32,26 @@ pub struct Income {
     pub donations_atomic: i128,
     /// Network fees that the pool paid.
     pub network_fees_atomic: i128,
+    /// Remainders of block distributions, which the pool keeps.
+    pub rounding_atomic: i128,
+    /// Operators' credits to miners, minus their debits.
+    pub adjustments_atomic: i128,
+    /// Write-offs, shortfalls and payouts for work that a restore lost, minus what was recovered.
+    pub losses_atomic: i128,
 }
 
 impl Income {
-    /// Returns fees plus the reserve's result, minus incentives, donations and network fees.
+    /// Returns the fees, the reserve's result and the remainders, minus all expenses.
     pub fn net_atomic(&self) -> i128 {
-        self.pplns_fees_atomic + self.solo_fees_atomic + self.reserve_result_atomic
+        self.pplns_fees_atomic
+            + self.solo_fees_atomic
+            + self.reserve_result_atomic
+            + self.rounding_atomic
             - self.incentives_atomic
             - self.donations_atomic
             - self.network_fees_atomic
+            - self.adjustments_atomic
+            - self.losses_atomic
     }
 }
 
@@ -74,19 +87,40 @@ impl LedgerView<'_> {
         Ok(page)
     }
 
+    /// Has no wildcard, so that a new kind of entry does not compile until it is classified.
     fn add_income(&self, income: &mut Income, entry: &row::JournalEntry) -> Result<()> {
-        let change = |account: Account| {
-            let amount = entry.amounts.get(&i32::from(account));
-            i128::from(amount.copied().unwrap_or_default())
-        };
-        income.network_fees_atomic += change(Account::NetworkFeesPool);
+        use EntryKind as Kind;
+        let gain_atomic = own_change(entry);
         match entry.kind() {
-            EntryKind::BlockSettled => self.add_block(income, entry)?,
-            EntryKind::WorkPaid => income.reserve_result_atomic -= change(Account::Mature),
-            EntryKind::RebatesPaid | EntryKind::CommissionsPaid | EntryKind::BonusPaid => {
-                income.incentives_atomic += change(Account::Mature);
+            Kind::BlockSettled | Kind::BlockReversed => self.add_block(income, entry)?,
+            Kind::BlockDistributed => income.rounding_atomic += gain_atomic,
+            Kind::WorkPaid => income.reserve_result_atomic += gain_atomic,
+            Kind::RebatesPaid | Kind::CommissionsPaid | Kind::BonusPaid => {
+                income.incentives_atomic -= gain_atomic;
             }
-            _ => {}
+            Kind::PayoutConfirmed
+            | Kind::PayoutReconciled
+            | Kind::PayoutReversed
+            | Kind::CreditOffset => {
+                let fee_atomic = change(entry, Account::NetworkFeesPool);
+                income.network_fees_atomic += fee_atomic;
+                income.losses_atomic -= gain_atomic + fee_atomic;
+            }
+            Kind::FundsMoved => self.add_move(income, entry)?,
+            // The first is a withdrawal, and the others leave the pool's own funds unchanged.
+            Kind::FeesPaid
+            | Kind::OpeningBalance
+            | Kind::BlockFound
+            | Kind::BlockOrphaned
+            | Kind::BlockReopened
+            | Kind::PayoutReserved
+            | Kind::PayoutReleased
+            | Kind::PayoutAbandoned
+            | Kind::DebtRepaid
+            | Kind::SaleReserved
+            | Kind::SalePaid
+            | Kind::SaleReturned
+            | Kind::EntryUnspecified => {}
         }
         Ok(())
     }
@@ -94,20 +128,99 @@ impl LedgerView<'_> {
     /// Reads the block, because the entry does not show the scheme of a fee that was set aside for
     /// incentives.
     fn add_block(&self, income: &mut Income, entry: &row::JournalEntry) -> Result<()> {
-        let block = self.load(key::block(entry.block_number))?.unwrap_or_default();
-        if entry.index < block.reversed_index {
+        let donation_atomic = change(entry, Account::Donations);
+        let rounding_atomic = change(entry, Account::Rounding);
+        income.blocks_atomic -= change(entry, Account::Income);
+        income.donations_atomic += donation_atomic;
+        income.rounding_atomic += rounding_atomic;
+        let column = match self.load(key::block(entry.block_number))?.unwrap_or_default().scheme() {
+            Scheme::Pps | Scheme::Fpps => &mut income.reserve_result_atomic,
+            Scheme::Solo => &mut income.solo_fees_atomic,
+            Scheme::Pplns | Scheme::Unspecified => &mut income.pplns_fees_atomic,
+        };
+        *column += own_change(entry) + donation_atomic - rounding_atomic;
+        Ok(())
+    }
+
+    fn add_move(&self, income: &mut Income, entry: &row::JournalEntry) -> Result<()> {
+        let donation_atomic = change(entry, Account::Donations);
+        if donation_atomic != 0 && own_change(entry) == 0 {
+            // A donation is an expense when it is allocated, and not again when it is passed on.
             return Ok(());
         }
-        let Some(End::Settled(settled)) = &block.end else {
-            return Err(damaged("settled block"));
-        };
-        income.blocks_atomic += i128::from(settled.amount_atomic);
-        income.reserve_result_atomic += i128::from(settled.reserve_atomic);
-        income.donations_atomic += i128::from(settled.donation_atomic);
-        match block.scheme() {
-            Scheme::Solo => income.solo_fees_atomic += i128::from(settled.fee_atomic),
-            _ => income.pplns_fees_atomic += i128::from(settled.fee_atomic),
+        income.donations_atomic += donation_atomic;
+        income.losses_atomic += change(entry, Account::Losses);
+        let withdraws_bought_coins = change(entry, Account::Bought) != 0;
+        if !withdraws_bought_coins && !self.reverses_fee_withdrawal(entry.index)? {
+            income.adjustments_atomic +=
+                change(entry, Account::Mature) + change(entry, Account::Debt);
         }
         Ok(())
+    }
+
+    fn reverses_fee_withdrawal(&self, index: u64) -> Result<bool> {
+        let audit = self.load(key::audit(index))?.unwrap_or_default();
+        let Some(Change::MoveReversed(reversed)) = audit.change else {
+            return Ok(false);
+        };
+        let mut is_withdrawal = false;
+        self.each_entry(reversed.index, None, |original| {
+            if original.index != reversed.index {
+                return Ok(ControlFlow::Break(()));
+            }
+            is_withdrawal |= original.kind() == EntryKind::FeesPaid;
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(is_withdrawal)
+    }
+}
+
+fn change(entry: &row::JournalEntry, account: Account) -> i128 {
+    entry.amounts.get(&i32::from(account)).copied().unwrap_or_default().into()
+}
+
+/// Returns the amount by which an entry changes the pool's own funds.
+fn own_change(entry: &row::JournalEntry) -> i128 {
+    entry
+        .amounts
+        .iter()
+        .filter(|(account, _)| Account::try_from(**account).is_ok_and(counts_as_own))
+        .map(|(_, amount)| i128::from(*amount))
+        .sum()
+}
+
+/// Funds that are set aside count until they are spent. `Reconciled` subtracts the losses that no
+/// account has covered yet, and `Exchanged` the coins that the pool has bought instead of earned.
+fn counts_as_own(account: Account) -> bool {
+    use Account as A;
+    match account {
+        A::FeesPplns
+        | A::FeesSolo
+        | A::FeesPps
+        | A::FeesFpps
+        | A::Reserve
+        | A::Rounding
+        | A::FeeBudget
+        | A::Incentives
+        | A::Bonus
+        | A::Bought
+        | A::Exchanged
+        | A::Reconciled => true,
+        A::Unspecified
+        | A::Income
+        | A::Expected
+        | A::Deposits
+        | A::Debt
+        | A::Mature
+        | A::InFlight
+        | A::Paid
+        | A::NetworkFees
+        | A::Immature
+        | A::Undistributed
+        | A::Selling
+        | A::Sold
+        | A::Donations
+        | A::NetworkFeesPool
+        | A::Losses => false,
     }
 }

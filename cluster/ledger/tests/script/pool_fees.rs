@@ -47,7 +47,7 @@ pub(super) fn income(view: &LedgerView<'_>) -> String {
         assert_eq!(paged[&day], income.net_atomic());
         lines.push(format!(
             "day {day}: blocks {}, pplns {}, solo {}, reserve {}, incentives {}, donations {}, \
-             network fees {}, net {}",
+             network fees {}, rounding {}, adjustments {}, losses {}, net {}",
             income.blocks_atomic,
             income.pplns_fees_atomic,
             income.solo_fees_atomic,
@@ -55,6 +55,9 @@ pub(super) fn income(view: &LedgerView<'_>) -> String {
             income.incentives_atomic,
             income.donations_atomic,
             income.network_fees_atomic,
+            income.rounding_atomic,
+            income.adjustments_atomic,
+            income.losses_atomic,
             income.net_atomic(),
         ));
     }

@@ -1,11 +1,15 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { download } from "@/lib/download";
 import { SPAN } from "@/lib/time";
 import { renderPanel, set, submit } from "@/testing/panel";
 import { RECORDED, recorded } from "@/testing/recorded";
+import { Income } from "./income";
 import { COLUMNS, csvOf, daysOf } from "./income-days";
 import { Money } from "./money";
 import { Price } from "./price";
+
+vi.mock("@/lib/download");
 
 const TODAY = Math.floor(recorded("/admin/v1/operator").now_ms / SPAN.DAY);
 
@@ -20,12 +24,34 @@ const part = (day: number, net_atomic: string, pplns_fees_atomic = "0") =>
 test("the CSV has a row for every day, with exact signed amounts", () => {
   const days = daysOf([part(1, "-5"), part(1, "2"), part(3, "150000000")], 1, 3);
   const rows = csvOf(days).trim().split("\r\n");
-  expect(rows.map((row) => row.replace(/,.*,/, " "))).toEqual([
+  const cells = rows.map((row) => row.split(","));
+  expect(cells.map((row) => `${row[0]} ${row[8]}`)).toEqual([
     "date net_xel",
     "1970-01-02 -0.00000003",
     "1970-01-03 0.00000000",
     "1970-01-04 1.50000000",
   ]);
+});
+
+test("a past calendar year is exported from its first day to its last", async () => {
+  const dayOf = (date: string) => Date.parse(date) / SPAN.DAY;
+  const days = [
+    part(dayOf("2024-01-01"), "100000000"),
+    part(dayOf("2024-12-31"), "200000000"),
+    part(dayOf("2025-01-01"), "400000000"),
+  ];
+  renderPanel(
+    <Income />,
+    { "/admin/v1/income": { days, next_from_index: null } },
+    { operator: { pool_created_at_ms: Date.parse("2023-12-31") } },
+  );
+  await screen.findByRole("option", { name: "2023" });
+  set("Period", "2024");
+  await screen.findByText("3.00 XEL in this period");
+  fireEvent.click(screen.getByText("Export CSV"));
+  const [name, , csv] = vi.mocked(download).mock.lastCall ?? [];
+  expect(name).toBe("income-2024-01-01-2024-12-31.csv");
+  expect(String(csv).trim().split("\r\n")).toHaveLength(1 + 366);
 });
 
 test("Finance leads with earned, set aside and available, and withdraws fees", async () => {

@@ -11,13 +11,28 @@ export type Amounts = Record<keyof typeof messages.columns, bigint>;
 export type Day = Amounts & { day: number };
 export const COLUMNS = Object.keys(messages.columns) as (keyof Amounts)[];
 
-/** The income of the last `count` days, including today. */
-export function useDays(count: number, coinName?: string) {
+/** A number of days up to and including today, or a calendar year in UTC. */
+export type Period = number | { year: number };
+
+export function useDays(period: Period, coinName?: string) {
   const today = Math.floor(useOperator().now_ms / SPAN.DAY);
-  const first = Math.max(0, today - count + 1);
-  const query = useIncome(first * SPAN.DAY, coinName);
-  return { ...query, data: query.data && daysOf(query.data, first, today) };
+  const [first, last] =
+    typeof period === "number"
+      ? [Math.max(0, today - period + 1), today]
+      : [firstDayOf(period.year), Math.min(today, firstDayOf(period.year + 1) - 1)];
+  const query = useIncome(first * SPAN.DAY, last < today ? last : null, coinName);
+  return { ...query, data: query.data && daysOf(query.data, first, last) };
 }
+
+/** The years in which the pool has existed, newest first. */
+export function useYears(): number[] {
+  const { now_ms, pool_created_at_ms } = useOperator();
+  const newest = new Date(now_ms).getUTCFullYear();
+  const oldest = new Date(pool_created_at_ms ?? now_ms).getUTCFullYear();
+  return Array.from({ length: newest - oldest + 1 }, (_, age) => newest - age);
+}
+
+const firstDayOf = (year: number) => Date.UTC(year, 0) / SPAN.DAY;
 
 export function total(rows: readonly Record<keyof Amounts, string | bigint>[]): Amounts {
   const sum = (key: keyof Amounts) => rows.reduce((all, row) => all + BigInt(row[key]), 0n);
@@ -41,12 +56,16 @@ export function drawnDays(days: Day[]): Day[] {
 
 export const isoDate = (day: number) => new Date(day * SPAN.DAY).toISOString().slice(0, 10);
 
+// These follow the net income, because spreadsheets refer to the released columns by position.
+const APPENDED: (keyof Amounts)[] = ["rounding_atomic", "adjustments_atomic", "losses_atomic"];
+
 export function csvOf(days: Day[]): string {
+  const columns = [...COLUMNS.filter((key) => !APPENDED.includes(key)), ...APPENDED];
   const head = [
     "date",
-    ...COLUMNS.map((key) => key.replace("_atomic", `_${coin.symbol.toLowerCase()}`)),
+    ...columns.map((key) => key.replace("_atomic", `_${coin.symbol.toLowerCase()}`)),
   ];
-  const rows = days.map((row) => [isoDate(row.day), ...COLUMNS.map((key) => decimal(row[key]))]);
+  const rows = days.map((row) => [isoDate(row.day), ...columns.map((key) => decimal(row[key]))]);
   return [head, ...rows].map((cells) => `${cells.join(",")}\r\n`).join("");
 }
 

@@ -9,8 +9,8 @@ import { formatDay } from "@/lib/time";
 import { Button } from "@/ui/button";
 import { DailyBars } from "@/ui/chart/daily-bars";
 import { Disclosure } from "@/ui/disclosure";
+import { SelectField } from "@/ui/field";
 import { Loaded, Panel } from "@/ui/panel";
-import { Segmented } from "@/ui/segmented";
 import {
   type Amounts,
   COLUMNS,
@@ -20,14 +20,16 @@ import {
   isoDate,
   total,
   useDays,
+  useYears,
 } from "./income-days";
 import { Table } from "./table";
 
 type Row = Amounts & { name: string };
 
 export function Income() {
-  const [period, setPeriod] = useState<(typeof messages.periods)[number][0]>("30");
-  const query = useDays(Number(period));
+  const [period, setPeriod] = useState(30);
+  const years = useYears();
+  const query = useDays(years.includes(period) ? { year: period } : period);
   const days = query.data;
   return (
     <Panel
@@ -35,12 +37,21 @@ export function Income() {
       note={days && messages.summary(formatShortAmount(total(days).net_atomic))}
       actions={
         <>
-          <Segmented
+          <SelectField
             label={messages.period}
+            labelHidden
             value={period}
-            options={messages.periods}
-            onChange={setPeriod}
-          />
+            onChange={(event) => setPeriod(Number(event.target.value))}
+          >
+            {messages.periods.map(([count, name]) => (
+              <option key={count} value={count}>
+                {name}
+              </option>
+            ))}
+            {years.map((year) => (
+              <option key={year}>{year}</option>
+            ))}
+          </SelectField>
           <Button disabled={!days} onClick={() => days && save(days)}>
             {messages.export}
           </Button>

@@ -87,7 +87,13 @@ pub struct IncomeDay {
     pub donations_atomic: String,
     /// Network fees paid by the pool.
     pub network_fees_atomic: String,
-    /// Fees and the reserve's result, minus incentives, donations and network fees.
+    /// Remainders of block distributions, which the pool keeps.
+    pub rounding_atomic: String,
+    /// Operators' credits to miners, minus their debits.
+    pub adjustments_atomic: String,
+    /// Write-offs, shortfalls and payouts for work that a restore lost, minus what was recovered.
+    pub losses_atomic: String,
+    /// The change in the pool's own funds, apart from deposits and withdrawals.
     pub net_atomic: String,
 }
 
@@ -102,6 +108,9 @@ impl From<view::IncomePage> for IncomePage {
             incentives_atomic: income.incentives_atomic.to_string(),
             donations_atomic: income.donations_atomic.to_string(),
             network_fees_atomic: income.network_fees_atomic.to_string(),
+            rounding_atomic: income.rounding_atomic.to_string(),
+            adjustments_atomic: income.adjustments_atomic.to_string(),
+            losses_atomic: income.losses_atomic.to_string(),
             net_atomic: income.net_atomic().to_string(),
         });
         Self { days: days.collect(), next_from_index: page.next_index }

@@ -70,9 +70,10 @@ pub(crate) async fn operator(
         let needs_factor =
             view.operators_need_second_factor(&view.settings()?.unwrap_or_default())?;
         let branding = view.in_coin(CoinId::DEFAULT, |view| view.branding())?;
-        Ok((view.is_price_set_in_panel()?, needs_factor, !branding.links.is_empty()))
+        let created_at_ms = view.in_coin(CoinId::DEFAULT, |view| view.created_at_ms())?;
+        Ok((view.is_price_set_in_panel()?, needs_factor, !branding.links.is_empty(), created_at_ms))
     });
-    let (has_price, needs_factor, has_links) = read.await?.value;
+    let (has_price, needs_factor, has_links, pool_created_at_ms) = read.await?.value;
     let mut allowed: Vec<_> = permissions::permissions()
         .filter(|(_, permission)| permission.effect != Effect::Read && permission.role <= role)
         .filter(|(path, _)| has_price || *path != paths::CHANGE_PRICE.path())
@@ -95,6 +96,7 @@ pub(crate) async fn operator(
         setting_fields: crate::settings::types::fields(&admin.coins.get(admin.coin_id)?.params),
         whole_currencies: WHOLE_CURRENCIES.to_vec(),
         site_url: accounts.and_then(|it| it.site_url()).map(str::to_owned),
+        pool_created_at_ms,
         now_ms,
     }))
 }

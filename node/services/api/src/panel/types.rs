@@ -39,6 +39,8 @@ pub struct Operator {
     pub whole_currencies: Vec<&'static str>,
     /// URL of the public site, where operators set up 2FA; null if it is not configured.
     pub site_url: Option<String>,
+    /// When the pool was created; null until it has settings.
+    pub pool_created_at_ms: Option<u64>,
     /// Current time on the responding node.
     pub now_ms: u64,
 }

@@ -77,7 +77,10 @@ async fn income_matches_the_accounts_and_starts_at_the_given_time() -> anyhow::R
     let income = socket.get("/admin/v1/income").await?;
     let day = &income["days"][0];
     assert_eq!(day["blocks_atomic"], accounts.income_atomic.to_string());
-    assert_eq!(day["net_atomic"], accounts.pool_fees_atomic().to_string());
+    assert_eq!(
+        day["net_atomic"],
+        (accounts.pool_fees_atomic() + accounts.rounding_atomic).to_string()
+    );
     assert!(income["next_from_index"].is_null());
     let later = format!("/admin/v1/income?since_ms={}", NOW_MS + 86_400_000);
     assert_eq!(socket.get(&later).await?["days"], json!([]));

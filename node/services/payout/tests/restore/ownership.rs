@@ -82,6 +82,21 @@ impl<N: Network> Pool<N> {
         let held = self.network.balance_atomic() - self.past_balance_atomic;
         assert_eq!(i128::from(held), self.view(|view| view.accounts()).expected_in_wallet_atomic());
         assert_eq!(self.view(|view| view.verify()), []);
+        self.check_income(held);
+    }
+
+    /// Nothing was withdrawn, so the pool has earned whatever the wallet holds beyond the deposit
+    /// and the miners' funds.
+    fn check_income(&self, held_atomic: u64) {
+        let accounts = self.view(|view| view.accounts());
+        let gain_atomic = i128::from(held_atomic)
+            - (accounts.deposits_atomic + accounts.owed_atomic()).cast_signed();
+        let days = self.view(|view| view.income(0, 0, usize::MAX)).days;
+        assert_eq!(
+            days.values().map(|day| day.net_atomic()).sum::<i128>(),
+            gain_atomic,
+            "{days:?}"
+        );
     }
 
     /// Returns the schemes that are offered at the backup, and the rigs that mine then.
