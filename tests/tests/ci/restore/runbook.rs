@@ -9,7 +9,7 @@ use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::files::read;
 use raftpool_tests::processes::{MINERS, Pool};
 use raftpool_tests::scenario::{
-    PoolView, atomic, find_block, hashing_options, mine_until, mine_until_paid,
+    PoolView, atomic, executed, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use raftpool_tests::wait;
 use raftpool_xelis_chain::{Address, Network};
@@ -239,6 +239,42 @@ async fn restore_keeps_the_reserve_covered_and_credits_nothing_twice() -> Result
     distribute_lost_blocks(through, &pplns_block).await?;
     check_paid_exactly(&pool).await?;
     ensure!(paid_to_each(&pool).await? == paid, "somebody was paid again");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn runbook_pays_lost_solo_blocks_to_their_finder_once() -> Result<()> {
+    let mut pool = start_with_backups().await?;
+    let find_solo = async |pool: &Pool| {
+        mine_with(pool, &[MINERS[1].to_owned()], "scheme=solo").await?;
+        let blocks = pool.api("/api/v1/blocks?limit=1").await?;
+        blocks["items"][0]["hash"].as_str().map(str::to_owned).context("hash")
+    };
+    find_solo(&pool).await?;
+    find_block(&pool).await?;
+    let backup = back_up(&mut pool).await?;
+    let paid_block = find_solo(&pool).await?;
+    mine_until_paid(&pool).await?;
+    pool.node.run_cli(&["payout", "pause"], &[])?;
+    let unpaid_block = find_solo(&pool).await?;
+    find_block(&pool).await?;
+    pool.network.produce_blocks(10).await?;
+    lose_and_restore(&mut pool, &backup).await?;
+
+    let question = pool.node.cli_error(&["payout", "recover"], &["--yes"])?;
+    ensure_contains(&question, "each solo block to its finder")?;
+    ensure_contains(&question, "pass --scheme pplns or --scheme pps,")?;
+    for hash in [&paid_block, &unpaid_block] {
+        let values = [("HASH", hash.as_str()), ("ADDRESS", MINERS[1])];
+        follow_runbook(&pool, "recovery/RestoreFromBackup", "Solo blocks", &values).await?;
+    }
+    pool.node.run_cli(&["payout", "recover"], &["--yes", "--scheme", "pplns"])?;
+    pool.node.run_cli(&["payout", "resume"], &[])?;
+    check_paid_exactly(&pool).await?;
+    // The five blocks have almost equal rewards, and three of them are solo.
+    let (received, _) = executed(&pool.network).await?;
+    let solo_percent = 100 * received[MINERS[1]] / received.values().sum::<u128>();
+    ensure!((59..=60).contains(&solo_percent), "{received:?}");
     Ok(())
 }
 

@@ -150,14 +150,22 @@ async fn presumed_scheme(admin: &Admin, mined_at_ms: u64) -> AdminResult<Scheme>
             StrayScheme::Presumed(scheme) => return Ok(scheme),
             StrayScheme::Ambiguous(mined) => mined,
         };
+    let weights = admin.reader.read(None, move |view| view.weights_nearest(mined_at_ms)).await?;
+    let choices =
+        if weights.value.is_some() { "--scheme pplns or --scheme pps" } else { "--scheme pps" };
+    let solo_step = if mined.iter().any(|(scheme, _)| *scheme == Scheme::Solo) {
+        "first credit each solo block to its finder with `raftpool block distribute`, then "
+    } else {
+        ""
+    };
     let total: f64 = mined.iter().map(|(_, work)| *work as f64).sum();
     let parts = Vec::from_iter(mined.into_iter().map(|(scheme, work)| {
         format!("{:.1} % {}", 100.0 * work as f64 / total, scheme_name(scheme))
     }));
     let proportions = if parts.is_empty() { "unknown".to_owned() } else { parts.join(", ") };
     let detail = format!(
-        "cannot tell the scheme of a lost block: the work at the backup was {proportions}; choose \
-         a scheme (--scheme), as `raftpool help RestoreFromBackup` explains"
+        "cannot tell the scheme of a lost block: the work at the backup was {proportions}; \
+         {solo_step}pass {choices}, as `raftpool help RestoreFromBackup` explains"
     );
     Err(Problem::new(problem::REFUSED, detail))
 }
