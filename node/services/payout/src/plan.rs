@@ -11,6 +11,7 @@
 mod batch;
 mod choice;
 pub(crate) mod claims;
+mod deferrals;
 pub(crate) mod fees;
 mod large;
 pub(crate) mod quarantine;
@@ -30,7 +31,6 @@ use crate::driver::snapshot::LedgerSnapshot;
 use crate::plan::choice::{Constraints, Shortage};
 use crate::plan::claims::Claims;
 use crate::plan::fees::{FeeLimits, FeeSplit, fee_budget_atomic, split_fee};
-use crate::plan::large::LargeBalances;
 use crate::plan::quarantine::PayeeIsolation;
 use crate::plan::search::{Probe, Search};
 use crate::wait_reason::WaitReason;
@@ -98,7 +98,10 @@ impl Planner<'_> {
         &mut self,
         limits: &PlanLimits,
     ) -> Result<Vec<(String, u64)>, WaitReason> {
-        let chosen = self.choose(&mut Constraints::new(limits, &Claims::default()));
+        let claims = Claims::default();
+        let mut constraints = Constraints::new(limits, &claims);
+        constraints.read_large_balances(self.ctx)?;
+        let chosen = self.choose(&mut constraints);
         Ok(chosen.inspect_err(|_| self.isolation.record_nothing_planned())?.candidates)
     }
 
@@ -148,13 +151,7 @@ impl Planner<'_> {
             left_atomic: it.left_atomic.saturating_sub(limits.unsigned_atomic),
             ..it
         });
-        if let Some(allowance) = constraints.allowance {
-            // No part is smaller than the threshold.
-            let half_atomic = (allowance.limit_atomic / 2).max(limits.threshold_atomic);
-            let now_ms = self.ctx.now_ms();
-            constraints.large =
-                Some(self.ctx.read(|view| LargeBalances::read(view, half_atomic, now_ms))?);
-        }
+        constraints.read_large_balances(self.ctx)?;
         let planned = self.converge(&mut constraints, wallet).await;
         let planned = planned.map(|it| PayoutPlan { reduced_by: constraints.reduced_by(), ..it });
         if self.isolation.suspects().is_empty()

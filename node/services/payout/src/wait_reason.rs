@@ -29,7 +29,8 @@ pub(crate) enum WaitReason {
     FeesTooHigh { fee_atomic: u64, currency: Currency },
     #[error(
         "only {} of the daily payout limit of {} remains, which is too little for a payout: the \
-         limit resets at midnight UTC", .currency.amount(*.left_atomic), .currency.amount(*.limit_atomic)
+         limit resets at midnight UTC, and large balances share half of it in any 24 hours",
+        .currency.amount(*.left_atomic), .currency.amount(*.limit_atomic)
     )]
     DailyLimit { left_atomic: u64, limit_atomic: u64, currency: Currency },
     #[error(

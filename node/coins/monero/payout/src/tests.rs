@@ -9,6 +9,7 @@ mod ledger;
 mod lending;
 mod limit;
 mod mempool;
+mod ordinary;
 mod real;
 mod restore;
 mod rules;

@@ -4,6 +4,7 @@
 //! leader's latest step, so a new alarm or reason to wait needs no change here.
 
 use raftpool_alarms::{AlarmKind, Effect};
+use raftpool_base::time::DAY_MS;
 use raftpool_health::{HealthFinding, Service};
 use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
@@ -147,6 +148,14 @@ impl PayoutOutlook<'_> {
             );
             return Ok((State::DailyLimit, text));
         }
+        if self.is_paid_in_parts(view, settings)? {
+            let limit = self.currency.amount(settings.payout_daily_limit_atomic);
+            let text = format!(
+                "{ready} is ready, and is paid in parts: large balances share half of the pool's \
+                 daily limit of {limit}"
+            );
+            return Ok((State::DailyLimit, text));
+        }
         let last_ms = view.last_payout_ms()?;
         let due_ms = last_ms.saturating_add(settings.payout_interval_ms);
         if last_ms > 0 && due_ms > self.now_ms && !view.is_payout_round_unfinished()? {
@@ -176,6 +185,20 @@ impl PayoutOutlook<'_> {
         let own_atomic = self.terms.threshold_atomic.min(limit_atomic);
         let part_atomic = own_atomic.max(settings.payout_threshold_atomic);
         Ok(limit_atomic > 0 && left_atomic < part_atomic.min(self.miner.balance_atomic))
+    }
+
+    fn is_paid_in_parts(
+        &self,
+        view: &LedgerView<'_>,
+        settings: &Settings,
+    ) -> Result<bool, StateError> {
+        let limit_atomic = settings.payout_daily_limit_atomic;
+        if limit_atomic == 0 {
+            return Ok(false);
+        }
+        let recent = view.recent_payees(self.now_ms.saturating_sub(DAY_MS))?;
+        let paid_atomic = recent.get(&self.miner.address).map_or(0, |it| it.debits_atomic);
+        Ok(paid_atomic.saturating_add(self.miner.balance_atomic) > limit_atomic / 2)
     }
 
     /// Returns why no payout advances, if the pool's verdict says so.

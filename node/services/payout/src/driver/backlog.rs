@@ -2,6 +2,7 @@
 //!
 //! Balances that no faster payouts would help do not count: the pool's own, excluded payees, and
 //! those too small for the network fee. Held addresses and those paid in fiat are not payable.
+//! A balance that a plan has routinely deferred is overdue only once as much time has passed again.
 
 use std::mem::take;
 use std::time::Duration;
@@ -33,11 +34,12 @@ impl PayoutDriver {
         let has_missed_payout = take(&mut self.state.has_missed_payout);
         let settings = self.ctx.read(|view| view.settings())?.unwrap_or_default();
         let now_ms = self.ctx.now_ms();
+        let limit_ms = settings.payout_interval_ms.saturating_add(OVERDUE.as_secs() * 1_000);
+        self.state.isolation.deferrals.forget_before(now_ms.saturating_sub(limit_ms));
         let since_ms = self.oldest_due_ms(settings.payout_threshold_atomic.max(1))?;
         let wait_ms = since_ms.map_or(0, |since_ms| now_ms.saturating_sub(since_ms));
         let wait_seconds = i64::try_from(wait_ms / 1_000).unwrap_or(i64::MAX);
         self.ctx.metrics.oldest_wait_seconds.set(wait_seconds);
-        let limit_ms = settings.payout_interval_ms.saturating_add(OVERDUE.as_secs() * 1_000);
         if wait_ms <= limit_ms {
             self.alarms.clear(AlarmKind::Backlog);
         } else if has_missed_payout {
@@ -55,7 +57,10 @@ impl PayoutDriver {
         let isolation = &mut self.state.isolation;
         for balance in self.ctx.queue(threshold_atomic, isolation.unaffordable.len() + 1) {
             let (address, _) = balance?;
-            if !isolation.unaffordable.contains(&address) && isolation.admit(&self.ctx, &address)? {
+            if !isolation.unaffordable.contains(&address)
+                && !isolation.deferrals.is_routine(&address)
+                && isolation.admit(&self.ctx, &address)?
+            {
                 return self.ctx.read(|view| view.due_since_ms(&address));
             }
         }

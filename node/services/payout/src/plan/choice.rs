@@ -16,6 +16,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 
 use super::claims::Claims;
+use super::deferrals::Deferral;
 use super::large::LargeBalances;
 use super::{Candidates, PlanLimits, Planner, batch};
 use crate::context::Context;
@@ -43,8 +44,8 @@ pub(super) struct Constraints<'a> {
     pub(super) allowance_budget_atomic: u64,
     /// Whether the latest choice left out or reduced a balance because of its amount.
     is_reduced: bool,
-    /// `None` if the wallet has no daily limit.
-    pub(super) large: Option<LargeBalances>,
+    /// `None` without a daily limit.
+    large: Option<LargeBalances>,
     /// Whether the latest choice left out or reduced a large balance.
     has_large: bool,
     /// The address of the large balance that it pays in part.
@@ -72,6 +73,8 @@ pub(super) struct Shortage {
 enum Blocker {
     Fee,
     DailyLimit,
+    /// Other large balances, or its own earlier parts, have taken their half of the daily limit.
+    Large,
     Funds,
     /// Enough funds are about to unlock. The spendable ones, which are less than the balance, are
     /// kept for it, because later payouts would otherwise lock them again and again.
@@ -132,12 +135,11 @@ impl Planner<'_> {
             {
                 continue;
             }
-            let part =
-                constraints.large.as_ref().and_then(|it| it.part_atomic(&address, balance_atomic));
+            let part = constraints.large_part_atomic(self.ctx, &address, balance_atomic)?;
             constraints.has_large |= part.is_some();
             let blocker = match part {
-                Some(part_atomic) => constraints.part_blocker(self.ctx, &address, part_atomic)?,
-                None => constraints.blocker(self.ctx, &address, balance_atomic)?,
+                Some(0) => Some(Blocker::Large),
+                _ => constraints.blocker(self.ctx, &address, part.unwrap_or(balance_atomic))?,
             };
             match blocker {
                 None => {
@@ -149,6 +151,9 @@ impl Planner<'_> {
                 Some(Blocker::Fee) => {
                     constraints.unaffordable.insert(address);
                 }
+                Some(Blocker::Large) => {
+                    self.defer_large(constraints, address, balance_atomic)?;
+                }
                 Some(Blocker::DailyLimit | Blocker::Funds) => over_limit += 1,
                 Some(Blocker::FundsUnlocking) => break,
             }
@@ -159,6 +164,21 @@ impl Planner<'_> {
         }
         constraints.is_reduced = over_limit > 0;
         if found.is_empty() { Err(constraints.wait_reason()) } else { Ok(found) }
+    }
+
+    fn defer_large(
+        &mut self,
+        constraints: &Constraints<'_>,
+        address: String,
+        balance_atomic: u64,
+    ) -> Result<(), WaitReason> {
+        let now_ms = self.ctx.now_ms();
+        let since_ms = self.ctx.read(|view| view.due_since_ms(&address))?.unwrap_or(now_ms);
+        let is_routine = constraints.large.as_ref().is_some_and(|large| {
+            large.is_routine_wait(balance_atomic, now_ms.saturating_sub(since_ms))
+        });
+        self.isolation.deferrals.record(address, Deferral::Large { is_routine }, now_ms);
+        Ok(())
     }
 
     /// Returns the older half of the payable suspects, or `None` if there are none.
@@ -211,6 +231,21 @@ impl<'a> Constraints<'a> {
         }
     }
 
+    /// Reads what the lower of the ledger's limit and that of `allowance` leaves for large balances.
+    pub(super) fn read_large_balances(&mut self, ctx: &Context) -> Result<(), WaitReason> {
+        let limit_atomic = match (self.lower_wallet_limit_atomic(), self.limits.daily_limit_atomic)
+        {
+            (None, 0) => return Ok(()),
+            (Some(limit_atomic), _) | (None, limit_atomic) => limit_atomic,
+        };
+        let threshold_atomic = self.limits.threshold_atomic;
+        let now_ms = ctx.now_ms();
+        self.large = Some(
+            ctx.read(|view| LargeBalances::read(view, limit_atomic, threshold_atomic, now_ms))?,
+        );
+        Ok(())
+    }
+
     /// Records that the fee of `choice` requires `minimum_atomic` of each payee.
     pub(super) fn require_for_fee(
         &mut self,
@@ -232,7 +267,16 @@ impl<'a> Constraints<'a> {
     /// Returns the wallet's allowance if that is what reduced the latest choice.
     pub(super) fn reduced_by(&self) -> Option<Allowance> {
         let is_tightest = self.allowed_atomic() == self.left_atomic();
-        self.allowance.filter(|_| self.has_large || (self.is_reduced && is_tightest))
+        let splits_balance = self.has_large && self.lower_wallet_limit_atomic().is_some();
+        self.allowance.filter(|_| splits_balance || (self.is_reduced && is_tightest))
+    }
+
+    /// Returns the wallet's daily limit, unless the ledger's is at least as strict.
+    fn lower_wallet_limit_atomic(&self) -> Option<u64> {
+        let ledger_atomic = self.limits.daily_limit_atomic;
+        self.allowance
+            .map(|it| it.limit_atomic)
+            .filter(|limit_atomic| ledger_atomic == 0 || *limit_atomic < ledger_atomic)
     }
 
     fn payees_max(&self) -> usize {
@@ -288,17 +332,22 @@ impl<'a> Constraints<'a> {
         })
     }
 
-    /// Like [`Self::blocker`], for the part of a large balance.
-    fn part_blocker(
+    /// Returns the part of a large balance that may be paid now, which is 0 if it must wait, or
+    /// `None` for an ordinary balance.
+    fn large_part_atomic(
         &self,
         ctx: &Context,
         address: &str,
-        part_atomic: u64,
-    ) -> Result<Option<Blocker>, WaitReason> {
-        if self.large_payee.is_some() || part_atomic < self.part_minimum_atomic(ctx, address)? {
-            return Ok(Some(Blocker::DailyLimit));
-        }
-        self.blocker(ctx, address, part_atomic)
+        balance_atomic: u64,
+    ) -> Result<Option<u64>, WaitReason> {
+        let Some(large) = self.large.as_ref().filter(|it| it.is_large(address, balance_atomic))
+        else {
+            return Ok(None);
+        };
+        let minimum_atomic = self.part_minimum_atomic(ctx, address)?.min(balance_atomic);
+        let part_atomic = large.part_atomic(minimum_atomic).min(balance_atomic);
+        let must_wait = self.large_payee.is_some() || part_atomic < minimum_atomic;
+        Ok(Some(if must_wait { 0 } else { part_atomic }))
     }
 
     fn fee_minimum_atomic(&self, ctx: &Context, address: &str) -> u128 {
@@ -320,12 +369,11 @@ impl<'a> Constraints<'a> {
             // The largest outputs are seldom all spendable at once.
             own_atomic = max_atomic / 2;
         }
-        if let Some(allowance) = self.allowance {
-            // This limit never resets, so all of it is seldom available at once.
-            own_atomic = own_atomic.min(allowance.limit_atomic / 2);
+        if let Some(large) = &self.large {
+            own_atomic = large.reachable_atomic(own_atomic, self.allowance_budget_atomic);
         }
         let for_fee = u64::try_from(self.fee_minimum_atomic(ctx, address)).unwrap_or(u64::MAX);
-        Ok(min_partial_amount(self.limits, own_atomic).max(for_fee))
+        Ok(own_atomic.max(self.limits.threshold_atomic).max(for_fee))
     }
 
     fn wait_reason(&self) -> WaitReason {
@@ -334,7 +382,7 @@ impl<'a> Constraints<'a> {
             WaitReason::FundsLocked
         } else if let Some(allowance) = self.reduced_by() {
             WaitReason::WalletLimit { allowance, currency }
-        } else if self.is_reduced {
+        } else if self.is_reduced || self.has_large {
             WaitReason::DailyLimit { left_atomic: self.left_atomic(), limit_atomic, currency }
         } else if self.unaffordable.is_empty() {
             WaitReason::NothingPayable
@@ -361,16 +409,6 @@ fn payable_balance(
     Ok((terms.hold.is_none() && balance >= minimum).then_some(balance))
 }
 
-/// Returns the minimum partial payment: the miner's threshold capped at the daily limit, and at
-/// least the pool's threshold.
-fn min_partial_amount(limits: &PlanLimits, own_atomic: u64) -> u64 {
-    let reachable_atomic = match limits.daily_limit_atomic {
-        0 => own_atomic,
-        limit_atomic => own_atomic.min(limit_atomic),
-    };
-    reachable_atomic.max(limits.threshold_atomic)
-}
-
 /// Takes candidates in order while `left_atomic` lasts. One that does not fit is paid in part if
 /// the part reaches its minimum.
 fn fit_within_limit(
@@ -392,8 +430,6 @@ fn fit_within_limit(
 
 #[cfg(test)]
 mod tests {
-    use raftpool_ledger::coin::CoinParams;
-
     use super::*;
 
     fn candidates(balances: &[u64]) -> Vec<(String, u64)> {
@@ -416,21 +452,5 @@ mod tests {
         assert_eq!(fit(1_499), [900, 500]);
         assert_eq!(fit(250), [250]);
         assert!(fit(99).is_empty());
-    }
-
-    #[test]
-    fn partial_minimum_is_miner_threshold_capped_by_daily_limit() {
-        let limits = PlanLimits {
-            threshold_atomic: 100,
-            payees_max: 1,
-            left_today_atomic: Some(1),
-            daily_limit_atomic: 1_000,
-            unsigned_atomic: 0,
-            is_fee_borne_by_pool: false,
-            currency: CoinParams::DEFAULT.currency,
-            pool_fees_atomic: 0,
-        };
-        let minimum = [0, 99, 500, 1_001].map(|own| min_partial_amount(&limits, own));
-        assert_eq!(minimum, [100, 100, 500, 1_000]);
     }
 }

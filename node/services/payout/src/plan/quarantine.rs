@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use super::search::Search;
 use crate::context::Context;
+use crate::plan::deferrals::Deferrals;
 use crate::wait_reason::WaitReason;
 
 /// Maximum number of payees listed in the alarm.
@@ -24,6 +25,7 @@ pub(crate) struct PayeeIsolation {
     pub(crate) has_cancelled_payees: bool,
     /// The balances that the latest plan passed over as too small for the network fee.
     pub(crate) unaffordable: BTreeSet<String>,
+    pub(crate) deferrals: Deferrals,
     /// Failed fee estimates of the next payout.
     pub(crate) estimates: Search,
 }

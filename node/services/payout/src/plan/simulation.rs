@@ -12,6 +12,7 @@ use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
 use crate::driver::view::DriverView;
 use crate::plan::claims::Claims;
+use crate::plan::deferrals::{Deferral, Deferrals};
 use crate::plan::quarantine::PayeeIsolation;
 use crate::plan::search::Search;
 use crate::plan::{PayoutPlan, PlanLimits, Planner};
@@ -105,6 +106,7 @@ pub(crate) async fn simulate(
     let DriverView { is_leading, mut isolation, defunct, .. } = driver_view;
     // Do not resume the driver's payee search, which can take minutes.
     isolation.estimates = Search::default();
+    isolation.deferrals = Deferrals::default();
     let now_ms = ctx.now_ms();
     let snapshot = ctx.read(|view| LedgerSnapshot::read(view, now_ms))?;
     let settings = snapshot.settings.clone().ok_or(WaitReason::NoSettings)?;
@@ -261,6 +263,11 @@ impl<'a> ExclusionClassifier<'a> {
         }
         if let Some(reason) = self.isolation.exclusion_reason(address) {
             return Ok(Some(LeftOutReason::Quarantined(reason.to_owned())));
+        }
+        if let Some(deferral) = self.isolation.deferrals.get(address) {
+            return Ok(Some(match deferral {
+                Deferral::Large { .. } => LeftOutReason::DailyLimit,
+            }));
         }
         Ok(Some(if self.isolation.unaffordable.contains(address) {
             LeftOutReason::FeeTooHigh

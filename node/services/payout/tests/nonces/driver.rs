@@ -194,7 +194,9 @@ async fn cancellation_for_a_faulty_payee_ends_the_retry_delay() {
 
 #[tokio::test]
 async fn daily_limit_follows_the_ledger_time_if_the_clock_is_behind_it() {
-    let fixture = PayoutFixture::with(Settings { payout_daily_limit_atomic: AMOUNT, ..settings() });
+    let fixture =
+        PayoutFixture::with(Settings { payout_daily_limit_atomic: 2 * AMOUNT, ..settings() });
+    fixture.credit(&miner(3), AMOUNT);
     fixture.credit(&miner(1), AMOUNT);
     let mut driver = fixture.driver();
     fixture.finish(&mut driver).await;

@@ -68,20 +68,39 @@ async fn unpayable_balances_at_the_head_delay_nobody_and_are_no_backlog() {
 }
 
 #[tokio::test]
-async fn balances_above_the_daily_limit_take_turns_with_the_others() {
-    let settings = Settings { payout_daily_limit_atomic: 2 * AMOUNT, ..two_an_hour() };
+async fn balances_above_the_daily_limit_take_turns_and_delay_no_other() {
+    let settings = Settings { payout_daily_limit_atomic: 8 * AMOUNT, ..two_an_hour() };
     let fixture = PayoutFixture::with(settings);
     let mut driver = fixture.driver();
     credit(&fixture, 1, AMOUNT);
     for number in 2..=3 {
-        credit(&fixture, number, 9 * AMOUNT);
-        set_threshold(&fixture, number, 2 * AMOUNT);
+        credit(&fixture, number, 40 * AMOUNT);
+        set_threshold(&fixture, number, 8 * AMOUNT);
     }
     credit(&fixture, 4, AMOUNT);
     credit(&fixture, 5, AMOUNT);
-    for (wait_ms, payee) in [(1, 1), (HOUR_MS, 4), (DAY_MS, 2), (DAY_MS, 3), (DAY_MS, 5)] {
+    for (wait_ms, payees) in [(1, &[1, 2][..]), (HOUR_MS, &[4, 5]), (DAY_MS, &[3]), (DAY_MS, &[2])]
+    {
         fixture.clock.advance(wait_ms);
-        assert_eq!(pay(&fixture, &mut driver).await, [miner(payee)]);
+        assert_eq!(
+            pay(&fixture, &mut driver).await,
+            Vec::from_iter(payees.iter().copied().map(miner))
+        );
+    }
+}
+
+#[tokio::test]
+async fn large_balance_is_a_backlog_only_if_the_daily_limit_is_far_too_low() {
+    for (limit, balance, is_backlog) in [(AMOUNT, 7 * AMOUNT, false), (AMOUNT, 8 * AMOUNT, true)] {
+        let fixture =
+            PayoutFixture::with(Settings { payout_daily_limit_atomic: limit, ..two_an_hour() });
+        let mut driver = fixture.driver();
+        credit(&fixture, 1, balance);
+        pay(&fixture, &mut driver).await;
+        fixture.clock.advance(8 * HOUR_MS);
+        assert!(pay(&fixture, &mut driver).await.is_empty());
+        assert_eq!(driver.alarms(), Vec::from_iter(is_backlog.then_some(AlarmKind::Backlog)));
+        assert_eq!(driver.queries().simulate().await.unwrap().left_out_counts["daily_limit"], 1);
     }
 }
 

@@ -182,15 +182,16 @@ async fn rejected_payout_is_refunded_and_not_retried_immediately() {
 
 #[tokio::test]
 async fn daily_limit_defers_remainder_to_following_days() {
-    let limit = 700_000;
+    let limit = 1_200_000;
     let fixture = fixture_with_balance(Settings { payout_daily_limit_atomic: limit, ..settings() });
+    fixture.credit(&miner(4), AMOUNT);
     fixture.credit(&miner(2), AMOUNT - 1);
     let mut driver = fixture.driver();
     run_until_idle(&fixture, &mut driver).await;
     let paid = |number| fixture.miner(&miner(number)).paid_atomic;
     assert!(paid(1) > 0 && paid(2) > 0);
     let debits: u64 = fixture.payouts()[0].payees.iter().map(|p| p.debit_atomic).sum();
-    assert_eq!(debits, limit, "the second one is paid in part");
+    assert_eq!(debits, limit, "the last one is paid in part");
     assert_waiting(&driver.step().await, "the limit resets at midnight UTC");
     assert_eq!(fixture.payouts().len(), 1);
     fixture.clock.advance(DAY_MS);
@@ -199,11 +200,12 @@ async fn daily_limit_defers_remainder_to_following_days() {
 }
 
 #[tokio::test]
-async fn partial_payment_must_reach_miner_threshold_or_daily_limit() {
-    let limit = 700_000;
+async fn partial_payment_must_reach_miner_threshold_or_half_of_the_daily_limit() {
+    let limit = 1_200_000;
     let fixture = fixture_with_balance(Settings { payout_daily_limit_atomic: limit, ..settings() });
+    fixture.credit(&miner(4), AMOUNT);
     fixture.credit(&miner(2), AMOUNT - 1);
-    set_threshold(&fixture, 2, AMOUNT - 1);
+    set_threshold(&fixture, 2, AMOUNT / 2);
     let mut driver = fixture.driver();
     run_until_idle(&fixture, &mut driver).await;
     let paid = |number| fixture.miner(&miner(number)).paid_atomic;
@@ -211,15 +213,12 @@ async fn partial_payment_must_reach_miner_threshold_or_daily_limit() {
     fixture.clock.advance(DAY_MS);
     run_until_idle(&fixture, &mut driver).await;
     assert!(paid(2) > 0);
-    // A threshold above the daily limit is paid in instalments of a full daily limit.
-    fixture.credit(&miner(3), 2 * limit);
+    // A threshold above the daily limit is paid in instalments of half of it.
+    fixture.credit(&miner(3), 3 * limit);
     set_threshold(&fixture, 3, 2 * limit);
     run_until_idle(&fixture, &mut driver).await;
-    assert_eq!(paid(3), 0);
-    fixture.clock.advance(DAY_MS);
-    run_until_idle(&fixture, &mut driver).await;
     let first = &fixture.payouts()[0].payees[0];
-    assert_eq!((&first.address, first.debit_atomic), (&miner(3), limit));
+    assert_eq!((&first.address, first.debit_atomic), (&miner(3), limit / 2));
     fixture.check_ledger();
 }
 

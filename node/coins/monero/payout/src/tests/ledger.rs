@@ -4,7 +4,9 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Account, HoldAddress, RecordRestore, Settings};
+use raftpool_ledger::command::{
+    Account, HoldAddress, RecordRestore, SetMinerPreferences, Settings,
+};
 use raftpool_ledger::testing::{
     change_settings, credit_shares, move_miner_funds, record_block, sample_settings, sample_share,
 };
@@ -76,6 +78,15 @@ impl Ledger {
             miner.as_str(),
             amount_atomic,
         ));
+    }
+
+    pub(super) fn set_threshold(&self, miner: &Address, payout_threshold_atomic: u64) {
+        self.apply(Body::SetMinerPreferences(SetMinerPreferences {
+            miner: miner.to_string(),
+            payout_threshold_atomic,
+            reason: "test".into(),
+            ..SetMinerPreferences::default()
+        }));
     }
 
     pub(super) fn hold(&self, miner: &Address, is_held: bool) {

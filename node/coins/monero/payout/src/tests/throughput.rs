@@ -5,8 +5,6 @@
 use std::collections::BTreeSet;
 
 use raftpool_ledger::COMMAND_VERSION;
-use raftpool_ledger::command::SetMinerPreferences;
-use raftpool_ledger::command::command::Body;
 use raftpool_monero_chain::Address;
 use raftpool_monero_chain::regtest::{address, integrated_address};
 
@@ -16,18 +14,13 @@ use super::simulated::{ROUND_BLOCKS, SimulatedPool};
 const REWARD: u64 = 6 * XMR / 10;
 const BALANCE: u64 = 3 * XMR / 100;
 
-fn amount_to(transfers: &[(String, u64)], payee: &Address) -> u64 {
+pub(super) fn amount_to(transfers: &[(String, u64)], payee: &Address) -> u64 {
     transfers.iter().filter(|(to, _)| to == payee.as_str()).map(|(_, amount)| amount).sum()
 }
 
 fn credit_at_own_threshold(pool: &SimulatedPool, payee: &Address, amount_atomic: u64) {
     pool.ledger.credit(payee, amount_atomic);
-    pool.ledger.apply(Body::SetMinerPreferences(SetMinerPreferences {
-        miner: payee.to_string(),
-        payout_threshold_atomic: amount_atomic,
-        reason: "test".into(),
-        ..SetMinerPreferences::default()
-    }));
+    pool.ledger.set_threshold(payee, amount_atomic);
 }
 
 /// Half of the wallet's funds are due, and every fortieth payee needs a transaction of its own.
