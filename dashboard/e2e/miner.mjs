@@ -55,7 +55,7 @@ async function checkFirstScreen(page, fixture, size) {
     "the offline worker": page.getByRole("link", { name: `${WORKER} has been offline for` }),
     "the unpaid balance": unpaid.locator(".figure", { hasText: /^[\d,]+\.\d+$/ }),
     "the next payout": unpaid.getByText(
-      /^Next payout|^A payout of|^Payouts are|short of a payout$/,
+      /^Next payout|^A payout of|^Payouts are|^Paid once|short of a payout$/,
     ),
   };
   const card = page.getByRole("region", { name: "Hashrate", exact: true });

@@ -28,7 +28,7 @@ pub struct NodeProcess {
     /// The binary to run; `None` for the one built for the tests.
     program: Option<PathBuf>,
     /// The coin whose API and mining ports are used; `None` for the default coin.
-    coin: Option<String>,
+    pub(crate) coin: Option<String>,
     process: Mutex<Option<Process>>,
     http: reqwest::Client,
 }

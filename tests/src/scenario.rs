@@ -104,8 +104,9 @@ pub async fn mine_until<'a, T>(
 
 /// Produces blocks until all found blocks are settled and all payable balances are paid.
 pub async fn mine_until_paid<'a>(pool: impl Into<PoolView<'a>>) -> Result<()> {
+    let pool = pool.into();
     mine_until(pool, "everything settled and paid", "/api/v1/pool", |response| {
-        is_all_paid(response)?.then_some(())
+        (is_all_paid(response)? || lacks_only_fees(pool.node, response)?).then_some(())
     })
     .await
 }
@@ -123,6 +124,25 @@ pub fn is_all_paid(response: &Value) -> Option<bool> {
         && !is_due
         && atomic(&response["accounts"]["in_flight_atomic"])? == 0;
     Some(is_mature && is_paid)
+}
+
+/// Like [`is_all_paid`], for a pool whose last queued balances are below the threshold after the
+/// network fee. That fee is at most a tenth of a balance, and only the leader knows it exactly.
+pub fn lacks_only_fees(node: &NodeProcess, response: &Value) -> Option<bool> {
+    let threshold = atomic(&response["settings"]["payout_threshold_atomic"])?;
+    let queue = &response["payouts"]["queue"];
+    let options = Vec::from_iter(node.coin.iter().flat_map(|coin| ["--coin", coin]));
+    let thresholds = threshold * u128::from(queue["miners"].as_u64()?);
+    Some(
+        response["totals"]["blocks_maturing"] == 0
+            && response["payouts"]["open"].is_null()
+            && queue["index"] == response["index"]
+            && atomic(&queue["amount_atomic"])? * 9 / 10 < thresholds
+            && node
+                .run_cli(&["payout", "status"], &options)
+                .ok()?
+                .contains("threshold after the network fee"),
+    )
 }
 
 /// Checks the ledger's payouts against the simulated chain (guarantee P3): each payout executed

@@ -20,6 +20,7 @@ const MINER: Miner = {
   scheme: "pps",
   payout_provider: null,
   payout_threshold_atomic: "1000",
+  fee_margin_atomic: null,
   balance_atomic: "500",
   immature_atomic: "0",
   in_flight_atomic: "0",
@@ -89,6 +90,14 @@ test.each([
 ])("a queue of %i miners can take %i more payouts", (miners, more) => {
   const state = stateWith({ queue: { index: 1, miners, amount_atomic: "1" } });
   expect(next(READY, state)).toEqual(between(NEXT_RUN_MS, NEXT_RUN_MS + more * HOUR));
+});
+
+test("a balance at the minimum must still cover its network fee", () => {
+  const fee = { fee_margin_atomic: "100" };
+  expect(next(fee)).toEqual(between(5 * HOUR, 7 * HOUR));
+  expect(next({ ...fee, ...READY })).toEqual(between(NEXT_RUN_MS, 2 * HOUR));
+  expect(next({ ...fee, ...READY, ...IDLE })).toEqual({ kind: "fee" });
+  expect(next({ ...fee, balance_atomic: "1100" })).toEqual(between(NEXT_RUN_MS, NEXT_RUN_MS));
 });
 
 test("a gateway has its own minimum and no schedule", () => {

@@ -11,7 +11,7 @@ import { SPAN } from "@/lib/time";
 type Wait = { low_ms: number; high_ms: number };
 
 export type NextPayout =
-  | { kind: "outage" | "held" | "paused" | "delayed" | "due" | "unknown" }
+  | { kind: "outage" | "held" | "paused" | "delayed" | "due" | "fee" | "unknown" }
   /** The amount that is in an open payout, or that a balance which is not growing lacks. */
   | { kind: "approval" | "sending" | "short"; amount: bigint }
   | ({ kind: "expected"; isLuck: boolean } & Wait);
@@ -34,6 +34,7 @@ const PRECEDENCE: NextPayout["kind"][] = [
   "sending",
   "due",
   "expected",
+  "fee",
   "short",
   "unknown",
 ];
@@ -106,6 +107,16 @@ function obstacleOf(miner: Miner, { pool: { payouts }, nodes }: PoolState): Next
 function forecast(miner: Miner, state: PoolState): NextPayout {
   const minimum = miner.is_payout_requested ? 1n : minimumOf(miner);
   if (minimum === null) return { kind: "unknown" };
+  // The minimum applies after the network fee, which is known only when the payout is planned.
+  const earliest = forecastFor(minimum, miner, state);
+  const latest = forecastFor(minimum + BigInt(miner.fee_margin_atomic ?? 0), miner, state);
+  if (earliest.kind === "short") return earliest;
+  if (latest.kind === "short") return { kind: "fee" };
+  if (latest.kind !== "expected") return latest;
+  return { ...latest, low_ms: earliest.kind === "expected" ? earliest.low_ms : 0 };
+}
+
+function forecastFor(minimum: bigint, miner: Miner, state: PoolState): NextPayout {
   const after = (wait: Wait, isLuck = false): NextPayout => {
     // Gateways do not follow the schedule of on-chain payouts.
     const total = miner.payout_provider ? wait : scheduled(wait, miner, state);

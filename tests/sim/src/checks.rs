@@ -151,8 +151,9 @@ pub fn check_proposal(world: &World, body: &Body) {
 pub async fn differences_end(world: &World) {
     let is_repaired = async || {
         let wallet = i128::from(world.chain.wallet_atomic());
+        let due_atomic = due_from_atomic(world);
         let agrees = |view: &LedgerView<'_>| {
-            Ok(is_all_paid(view)?
+            Ok(is_all_paid(view, due_atomic)?
                 && view.payouts_paused()?.is_none()
                 && view.differences()?.is_empty()
                 && view.accounts()?.expected_in_wallet_atomic() == wallet)
@@ -244,7 +245,10 @@ pub async fn audit(world: &World) -> anyhow::Result<()> {
     world.set_mining(|_| false);
     world.chain.control.auto_mine(Some(BLOCK_TIME_MS / 4), 0);
     sleep(Duration::from_secs(2)).await;
-    let is_idle = async || world.view(is_all_paid)?.then_some(());
+    let is_idle = async || {
+        let due_atomic = due_from_atomic(world);
+        world.view(|view| is_all_paid(view, due_atomic))?.then_some(())
+    };
     world
         .until("P10: every block is settled and every balance is paid", PAYOUT_SECONDS, is_idle)
         .await;
@@ -264,11 +268,22 @@ pub async fn audit(world: &World) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn is_all_paid(view: &LedgerView<'_>) -> view::Result<bool> {
+/// Returns the smallest balance that must still be paid. The threshold applies after the network
+/// fee, which is at most a tenth of a balance, and which only the leader knows exactly.
+fn due_from_atomic(world: &World) -> u64 {
+    let leader = world.leader().and_then(|machine| machine.process());
+    if leader.is_some_and(|it| it.describe().contains("threshold after the network fee")) {
+        PAYOUT_THRESHOLD_ATOMIC * 10 / 9
+    } else {
+        PAYOUT_THRESHOLD_ATOMIC
+    }
+}
+
+fn is_all_paid(view: &LedgerView<'_>, due_atomic: u64) -> view::Result<bool> {
     Ok(view.blocks_maturing()?.is_empty()
         && view.blocks_undistributed()?.is_empty()
         && view.open_payouts()?.is_empty()
-        && view.payable(PAYOUT_THRESHOLD_ATOMIC, 1)?.is_empty())
+        && view.payable(due_atomic, 1)?.is_empty())
 }
 
 /// Guarantees P1 and P2: each connection is credited with at least its accepted shares, and at most

@@ -38,7 +38,7 @@ export const miner = {
     rejected: "Rejected",
   },
   unpaid: {
-    hint: "Confirming: estimated rewards from blocks that could still be orphaned. Ready: your balance, which is paid once it reaches the minimum payout. Sending: payouts that are on their way.",
+    hint: "Confirming: estimated rewards from blocks that could still be orphaned. Ready: your balance, which is paid once it reaches the minimum payout after the network fee. Sending: payouts that are on their way.",
     minimum: (amount: string) => `Minimum ${amount} ${coin.symbol}`,
     progress: "Progress towards the minimum payout",
     debt: (amount: string) => `${amount} ${coin.symbol} overpaid, withheld from earnings`,
@@ -58,6 +58,7 @@ export const miner = {
       delayed: "Payouts are delayed",
       expected: (duration: string) => `Next payout in about ${duration}`,
       due: "Next payout is due",
+      fee: "Paid once your balance also covers the network fee",
       short: (amount: string) => `${amount} ${coin.symbol} short of a payout`,
       held: "Payouts are on hold",
       paused: "Payouts are paused",

@@ -40,7 +40,7 @@ export const rules = {
   window: (size: string) =>
     `PPLNS splits each block reward over the most recent work, up to the expected work of ${size} blocks. Until the window is full, the reward is split over the work that it contains. Each miner’s weight is fixed when the block is found, so pool hopping gives no advantage.`,
   minimum: (amount: string, every: string) =>
-    `You join the payout queue once your balance reaches ${amount} ${coin.symbol}, and the longest wait is served first. Payouts are sent at most once every ${every}. Balances never expire.`,
+    `You join the payout queue once your balance reaches ${amount} ${coin.symbol} after the network fee, and the longest wait is served first. Payouts are sent at most once every ${every}. Balances never expire.`,
   networkFee: /* @__PURE__ */ byCode({
     miners: "The network fee of a payout is split among its recipients.",
     pool: "The pool pays the network fee.",

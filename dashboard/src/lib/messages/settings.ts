@@ -43,7 +43,7 @@ export const settings = {
   },
   threshold: {
     title: "Minimum payout",
-    text: "Your balance is paid once it reaches this amount. A higher minimum means fewer payouts and lower total network fees.",
+    text: "Your balance is paid once it reaches this amount after the network fee. A higher minimum means fewer payouts and lower total network fees.",
     get label() {
       return `Minimum payout (${coin.symbol})`;
     },

@@ -27,7 +27,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use raftpool_coin_traits::payout::Allowance;
 use raftpool_leader::{ControlLoop, leading_term};
 use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
 use raftpool_ledger::text::pluralize;
@@ -76,8 +75,8 @@ struct VolatileState {
     missing_backup: Option<MissingBackup>,
     /// Whether the balances that are still payable have missed a payout in the current step.
     has_missed_payout: bool,
-    /// The earliest time for the next plan, and the wallet's allowance that prevented the last one.
-    limit_retry: Option<(Instant, Allowance)>,
+    /// The earliest time for the next plan, and what prevented the last one.
+    plan_retry: Option<(Instant, WaitReason)>,
 }
 
 impl VolatileState {
@@ -92,7 +91,7 @@ impl VolatileState {
             acted: None,
             missing_backup: None,
             has_missed_payout: false,
-            limit_retry: None,
+            plan_retry: None,
         }
     }
 }

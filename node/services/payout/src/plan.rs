@@ -4,9 +4,8 @@
 //! only for a given batch, so the planner tightens its constraints and chooses again until the
 //! batch satisfies both.
 //!
-//! The choice of fee payer changes the amounts sent but not the payees. A balance that is too small
-//! for its share of the fee waits even if the pool pays the fee, as dust would otherwise drain the
-//! pool's fee balance.
+//! A balance that is too small for its share of the fee waits even if the pool pays the fee, as dust
+//! would otherwise drain the pool's fee balance.
 
 mod batch;
 mod choice;
@@ -121,6 +120,11 @@ impl Planner<'_> {
         for claims in attempts {
             match self.plan_within(limits, wallet, claims).await {
                 Err(WaitReason::NothingPayable) => {}
+                Err(WaitReason::BelowMinimum) => {
+                    if planned == Err(WaitReason::NothingPayable) {
+                        planned = Err(WaitReason::BelowMinimum);
+                    }
+                }
                 Err(reason @ (WaitReason::FundsLocked | WaitReason::AnchorUnavailable)) => {
                     planned = Err(reason);
                 }
@@ -162,7 +166,7 @@ impl Planner<'_> {
         planned
     }
 
-    /// Each iteration has more inputs, a higher minimum amount or a smaller total.
+    /// Each iteration has more inputs, a higher minimum amount or deduction, or a smaller total.
     async fn converge(
         &mut self,
         constraints: &mut Constraints<'_>,
@@ -182,6 +186,11 @@ impl Planner<'_> {
                     continue;
                 }
             };
+            if constraints.require_thresholds(self.ctx, &choice, &planned.payees)? {
+                choice = self.choose(constraints)?;
+                inputs.clear();
+                continue;
+            }
             let budget_atomic = planned.pool_fee_budget_atomic;
             let debits = planned.payees.iter().map(|payee| payee.debit_atomic);
             let amount_atomic = debits.fold(budget_atomic, u64::saturating_add);

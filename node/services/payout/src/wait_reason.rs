@@ -24,6 +24,8 @@ pub(crate) enum WaitReason {
     Retrying(String),
     #[error("no balance has reached the payout threshold")]
     NothingPayable,
+    #[error("no balance reaches its payout threshold after the network fee")]
+    BelowMinimum,
     #[error("no payable balance is large enough to justify its part of the network fee ({} in \
         total)", .currency.amount(*.fee_atomic))]
     FeesTooHigh { fee_atomic: u64, currency: Currency },
@@ -206,6 +208,7 @@ impl WaitReason {
                 | Self::NoSettings
                 | Self::NotDue(_)
                 | Self::NothingPayable
+                | Self::BelowMinimum
                 | Self::OpenLimit(_)
                 | Self::Ended(_)
                 | Self::FundsLocked

@@ -23,8 +23,8 @@ use super::xelis;
 const XEL: u64 = 100_000_000;
 /// Several times what the fees of PPS and FPPS require.
 const FIRST_RESERVE_ATOMIC: u64 = 10_000 * XEL;
-/// The payout threshold, so that each withdrawal is paid.
-const WITHDRAWAL_ATOMIC: u64 = THRESHOLD_ATOMIC;
+/// The payout threshold and the highest network fee, so that each withdrawal is paid.
+const WITHDRAWAL_ATOMIC: u64 = THRESHOLD_ATOMIC * 9 / 8;
 /// The time that the pool may need to find and settle a block with a fee.
 const FEES_DEADLINE: Duration = Duration::from_secs(240);
 const RETRY_DELAY: Duration = Duration::from_secs(30);

@@ -38,7 +38,7 @@ export const miner = {
     rejected: "拒绝率",
   },
   unpaid: {
-    hint: "确认中：来自仍可能成为孤块的区块的预估收益。可支付：您的余额，达到起付额后发放。发送中：正在发送的款项。",
+    hint: "确认中：来自仍可能成为孤块的区块的预估收益。可支付：您的余额，扣除网络手续费后达到起付额即发放。发送中：正在发送的款项。",
     minimum: (amount) => `起付额 ${amount} ${coin.symbol}`,
     progress: "距起付额的进度",
     debt: (amount) => `多付的 ${amount} ${coin.symbol} 将从收益中扣回`,
@@ -58,6 +58,7 @@ export const miner = {
       delayed: "支付延迟",
       expected: (duration) => `约 ${duration}后支付`,
       due: "即将支付",
+      fee: "余额足以另付网络手续费后即会支付",
       short: (amount) => `距起付额还差 ${amount} ${coin.symbol}`,
       held: "此地址的支付已暂停",
       paused: "矿池支付已暂停",

@@ -43,7 +43,7 @@ export const settings = {
   },
   threshold: {
     title: "起付额",
-    text: "余额达到此金额后即会支付。起付额越高，支付次数越少，网络手续费总额越低。",
+    text: "余额扣除网络手续费后达到此金额即会支付。起付额越高，支付次数越少，网络手续费总额越低。",
     get label() {
       return `起付额（${coin.symbol}）`;
     },

@@ -10,6 +10,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::sales::provider_title;
+use raftpool_ledger::settings::pool_pays_network_fee;
 use raftpool_ledger::text::duration;
 use raftpool_ledger::view::{self, LedgerView};
 
@@ -140,6 +141,18 @@ impl PayoutOutlook<'_> {
         if let Some(cause) = self.delay() {
             return Ok((State::Delayed, format!("{ready} is ready, but delayed: {cause}")));
         }
+        let threshold_atomic = self.terms.threshold_atomic;
+        let fee_atomic = fee_margin_atomic(view, self.miner, threshold_atomic)?;
+        if fee_atomic > 0 && self.miner.balance_atomic < threshold_atomic.saturating_add(fee_atomic)
+        {
+            let text = format!(
+                "{ready} is ready, and is paid once it covers both the minimum payout of {} and its \
+                 part of the network fee, which may be up to {}",
+                self.currency.amount(threshold_atomic),
+                self.currency.amount(fee_atomic)
+            );
+            return Ok((State::BelowThreshold, text));
+        }
         if self.exceeds_daily_limit(view, settings)? {
             let limit = self.currency.amount(settings.payout_daily_limit_atomic);
             let text = format!(
@@ -222,6 +235,29 @@ impl PayoutOutlook<'_> {
     fn time_until(&self, at_ms: u64) -> String {
         duration(at_ms.saturating_sub(self.now_ms).saturating_add(999))
     }
+}
+
+/// Estimates the most that a balance needs beyond its threshold, for its part of the network fee.
+///
+/// Only the leader's wallet knows the next fee. At worst, the miner bears a whole budget like the
+/// newest one. A first transfer can cost more, but none is charged over a tenth of its debit.
+pub(super) fn fee_margin_atomic(
+    view: &LedgerView<'_>,
+    miner: &view::Miner,
+    threshold_atomic: u64,
+) -> Result<u64, StateError> {
+    if pool_pays_network_fee(&view.settings()?.unwrap_or_default())
+        || view.is_payout_requested(&miner.address)?
+        || view.is_paid_in_fiat(&miner.address)?
+    {
+        return Ok(0);
+    }
+    let budget_atomic = view
+        .stored_payouts(None, 1)?
+        .first()
+        .map(view::Payout::fee_budget_atomic)
+        .filter(|budget_atomic| *budget_atomic > 0 && miner.paid_atomic > 0);
+    Ok(budget_atomic.unwrap_or(u64::MAX).min(threshold_atomic / 9))
 }
 
 fn is_quarantine(finding: &HealthFinding) -> bool {

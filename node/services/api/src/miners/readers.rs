@@ -8,6 +8,7 @@ use raftpool_ledger::settings::fee_bps;
 use raftpool_ledger::view::{self, LedgerView};
 
 use super::admin_types::{MinerFunds, NextPayout};
+use super::next_payout::fee_margin_atomic;
 use super::stats::MinerStats;
 use super::totals::{TotalsReader, WorkerTotals};
 use super::types::{Miner, MinerDetail, TopMiner, TopMiners};
@@ -113,6 +114,9 @@ impl MinerDetail {
             sale_minimum_atomic: sale_minimum.map(|minimum| minimum.max(own_threshold).into()),
             wallet_payouts_from_ms: view.wallet_payouts_from_ms(address)?,
             is_payout_requested: view.is_payout_requested(address)?,
+            fee_margin_atomic: Some(fee_margin_atomic(view, &miner, terms.threshold_atomic)?)
+                .filter(|margin_atomic| *margin_atomic > 0)
+                .map(Decimal::from),
             miner: Miner::new(miner, view.totals()?.window_score),
             immature_atomic: view.immature_atomic(address)?.into(),
             payout_threshold_atomic: settings.map(|_| terms.threshold_atomic.into()),

@@ -96,6 +96,9 @@ pub struct MinerDetail {
     /// Whether an operator has waived the payout threshold for the next payout.
     #[serde(default)]
     pub is_payout_requested: bool,
+    /// An estimate of the most that the balance needs beyond the payout threshold, which applies
+    /// after the network fee; null if it needs nothing more.
+    pub fee_margin_atomic: Option<Decimal>,
 }
 
 /// What a miner was credited for work, rebates, commissions and bonuses. A block's reward counts

@@ -1,6 +1,7 @@
 //! Opens a payout once it is due, a slot is free and the wallet covers it.
 
 use raftpool_ledger::command::{Payee, ReservePayout, command::Body};
+use tokio::time::Instant;
 
 use super::PayoutDriver;
 use crate::CrashPoint;
@@ -34,7 +35,15 @@ impl PayoutDriver {
             return Err(WaitReason::NotDue(wait_ms));
         }
         self.check_candidates(&PlanLimits::new(settings, snapshot, self.ctx.chain.coin.params()))?;
-        self.check_limit_retry()
+        match &self.state.plan_retry {
+            Some((at, reason)) if Instant::now() < *at => Err(reason.clone()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Spares the wallet and the daemons a plan at every step, during a wait that can last for days.
+    pub(super) fn delay_next_plan(&mut self, reason: WaitReason) {
+        self.state.plan_retry = Some((Instant::now() + self.ctx.config.retry_interval, reason));
     }
 
     pub(super) async fn reserve(
@@ -124,6 +133,10 @@ impl PayoutDriver {
         match &planned {
             Ok(plan) => self.update_limit_alarm(plan.reduced_by),
             Err(WaitReason::WalletLimit { allowance, .. }) => self.await_allowance(*allowance),
+            Err(reason @ (WaitReason::BelowMinimum | WaitReason::DailyLimit { .. })) => {
+                self.update_limit_alarm(None);
+                self.delay_next_plan(reason.clone());
+            }
             Err(WaitReason::NothingPayable | WaitReason::FeesTooHigh { .. }) => {
                 self.update_limit_alarm(None);
             }

@@ -5,7 +5,6 @@
 
 use raftpool_coin_traits::payout::Allowance;
 use raftpool_ledger::view::Payout;
-use tokio::time::Instant;
 
 use super::PayoutDriver;
 use crate::alarm::AlarmKind;
@@ -16,17 +15,9 @@ use crate::wait_reason::WaitReason;
 const QUEUE_SCOPE: u64 = u64::MAX;
 
 impl PayoutDriver {
-    /// Fails for a while after the limit prevented a payout, because planning reads the wallet's history.
-    pub(super) fn check_limit_retry(&self) -> Result<(), WaitReason> {
-        match self.state.limit_retry {
-            Some((at, allowance)) if Instant::now() < at => Err(self.limit_reason(allowance)),
-            _ => Ok(()),
-        }
-    }
-
     /// Reports that no payout fits into the allowance, and delays the next plan.
     pub(super) fn await_allowance(&mut self, allowance: Allowance) {
-        self.state.limit_retry = Some((Instant::now() + self.ctx.config.retry_interval, allowance));
+        self.delay_next_plan(self.limit_reason(allowance));
         self.update_limit_alarm(Some(allowance));
     }
 

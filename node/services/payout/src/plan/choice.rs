@@ -3,6 +3,9 @@
 //! A balance that cannot be paid now is passed over and keeps its place. While there are suspects,
 //! a payout takes half of them instead.
 //!
+//! Thresholds apply to the transfer, which is the debit less the payee's part of the fee budget
+//! (guarantee P18).
+//!
 //! A balance that exceeds a remaining daily limit or the spendable funds is paid in part if that
 //! part reaches both the pool's and the miner's threshold. A miner's threshold that no payout could
 //! ever reach is lowered, so that the balance is paid in instalments. A payout has a part of at
@@ -13,10 +16,10 @@ use std::collections::BTreeSet;
 
 use raftpool_coin_traits::payout::{Allowance, Capacity};
 use raftpool_ledger::StateError;
+use raftpool_ledger::command::Payee;
 use raftpool_ledger::view::LedgerView;
 
 use super::claims::Claims;
-use super::deferrals::Deferral;
 use super::large::LargeBalances;
 use super::{Candidates, PlanLimits, Planner, batch};
 use crate::context::Context;
@@ -45,7 +48,7 @@ pub(super) struct Constraints<'a> {
     /// Whether the latest choice left out or reduced a balance because of its amount.
     is_reduced: bool,
     /// `None` without a daily limit.
-    large: Option<LargeBalances>,
+    pub(super) large: Option<LargeBalances>,
     /// Whether the latest choice left out or reduced a large balance.
     has_large: bool,
     /// The address of the large balance that it pays in part.
@@ -58,6 +61,12 @@ pub(super) struct Constraints<'a> {
     shared_minimum_atomic: u128,
     /// The same for an address that needs a transaction of its own.
     alone_minimum_atomic: u128,
+    /// The largest deduction for the fee that has left a transfer below its threshold.
+    shared_deduction_atomic: u64,
+    /// The same for an address that needs a transaction of its own.
+    alone_deduction_atomic: u64,
+    /// Whether a balance was passed over because of those deductions.
+    pub(super) has_below_minimum: bool,
 }
 
 /// The funds of a wallet that could not cover an earlier choice.
@@ -132,6 +141,7 @@ impl Planner<'_> {
             if constraints.unaffordable.contains(&address)
                 || !self.isolation.admit(self.ctx, &address)?
                 || constraints.claims.payees.contains(&address)
+                || self.defer_below_minimum(constraints, &address, balance_atomic)?
             {
                 continue;
             }
@@ -164,21 +174,6 @@ impl Planner<'_> {
         }
         constraints.is_reduced = over_limit > 0;
         if found.is_empty() { Err(constraints.wait_reason()) } else { Ok(found) }
-    }
-
-    fn defer_large(
-        &mut self,
-        constraints: &Constraints<'_>,
-        address: String,
-        balance_atomic: u64,
-    ) -> Result<(), WaitReason> {
-        let now_ms = self.ctx.now_ms();
-        let since_ms = self.ctx.read(|view| view.due_since_ms(&address))?.unwrap_or(now_ms);
-        let is_routine = constraints.large.as_ref().is_some_and(|large| {
-            large.is_routine_wait(balance_atomic, now_ms.saturating_sub(since_ms))
-        });
-        self.isolation.deferrals.record(address, Deferral::Large { is_routine }, now_ms);
-        Ok(())
     }
 
     /// Returns the older half of the payable suspects, or `None` if there are none.
@@ -228,6 +223,9 @@ impl<'a> Constraints<'a> {
             fee_atomic: 0,
             shared_minimum_atomic: 0,
             alone_minimum_atomic: 0,
+            shared_deduction_atomic: 0,
+            alone_deduction_atomic: 0,
+            has_below_minimum: false,
         }
     }
 
@@ -262,6 +260,31 @@ impl<'a> Constraints<'a> {
         } else {
             self.shared_minimum_atomic = minimum_atomic;
         }
+    }
+
+    /// Records the deduction for the fee if it leaves one of `payees` below its threshold. Returns
+    /// whether it exceeds the one that `choice` has allowed for.
+    pub(super) fn require_thresholds(
+        &mut self,
+        ctx: &Context,
+        choice: &Choice,
+        payees: &[Payee],
+    ) -> Result<bool, WaitReason> {
+        let known_atomic = if choice.is_alone {
+            &mut self.alone_deduction_atomic
+        } else {
+            &mut self.shared_deduction_atomic
+        };
+        for payee in payees {
+            let deduction_atomic = payee.debit_atomic - payee.transfer_atomic;
+            if deduction_atomic > *known_atomic
+                && payee.transfer_atomic < threshold_atomic(ctx, &payee.address)?
+            {
+                *known_atomic = deduction_atomic;
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the wallet's allowance if that is what reduced the latest choice.
@@ -360,9 +383,20 @@ impl<'a> Constraints<'a> {
         }
     }
 
+    pub(super) fn deduction_atomic(&self, ctx: &Context, address: &str) -> u64 {
+        if self.alone_deduction_atomic > self.shared_deduction_atomic
+            && batch::is_paid_alone(&*ctx.chain.coin, address)
+        {
+            self.alone_deduction_atomic
+        } else {
+            self.shared_deduction_atomic
+        }
+    }
+
     /// Returns the smallest part of a balance that may be paid.
     fn part_minimum_atomic(&self, ctx: &Context, address: &str) -> Result<u64, WaitReason> {
-        let mut own_atomic = ctx.read(|view| view.miner_settings(address))?.threshold_atomic;
+        let deduction_atomic = self.deduction_atomic(ctx, address);
+        let mut own_atomic = threshold_atomic(ctx, address)?.saturating_add(deduction_atomic);
         if let Some(max_atomic) = self.capacity.transaction_max_atomic
             && own_atomic > self.after_budget(max_atomic)
         {
@@ -373,7 +407,8 @@ impl<'a> Constraints<'a> {
             own_atomic = large.reachable_atomic(own_atomic, self.allowance_budget_atomic);
         }
         let for_fee = u64::try_from(self.fee_minimum_atomic(ctx, address)).unwrap_or(u64::MAX);
-        Ok(own_atomic.max(self.limits.threshold_atomic).max(for_fee))
+        let pool_atomic = self.limits.threshold_atomic.saturating_add(deduction_atomic);
+        Ok(own_atomic.max(pool_atomic).max(for_fee))
     }
 
     fn wait_reason(&self) -> WaitReason {
@@ -384,12 +419,19 @@ impl<'a> Constraints<'a> {
             WaitReason::WalletLimit { allowance, currency }
         } else if self.is_reduced || self.has_large {
             WaitReason::DailyLimit { left_atomic: self.left_atomic(), limit_atomic, currency }
+        } else if self.has_below_minimum {
+            WaitReason::BelowMinimum
         } else if self.unaffordable.is_empty() {
             WaitReason::NothingPayable
         } else {
             WaitReason::FeesTooHigh { fee_atomic: self.fee_atomic, currency }
         }
     }
+}
+
+/// Returns the higher of the pool's threshold and the miner's own.
+pub(super) fn threshold_atomic(ctx: &Context, address: &str) -> Result<u64, WaitReason> {
+    Ok(ctx.read(|view| view.miner_settings(address))?.threshold_atomic)
 }
 
 /// Returns a miner's balance if it reaches the thresholds and is not on hold.

@@ -60,7 +60,7 @@ pub struct LeftOut {
 pub enum LeftOutReason {
     /// The balance is below the pool's threshold or the miner's own higher one.
     BelowThreshold {
-        /// The threshold that applies.
+        /// The threshold that applies, plus the fee budget if only that is missing.
         threshold_atomic: u64,
     },
     /// An operator has put the address on hold for this reason.
@@ -267,6 +267,9 @@ impl<'a> ExclusionClassifier<'a> {
         if let Some(deferral) = self.isolation.deferrals.get(address) {
             return Ok(Some(match deferral {
                 Deferral::Large { .. } => LeftOutReason::DailyLimit,
+                Deferral::BelowMinimum { needed_atomic } => {
+                    LeftOutReason::BelowThreshold { threshold_atomic: needed_atomic }
+                }
             }));
         }
         Ok(Some(if self.isolation.unaffordable.contains(address) {

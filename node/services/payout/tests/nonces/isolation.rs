@@ -258,7 +258,7 @@ async fn quarantined_payee_is_retried_after_others_and_eventually_paid() {
 async fn retried_payee_that_cannot_cover_fee_does_not_block_others() {
     let mut fixture = fixture_with_balances(&miners(2), 255);
     fixture.config.payee_quarantine = Duration::ZERO;
-    fixture.credit(&miner(3), THRESHOLD);
+    fixture.credit(&miner(3), THRESHOLD * 11 / 10);
     // A third of this fee is less than a tenth of the small balance, but the whole fee is more.
     fixture.wallet.lock().extra_fee = THRESHOLD / 10;
     let fault = (Method::Build, Fault::DropsConnection);

@@ -39,7 +39,7 @@ async fn a_small_balance_is_paid_although_larger_ones_keep_arriving() {
     let mut driver = fixture.driver();
     credit(&fixture, 1, AMOUNT);
     credit(&fixture, 2, AMOUNT);
-    credit(&fixture, 3, THRESHOLD);
+    credit(&fixture, 3, 2 * THRESHOLD);
     for first in (1..20).step_by(2) {
         credit(&fixture, first + 3, AMOUNT + first);
         credit(&fixture, first + 4, AMOUNT + first);
@@ -102,6 +102,17 @@ async fn large_balance_is_a_backlog_only_if_the_daily_limit_is_far_too_low() {
         assert_eq!(driver.alarms(), Vec::from_iter(is_backlog.then_some(AlarmKind::Backlog)));
         assert_eq!(driver.queries().simulate().await.unwrap().left_out_counts["daily_limit"], 1);
     }
+}
+
+#[tokio::test]
+async fn daily_limit_without_room_for_the_threshold_and_its_fee_is_a_backlog() {
+    let fixture =
+        PayoutFixture::with(Settings { payout_daily_limit_atomic: THRESHOLD, ..two_an_hour() });
+    let mut driver = fixture.driver();
+    credit(&fixture, 1, AMOUNT);
+    fixture.clock.advance(8 * HOUR_MS);
+    assert!(pay(&fixture, &mut driver).await.is_empty());
+    assert_eq!(driver.alarms(), [AlarmKind::Backlog]);
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use raftpool_ledger::testing::{abandon_payout, as_operator, create_user, log_in,
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_ledger::{Outcome, Rejection};
 use raftpool_payout::testing::PayoutDriver;
-use raftpool_payout::{AlarmKind, PayoutStep};
+use raftpool_payout::{AlarmKind, LeftOutReason, PayoutStep};
 use raftpool_payout_testkit::Node;
 use raftpool_xelis_chain::SubmitTransactionResponse as Response;
 
@@ -292,7 +292,7 @@ async fn held_payee_rejected_by_wallet_is_not_retried() {
 }
 
 #[tokio::test]
-async fn miner_threshold_is_respected() {
+async fn miner_threshold_applies_after_the_network_fee() {
     let fixture = fixture_with_balance(settings());
     fixture.credit(&miner(2), AMOUNT);
     set_threshold(&fixture, 1, AMOUNT + 1);
@@ -300,9 +300,14 @@ async fn miner_threshold_is_respected() {
     fixture.finish(&mut driver).await;
     assert_eq!(fixture.miner(&miner(1)).paid_atomic, 0);
     fixture.clock.advance(1_000);
+    // The fee budget is 220, so one unit is missing.
+    fixture.credit(&miner(1), 220);
+    assert_waiting(&driver.step().await, "after the network fee");
+    let reason = LeftOutReason::BelowThreshold { threshold_atomic: AMOUNT + 221 };
+    assert_eq!(driver.queries().simulate().await.unwrap().left_out[0].reason, reason);
     fixture.credit(&miner(1), 1);
     fixture.finish(&mut driver).await;
-    assert!(fixture.miner(&miner(1)).paid_atomic > 0);
+    assert_eq!(fixture.executed_to(&miner(1)), AMOUNT + 1);
 }
 
 /// Creates a signed payout whose nonce a foreign transaction has used, as confirmed by enough

@@ -21,6 +21,8 @@ use super::harness::{PayoutFixture, assert_waiting};
 use super::rules::{run_until_idle, set_threshold};
 
 const LIMIT: u64 = 1_000_000;
+/// A balance that reaches the threshold after the network fee.
+const SMALL: u64 = THRESHOLD + 1_000;
 
 /// Any wait that does not count as idle raises the stall alarm at once.
 fn limited(settings: Settings) -> PayoutFixture {
@@ -150,10 +152,10 @@ async fn gap_in_the_history_is_closed_by_a_rescan_from_the_spend_before_it() {
 #[tokio::test(start_paused = true)]
 async fn gap_that_survives_a_rescan_raises_an_alarm_until_payouts_continue() {
     let fixture = limited(settings());
-    fixture.credit(&miner(1), THRESHOLD);
+    fixture.credit(&miner(1), SMALL);
     fixture.finish(&mut fixture.driver()).await;
     fixture.wallet.lock().history_from = u64::MAX;
-    fixture.credit(&miner(2), THRESHOLD);
+    fixture.credit(&miner(2), SMALL);
     pass_time(&fixture, HOUR_MS);
     let deps = fixture.deps(fixture.ledger.clone(), None);
     let service = PayoutService::start(PayoutConfig::default(), deps).unwrap();
@@ -206,7 +208,7 @@ async fn small_balances_are_paid_on_time_while_large_ones_take_days() {
         assert_eq!(driver.alarms(), [AlarmKind::WalletLimit]);
         for number in 10..28 {
             pass_time(&fixture, 8 * HOUR_MS);
-            fixture.credit(&miner(number), THRESHOLD);
+            fixture.credit(&miner(number), SMALL);
             for _ in 0..3 {
                 driver.run_steps(4).await;
                 fixture.mine_to_stability();
@@ -256,7 +258,7 @@ async fn pool_threshold_above_half_of_the_wallet_limit_is_still_paid() {
     let fixture = limited(Settings { payout_threshold_atomic: LIMIT * 3 / 4, ..settings() });
     fixture.credit(&miner(1), 2 * LIMIT);
     run_until_idle(&fixture, &mut fixture.driver()).await;
-    assert_eq!(sent(&fixture).div_ceil(LIMIT / 100), 75);
+    assert_eq!(fixture.executed_to(&miner(1)), LIMIT * 3 / 4);
 }
 
 #[tokio::test]
@@ -282,10 +284,10 @@ async fn own_threshold_above_the_wallet_limit_is_paid_in_parts_of_half() {
 #[tokio::test]
 async fn busy_pool_with_variants_and_new_leaders_stays_quiet_just_below_the_wallet_limit() {
     let mut fixture = PayoutFixture::new();
-    fixture.wallet.lock().daily_limit_atomic = Some(24 * THRESHOLD);
+    fixture.wallet.lock().daily_limit_atomic = Some(24 * SMALL);
     fixture.config.rejections_max = 1;
     for hour in 1..=40 {
-        fixture.credit(&miner(hour), THRESHOLD);
+        fixture.credit(&miner(hour), SMALL);
         // The daemon rejects the first variant of each payout.
         let salt = fixture.wallet.lock().salt + 1;
         fixture.chain.lock().rejected_salts.insert(salt);

@@ -239,6 +239,7 @@ async fn six_outputs_are_split_so_that_the_next_round_pays_800_an_hour() -> Resu
     let mut fixture = PayoutFixture::start().await?;
     fixture.chain.generate(6, fixture.pool.address()).await?;
     fixture.mine(BLOCKS_FOR_RINGS - 6).await?;
+    fixture.ledger.change_settings(|settings| settings.payout_threshold_atomic = XMR / 20);
     let rounds = [6 * 8, 42 * 14];
     for _ in 0..rounds.iter().sum::<usize>() {
         let subaddress = fixture.payees.create_subaddress().await?;

@@ -59,7 +59,9 @@ impl SimulatedPool {
 
     /// Runs the driver until it is idle, mines blocks, and returns the transfers in them.
     pub(super) async fn run(&mut self, blocks: u64) -> Vec<(String, u64)> {
-        while self.driver.step().await.acted() {}
+        while self.driver.step().await.acted() {
+            assert_eq!(self.driver.alarms.list(), []);
+        }
         assert_eq!(self.driver.alarms.list(), []);
         let mut state = self.chain.state.lock();
         let transfers = state.mempool.iter().flat_map(|tx| tx.transfers.clone()).collect();

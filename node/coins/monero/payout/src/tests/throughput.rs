@@ -18,8 +18,8 @@ pub(super) fn amount_to(transfers: &[(String, u64)], payee: &Address) -> u64 {
     transfers.iter().filter(|(to, _)| to == payee.as_str()).map(|(_, amount)| amount).sum()
 }
 
-fn credit_at_own_threshold(pool: &SimulatedPool, payee: &Address, amount_atomic: u64) {
-    pool.ledger.credit(payee, amount_atomic);
+fn credit_above_own_threshold(pool: &SimulatedPool, payee: &Address, amount_atomic: u64) {
+    pool.ledger.credit(payee, amount_atomic + XMR / 100);
     pool.ledger.set_threshold(payee, amount_atomic);
 }
 
@@ -120,19 +120,19 @@ async fn a_balance_that_needs_every_output_is_paid_whole_although_others_keep_ar
     let large = address(100);
     pool.ledger.credit(&address(1), BALANCE);
     let mut transfers = pool.run(11).await;
-    credit_at_own_threshold(&pool, &large, 10 * XMR);
+    credit_above_own_threshold(&pool, &large, 10 * XMR);
     for number in 2..=3 {
         pool.ledger.credit(&address(number), BALANCE);
         transfers.extend(pool.run(11).await);
     }
-    assert!(amount_to(&transfers, &large) > 9 * XMR, "{transfers:?}");
+    assert!(amount_to(&transfers, &large) >= 10 * XMR, "{transfers:?}");
     assert_eq!(transfers.len(), 4);
 }
 
 #[tokio::test]
 async fn a_threshold_above_what_one_transaction_can_spend_is_paid_in_part() {
     let mut pool = SimulatedPool::new(COMMAND_VERSION, &[REWARD; 120]);
-    credit_at_own_threshold(&pool, &address(1), 70 * XMR);
+    credit_above_own_threshold(&pool, &address(1), 70 * XMR);
     pool.ledger.credit(&address(2), BALANCE);
     let transfers = pool.run(1).await;
     assert_eq!(amount_to(&transfers, &address(1)).div_ceil(XMR), 60);

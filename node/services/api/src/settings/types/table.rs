@@ -126,7 +126,7 @@ settings! {
             "The pool’s fees are credited to these addresses once a day. The shares must add up to 100%.";
     }
     "Payouts" {
-        /// Payout threshold: the minimum balance for a payout, in atomic units.
+        /// Payout threshold: the smallest automatic transfer, in atomic units.
         payout_threshold_atomic: u64 = default_threshold_atomic(&CoinParams::DEFAULT),
             Amount, "Minimum payout";
         /// Minimum time between payouts, in milliseconds.

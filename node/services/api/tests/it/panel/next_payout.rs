@@ -5,7 +5,9 @@ use raftpool_alarms::{AlarmKind, Effect};
 use raftpool_api::cluster::types::ClusterStatus;
 use raftpool_health::{NodeHealth, evaluate};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Account, HoldAddress, MoveFunds, PausePayouts, Settings};
+use raftpool_ledger::command::{
+    Account, HoldAddress, MoveFunds, NetworkFeePayer, PausePayouts, Settings,
+};
 use raftpool_ledger::testing::{change_settings, finalize_version, request_payout};
 use raftpool_ledger::view::LedgerView;
 use raftpool_testkit::TestClock;
@@ -60,6 +62,22 @@ async fn operator_sees_the_figures_and_payouts_that_the_miner_sees() -> Result<(
     let payouts = pool.json(&format!("/api/v1/miners/{ALICE}/payouts")).await?;
     assert_eq!(funds["recent_payouts"], payouts["items"]);
     Ok(())
+}
+
+#[tokio::test]
+async fn balance_at_its_threshold_waits_for_the_network_fee_unless_the_pool_pays_that() -> Result<()>
+{
+    let pool = TestPool::filled().await?;
+    pool.confirm(2)?;
+    let path = format!("/api/v1/miners/{BOB}");
+    let balance_atomic =
+        pool.json(&path).await?["balance_atomic"].as_str().context("balance")?.parse()?;
+    change(&pool, |it| it.payout_threshold_atomic = balance_atomic)?;
+    expect(&pool, BOB, "below_threshold", "its part of the network fee").await?;
+    // Payout 2 has debited 100,000 and transferred 99,000.
+    assert_eq!(pool.json(&path).await?["fee_margin_atomic"], "1000");
+    change(&pool, |it| it.set_network_fee_payer(NetworkFeePayer::Pool))?;
+    expect(&pool, BOB, "scheduled", "is ready").await
 }
 
 #[tokio::test]
