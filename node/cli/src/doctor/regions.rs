@@ -1,11 +1,9 @@
-//! Suggests a cap on the hashrate of mining-only nodes.
+//! Checks that the hashrate of mining-only nodes has a cap.
 
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::finding::Finding;
-
-use super::wallet_limit::round_up;
 
 const SETTING: &str = "mining_only_hashrate_max";
 
@@ -32,12 +30,12 @@ fn check_cap(coin: &PoolCoin, cap: u64, busiest_hashrate: u128) -> Finding {
         let seen = format!("{cap} H/s; the busiest region reports {busiest_hashrate} H/s");
         return Finding::note(&key, seen);
     }
-    let (value, basis) = match busiest_hashrate {
-        0 => ("HASHRATE".to_owned(), "you expect of a region"),
-        hashrate => (round_up(2 * hashrate).to_string(), "the busiest region reports"),
-    };
-    let command = coin.command(&format!("pool set {SETTING} {value}"));
-    let advice = format!("on a voter, run {command}, for twice the H/s that {basis}");
+    // A young region's present hashrate says nothing about the next farm that joins it.
+    let command = coin.command(&format!("pool set {SETTING} HASHRATE"));
+    let advice = format!(
+        "on a voter, run {command} with the highest cap whose loss you can bear, so that a large \
+         new farm fits; `raftpool help second-region` has the formula"
+    );
     Finding::warning(&key, "not set, so a mining-only node can claim any amount of work", &advice)
 }
 
@@ -46,10 +44,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn missing_cap_is_suggested_at_twice_the_busiest_region() {
+    fn advice_on_a_missing_cap_does_not_follow_the_present_hashrate() {
         let advice = |cap, hashrate| check_cap(&PoolCoin::default(), cap, hashrate).advice;
-        assert!(advice(0, 61_700).unwrap().contains("pool set mining_only_hashrate_max 130000`"));
-        assert!(advice(0, 0).unwrap().contains("HASHRATE"));
+        assert!(advice(0, 61_700).unwrap().contains("pool set mining_only_hashrate_max HASHRATE`"));
+        assert_eq!(advice(0, 0), advice(0, 61_700));
         assert_eq!(advice(1, 61_700), None);
     }
 }

@@ -129,7 +129,7 @@ impl Funds {
 }
 
 /// Rounds a positive number up to two significant digits.
-pub(super) fn round_up(exact: u128) -> u128 {
+fn round_up(exact: u128) -> u128 {
     exact.next_multiple_of(10_u128.pow(exact.ilog10().saturating_sub(1)))
 }
 
