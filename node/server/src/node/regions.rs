@@ -126,7 +126,7 @@ impl Regions {
         if result.is_ok() {
             return result;
         }
-        let has_jobs = !self.offers.lock().is_empty();
+        let has_current_job = self.offers.lock().has_current_job();
         let mut requests = FuturesUnordered::new();
         for node_id in self.raft.trusted_members() {
             requests.push(self.request_check(node_id, command, PEER_TIMEOUT));
@@ -134,7 +134,7 @@ impl Regions {
         while let Some(response) = requests.next().await {
             match response {
                 Some(Ok(())) => return Ok(()),
-                Some(problem) if !has_jobs => result = problem,
+                Some(problem) if !has_current_job => result = problem,
                 _ => {}
             }
         }

@@ -9,9 +9,10 @@ use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
+use serde_json::json;
 
 use crate::fixtures::health::{alert, run_command, wait_until_alert_clears, wait_until_serving};
-use crate::fixtures::join::{address, invite, new_host, start_cluster};
+use crate::fixtures::join::{PATIENT, address, invite, new_host, start_cluster};
 
 async fn add_region(pool: &Pool, options: &[&str]) -> Result<NodeProcess> {
     let invitation = invite(&pool.node, &["--mining-only"])?.remove(0);
@@ -66,6 +67,26 @@ async fn region_on_an_easier_chain_earns_nothing_until_it_takes_the_voters_jobs(
     miner.submit_and_wait(2).await?;
     ensure!(miner.accepted == 2, "{:?}", miner.rejected);
     wait_for_shares(&pool, 2).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_voter_is_blamed_when_its_daemon_fails_beside_a_healthy_region() -> Result<()> {
+    let pool = Pool::start(PoolOptions { backends: 2, ..PoolOptions::default() }).await?;
+    invite(&pool.node, &["--address", &address()?])?;
+    ensure!(pool.node.stop().await);
+    pool.node.start(&PATIENT).await?;
+    let daemon = format!("--daemon={}", pool.network.addresses.urls_for_node(2).0);
+    let region = add_region(&pool, &[&daemon]).await?;
+    wait_until_serving(&region).await?;
+
+    pool.control("daemon", json!({"daemon": 0, "on": false})).await?;
+    pool.network.produce_blocks(50).await?;
+    let cause = "the leader rejects its work: the voters' daemons provide no recent job";
+    wait_for_output(&pool.node, "status", cause).await?;
+    ensure_contains(&alert(&pool.node, "RegionRejected").await?, "the voters' daemons")?;
+
+    pool.control("daemon", json!({"daemon": 0, "on": true})).await?;
+    wait_until_serving(&region).await
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -25,6 +25,7 @@ const INCOME_TOLERANCE_PERCENT: u128 = 5;
 const HEIGHT_TOLERANCE: u128 = 32;
 /// Far above what a worker can send between two reports, and too low to saturate the pool's counters.
 const REJECTS_MAX: u64 = 1 << 24;
+const NO_JOB: &str = "the voters' daemons provide no recent job to compare it with";
 
 /// A template, with the terms on which it was offered.
 #[derive(Debug, Clone)]
@@ -85,8 +86,8 @@ impl Offers {
         }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.jobs.is_empty()
+    pub(super) fn has_current_job(&self) -> bool {
+        self.is_newest_current
     }
 
     /// Returns the largest share of the current job, without a miner.
@@ -119,13 +120,15 @@ impl Offers {
         if shares.is_empty() {
             return Ok(());
         }
-        let mut bounds = self.bounds().ok_or("there is no recent job to compare it with")?;
+        let mut bounds = self.bounds().ok_or(NO_JOB)?;
         if let Some(Body::RecordBlock(block)) = &command.body {
             Range::exactly(shares[0].height.into()).check("block height", block.height)?;
             // A block is proposed until it is stored, however long its node was cut off.
             bounds.height.low = 0;
         }
-        shares.iter().try_for_each(|share| bounds.check(share))
+        let result = shares.iter().try_for_each(|share| bounds.check(share));
+        // Without a current job, the bounds are outdated, and a healthy region soon leaves them.
+        result.map_err(|problem| if self.is_newest_current { problem } else { NO_JOB.to_owned() })
     }
 
     fn expire(&mut self, now: Instant) {
@@ -183,6 +186,11 @@ struct Bounds {
 
 impl Bounds {
     fn check(&self, share: &Share) -> Result<(), String> {
+        // A voter's daemon can be stuck before it counts as unhealthy. That also explains any
+        // difference in difficulty or reward, so this check comes first.
+        if u128::from(share.height) > self.height.high {
+            return Err(format!("the voters' daemons are behind its height of {}", share.height));
+        }
         if share.network_difficulty.len() > size_of::<u128>() {
             return Err("its network difficulty has more than 128 bits".to_owned());
         }

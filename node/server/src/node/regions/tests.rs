@@ -205,6 +205,23 @@ fn block_of_a_region_that_was_cut_off_is_recorded_but_its_shares_are_not() {
 }
 
 #[test]
+fn voter_whose_daemon_is_stuck_or_down_is_blamed_instead_of_the_region() {
+    let mut leader = Leader::new(0);
+    let known = share(&leader.job(), LARGEST);
+    let harder = Job { network_difficulty: 2 * NETWORK_DIFFICULTY, ..leader.job() };
+    let ahead = share(&Job { height: HEIGHT + 49, ..harder.clone() }, LARGEST);
+    let problem = leader.credit(vec![ahead.clone()]).unwrap_err();
+    assert_contains(problem, "the voters' daemons are behind");
+
+    leader.offers.record(None, GRACE_HEIGHTS, leader.now);
+    assert_eq!(leader.credit(vec![known]), Ok(()));
+    for newer in [ahead, share(&harder, LARGEST)] {
+        let problem = leader.credit(vec![newer]).unwrap_err();
+        assert_contains(problem, "the voters' daemons provide no recent job");
+    }
+}
+
+#[test]
 fn repeated_work_is_charged_once_and_never_rejected_after_it_was_applied() {
     let mut leader = Leader::new(1);
     let largest = share(&leader.job(), LARGEST);
