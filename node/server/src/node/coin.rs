@@ -118,7 +118,7 @@ impl NodeCoin {
             cluster: CoinCluster::wrap(raft.clone(), id),
             registry: if id.is_default() { registry.clone() } else { Registry::new() },
             serving: ServingCell::default(),
-            regions: Regions::new(raft.clone(), id),
+            regions: Regions::new(raft.clone(), id, kind.constants(&network).block_time_ms),
             gauges: Mutex::default(),
             dns: Mutex::default(),
             outcomes: Mutex::default(),

@@ -55,8 +55,9 @@ pub struct Regions {
 }
 
 impl Regions {
-    pub(super) fn new(raft: Arc<RaftNode>, coin: CoinId) -> Arc<Self> {
-        Arc::new(Self { raft, coin, offers: Mutex::default(), screen: Mutex::default() })
+    pub(super) fn new(raft: Arc<RaftNode>, coin: CoinId, block_time_ms: u64) -> Arc<Self> {
+        let offers = Mutex::new(Offers::new(block_time_ms));
+        Arc::new(Self { raft, coin, offers, screen: Mutex::default() })
     }
 
     /// Records what this node's mining server offers. Never returns.

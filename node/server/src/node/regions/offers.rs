@@ -22,7 +22,8 @@ const JOBS_MAX: usize = 4_096;
 /// Daemons with different tips disagree a little, and a node that has just started knows only one job.
 const DIFFICULTY_TOLERANCE_PERCENT: u128 = 25;
 const INCOME_TOLERANCE_PERCENT: u128 = 5;
-const HEIGHT_TOLERANCE: u128 = 32;
+/// How far a region's chain may be behind or ahead. It is rounded up to whole blocks.
+const HEIGHT_TOLERANCE_MS: u64 = 160_000;
 /// Far above what a worker can send between two reports, and too low to saturate the pool's counters.
 const REJECTS_MAX: u64 = 1 << 24;
 const NO_JOB: &str = "the voters' daemons provide no recent job to compare it with";
@@ -58,14 +59,19 @@ impl Job {
     }
 }
 
-#[derive(Default)]
 pub(super) struct Offers {
     /// Oldest first, each with the last time at which its shares were not stale.
     jobs: VecDeque<(Job, Instant)>,
     is_newest_current: bool,
+    tolerance_heights: u128,
 }
 
 impl Offers {
+    pub(super) fn new(block_time_ms: u64) -> Self {
+        let tolerance_heights = HEIGHT_TOLERANCE_MS.div_ceil(block_time_ms.max(1)).into();
+        Self { jobs: VecDeque::new(), is_newest_current: false, tolerance_heights }
+    }
+
     /// Records the current job, or that there is none.
     pub(super) fn record(&mut self, job: Option<Job>, grace_heights: u64, now: Instant) {
         self.expire(now);
@@ -147,8 +153,8 @@ impl Offers {
         let network_fees = Range::of(jobs().map(|job| job.offer.network_fees_atomic))?;
         Some(Bounds {
             height: Range {
-                low: heights.low.saturating_sub(HEIGHT_TOLERANCE),
-                high: heights.high + HEIGHT_TOLERANCE,
+                low: heights.low.saturating_sub(self.tolerance_heights),
+                high: heights.high + self.tolerance_heights,
             },
             network_difficulty: Range::of(jobs().map(|job| job.network_difficulty))?
                 .widened(DIFFICULTY_TOLERANCE_PERCENT),

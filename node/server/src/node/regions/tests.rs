@@ -25,6 +25,7 @@ const NETWORK_DIFFICULTY: u128 = 512_000_000;
 /// 1/1024 of a window of two blocks.
 const LARGEST: u64 = 1_000_000;
 const REWARD_ATOMIC: u64 = 42_000_000;
+const BLOCK_TIME_MS: u64 = 5_000;
 const GRACE_HEIGHTS: u64 = 3;
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -42,7 +43,7 @@ impl Leader {
     fn new(mining_only_hashrate_max: u64) -> Self {
         let mut leader = Self {
             ledger: MemoryState::default(),
-            offers: Offers::default(),
+            offers: Offers::new(BLOCK_TIME_MS),
             screen: Screen::default(),
             now: Instant::now(),
             height: HEIGHT,
@@ -178,6 +179,24 @@ fn shares_and_blocks_are_accepted_up_to_each_bound_and_no_further() {
 }
 
 #[test]
+fn monero_region_that_is_many_minutes_behind_is_not_credited() {
+    let mut leader = Leader::new(0);
+    leader.offers = Offers::new(120_000);
+    for _ in 0..20 {
+        leader.height += 1;
+        leader.now += 120 * SECOND;
+        leader.offers.record(Some(leader.job()), 0, leader.now);
+    }
+    // Two earlier jobs are less than five minutes old, and the tolerance adds two blocks.
+    for (blocks_behind, is_credited) in [(14, false), (5, false), (4, true), (0, true)] {
+        let job = Job { height: leader.height - blocks_behind, ..leader.job() };
+        let result = leader.credit(vec![share(&job, LARGEST)]);
+        assert_eq!(result.is_ok(), is_credited, "{blocks_behind} blocks behind");
+    }
+    assert_eq!(leader.view().totals().unwrap().work, u128::from(2 * LARGEST));
+}
+
+#[test]
 fn former_terms_last_while_their_job_does_and_five_minutes_longer() {
     let mut leader = Leader::new(0);
     let former = share(&leader.job(), LARGEST);
@@ -235,7 +254,7 @@ fn repeated_work_is_charged_once_and_never_rejected_after_it_was_applied() {
 
     leader.apply(&batch);
     leader.apply(&block);
-    (leader.offers, leader.screen) = Default::default();
+    (leader.offers, leader.screen) = (Offers::new(BLOCK_TIME_MS), Screen::default());
     assert_eq!([leader.admit(&batch), leader.admit(&block)], [Ok(()), Ok(())]);
     assert_contains(leader.credit(vec![largest]).unwrap_err(), "no recent job");
 }
@@ -276,7 +295,7 @@ fn region_at_three_times_its_cap_is_told_in_time_to_lose_no_share() {
 #[test]
 fn only_a_lasting_rejection_raises_the_alarm() {
     let mut leader = Leader::new(0);
-    let mut region = Offers::default();
+    let mut region = Offers::new(BLOCK_TIME_MS);
     let easier = Job { network_difficulty: NETWORK_DIFFICULTY / 100, ..leader.job() };
     region.record(Some(easier), GRACE_HEIGHTS, leader.now);
     let sample = leader.batch(Vec::from_iter(region.largest_share()));
