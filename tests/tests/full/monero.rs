@@ -1,5 +1,6 @@
 //! Pools whose only coin is Monero.
 
+mod bootstrap;
 mod only;
 mod polling;
 mod restore;

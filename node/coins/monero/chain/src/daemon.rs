@@ -40,7 +40,8 @@ const CALLS: &[&str] = &[
 
 /// A `monerod` RPC client. Clones share the transport.
 ///
-/// Every call fails with a [`ChainError`] unless the response is complete and its `status` is `OK`.
+/// Every call fails with a [`ChainError`] unless the response is complete, is the daemon's own, and
+/// has the `status` `OK`.
 #[derive(Clone)]
 pub struct Daemon {
     rpc: Rpc,
@@ -67,9 +68,11 @@ pub struct Info {
     pub version: String,
 }
 
-/// The fields of `get_info` that other nodes get: the status, and those of [`RawInfo`] in any release.
+/// The fields of `get_info` that other nodes get: the two that are checked in every response, and
+/// those of [`RawInfo`] in any release.
 const LENT_INFO_FIELDS: &[&str] = &[
     "status",
+    "untrusted",
     "nettype",
     "height",
     "top_block_hash",
@@ -146,7 +149,8 @@ impl Daemon {
         self.rpc.transport.lender()
     }
 
-    /// Returns the daemon's status. Also succeeds while the daemon is not synchronized.
+    /// Returns the daemon's status. Also succeeds while the daemon is not synchronized, unless it uses
+    /// a bootstrap node.
     pub async fn info(&self) -> Result<Info, ChainError> {
         const METHOD: &str = "get_info";
         let raw: RawInfo = self.call(METHOD, json!({})).await?;
@@ -228,11 +232,15 @@ impl Daemon {
         method: &'static str,
         params: Value,
     ) -> Result<Value, ChainError> {
-        let result = self.rpc.call(method, params).await;
-        result.map_err(|error| match error.code() {
+        let result = self.rpc.call(method, params).await.map_err(|error| match error.code() {
             Some(CORE_BUSY) => self.rpc.error(method, Failure::Busy),
             _ => error,
-        })
+        })?;
+        // A daemon can turn to its bootstrap node between two polls, so every response is checked.
+        if result["untrusted"] == true {
+            return Err(self.rpc.error(method, Failure::Bootstrapping));
+        }
+        Ok(result)
     }
 
     /// Checks the `status` field. A busy daemon fills all other fields with zeros.

@@ -25,6 +25,9 @@ pub enum Failure {
     /// The daemon is not synchronized and did not execute the call.
     #[error("the daemon is not synchronized")]
     Busy,
+    /// The daemon passed the call on to its bootstrap node, whose response cannot be trusted.
+    #[error("the daemon is not synchronized, and passes on the responses of a bootstrap node")]
+    Bootstrapping,
     /// A `status` other than `OK` and `BUSY`.
     #[error("the status is {0:?}")]
     Status(String),
@@ -55,7 +58,8 @@ impl ChainError {
         match &self.failure {
             Failure::Transport(error) => error.may_have_executed(),
             Failure::Busy | Failure::InvalidRequest(_) | Failure::Unhealthy(_) => false,
-            Failure::Status(_)
+            Failure::Bootstrapping
+            | Failure::Status(_)
             | Failure::Rpc { .. }
             | Failure::InvalidResponse(_)
             | Failure::Template(_) => true,

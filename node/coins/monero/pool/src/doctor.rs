@@ -132,7 +132,7 @@ fn compare_with_peers(summary: &str, height: u64, peers_height: Option<u64>) -> 
 fn unhealthy_daemon(config: &ChainConfig, member: &MemberStatus) -> Finding {
     let advice = match member.health {
         Health::WrongNetwork(_) => "start the daemon on the pool's network, or correct `urls`",
-        Health::NotSynchronized | Health::Lagging(_) => {
+        Health::NotSynchronized | Health::Bootstrapping | Health::Lagging(_) => {
             "wait for the daemon to sync, or check its log"
         }
         Health::Stuck(_) => "see `raftpool help DaemonUnhealthy`",

@@ -43,9 +43,9 @@ impl Outcome for SendOutcome {
 /// The results of sending to all members.
 #[derive(Debug, Clone)]
 pub struct Broadcast<T> {
-    /// Each member's name and result, in order of preference. Members on the wrong network are not
-    /// called. Their result is [`crate::Failure::Unhealthy`], as is a rejection by any unhealthy
-    /// member.
+    /// Each member's name and result, in order of preference. Members on the wrong network or with a
+    /// bootstrap node are not called. Their result is [`crate::Failure::Unhealthy`], as is a
+    /// rejection by any unhealthy member.
     pub results: Vec<(String, Result<T, ChainError>)>,
 }
 
@@ -56,7 +56,8 @@ impl<T: Outcome> Broadcast<T> {
     {
         let mut calls = Vec::new();
         for member in members {
-            let is_foreign = matches!(member.health, Health::WrongNetwork(_));
+            let is_foreign =
+                matches!(member.health, Health::WrongNetwork(_) | Health::Bootstrapping);
             let pending = (!is_foreign).then(|| call(member.daemon.clone()));
             calls.push(result_of(member, pending));
         }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt, mem::discriminant, time::Duration};
 use tokio::time::Instant;
 
 use super::tip::Tip;
-use crate::{ChainError, Daemon, Network, daemon::Info};
+use crate::{ChainError, Daemon, Failure, Network, daemon::Info};
 
 /// Maximum number of blocks that a daemon may be behind the others without counting as lagging.
 pub const LAG_BLOCKS_MAX: u64 = 2;
@@ -22,6 +22,8 @@ pub enum Health {
     WrongNetwork(Network),
     /// The daemon is still downloading the chain.
     NotSynchronized,
+    /// The daemon is still downloading the chain, and meanwhile passes calls on to another node.
+    Bootstrapping,
     /// The daemon can neither receive nor relay blocks.
     NoPeers,
     /// The daemon's newest block is the given number of minutes old.
@@ -59,6 +61,7 @@ impl Health {
     ) -> Self {
         let age = tip.map(Tip::age).unwrap_or_default();
         match poll {
+            Err(error) if error.failure == Failure::Bootstrapping => Self::Bootstrapping,
             Err(error) => Self::Unreachable(error.clone()),
             Ok(info) if info.network != network => Self::WrongNetwork(info.network),
             Ok(info) if !info.is_synchronized => Self::NotSynchronized,
@@ -78,6 +81,9 @@ impl fmt::Display for Health {
             Self::Unreachable(error) => write!(f, "is unreachable: {}", error.failure),
             Self::WrongNetwork(network) => write!(f, "is on the wrong network ({network})"),
             Self::NotSynchronized => f.write_str("is not synchronized"),
+            Self::Bootstrapping => {
+                f.write_str("is not synchronized, and passes on the responses of a bootstrap node")
+            }
             Self::NoPeers => f.write_str("has no peers"),
             Self::Lagging(blocks) => write!(f, "is {blocks} blocks behind"),
             Self::Stuck(minutes) => {

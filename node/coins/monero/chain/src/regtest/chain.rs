@@ -35,6 +35,17 @@ impl RegtestDaemon {
         Ok(Self { client: Daemon::new(process.transport()), process, difficulty: 1 })
     }
 
+    /// Starts a daemon that passes calls on to `other`, which must be more than ten blocks ahead. A
+    /// restart ends that.
+    pub async fn start_bootstrapping(directory: &Path, other: &Self) -> Result<Self, RegtestError> {
+        let Login { username, password } = other.login();
+        let mut arguments = arguments(1)?;
+        arguments.push(format!("--bootstrap-daemon-address=127.0.0.1:{}", other.port()));
+        arguments.push(format!("--bootstrap-daemon-login={username}:{password}"));
+        let process = Process::start("monerod", directory, arguments).await?;
+        Ok(Self { client: Daemon::new(process.transport()), process, difficulty: 1 })
+    }
+
     /// Returns the RPC URL, without credentials.
     pub fn url(&self) -> String {
         self.process.url()

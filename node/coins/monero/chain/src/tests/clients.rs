@@ -6,7 +6,7 @@ use super::{ScriptedTransport, daemon, response};
 use crate::daemon::{BlockOutcome, BlockStatus, KeyImageStatus, RejectionFlag};
 use crate::daemon::{SendOutcome, TransactionStatus};
 use crate::wallet::{Payee, Priority, TransferKind, code};
-use crate::{Block, Daemon, Failure, Hash, KeyImage, Network, Wallet, regtest};
+use crate::{Block, Daemon, DaemonSet, Failure, Hash, KeyImage, Network, Wallet, regtest};
 
 fn hash(value: &Value) -> Hash {
     value.as_str().unwrap().parse().unwrap()
@@ -125,6 +125,31 @@ async fn forwarded_status_is_shorter_and_means_the_same() {
     assert!(lent.len() < whole.to_string().len() / 2, "{lent:?}");
     let lent: Value = serde_json::from_slice(&lent).unwrap();
     assert_eq!(daemon(&lent).info().await.unwrap(), daemon(&whole).info().await.unwrap());
+}
+
+#[tokio::test]
+async fn responses_of_a_bootstrap_node_are_errors_also_when_lent() {
+    let passed_on = |name| {
+        let mut reply = response(name);
+        reply["result"]["untrusted"] = json!(true);
+        Daemon::new(ScriptedTransport::new("a", [reply]))
+    };
+    let lent = passed_on("01/1").forward("/json_rpc", br#"{"method":"get_info"}"#).await.unwrap();
+    let lent: Value = serde_json::from_slice(&lent).unwrap();
+    for error in [
+        passed_on("01/1").info().await.unwrap_err(),
+        passed_on("02/2").block_template(&regtest::address(1)).await.unwrap_err(),
+        passed_on("04/5").header_by_height(1).await.unwrap_err(),
+        Daemon::new(ScriptedTransport::new("b", [lent])).info().await.unwrap_err(),
+    ] {
+        assert_eq!(error.failure, Failure::Bootstrapping);
+    }
+
+    // Its unknown outcome would hide another daemon's rejection, so nothing is sent to it.
+    let set = DaemonSet::new(Network::Regtest, vec![passed_on("01/1")]);
+    set.poll().await;
+    let error = set.send_raw_transaction(&[]).await.outcome().unwrap_err();
+    assert!(matches!(error.failure, Failure::Unhealthy(_)), "{error}");
 }
 
 #[tokio::test]
