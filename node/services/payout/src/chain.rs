@@ -2,6 +2,7 @@
 
 pub(crate) mod blocks;
 mod outputs;
+pub(crate) mod pruning;
 pub(crate) mod slots;
 pub(crate) mod transactions;
 mod wallet;

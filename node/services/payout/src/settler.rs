@@ -153,7 +153,7 @@ impl BlockSettler {
         let seen = self.ctx.chain.block(block.hash).await?;
         let after = self.ctx.synced_tip(&self.alarms).await?;
         let rules = BlockRules::between(&self.ctx, before, &after)?;
-        let outcome = rules.evaluate(block, seen.as_ref());
+        let outcome = rules.evaluate(&*self.ctx.chain.daemons, block, seen.as_ref()).await?;
         if !matches!(outcome, BlockObservation::Orphan { .. }) {
             self.missing.forget(&block.hash);
         }

@@ -3,12 +3,17 @@
 
 mod cross_check;
 
-use raftpool_coin_traits::payout::{ChainBlock, OrderedBlock};
+use raftpool_coin_traits::payout::{ChainBlock, Daemon, OrderedBlock};
 use raftpool_ledger::view::Block;
 
 use super::Tip;
+use super::pruning::{is_genesis, oldest_block};
 use crate::context::Context;
 use crate::wait_reason::WaitReason;
+
+/// How much higher a block can be than one that is ordered after it. A side block is merged within
+/// the stable depth, which is 24 on XELIS.
+const DISORDER_HEIGHTS_MAX: u64 = 48;
 
 /// The range of the chain that is final and not pruned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,7 +76,29 @@ impl<'a> BlockRules<'a> {
 
     /// Evaluates a recorded block against a synced daemon's view of it. `seen` is `None` if the
     /// daemon does not know the block, which includes blocks that it rejected on submission.
-    pub(crate) fn evaluate(&self, block: &Block, seen: Option<&ChainBlock>) -> BlockObservation {
+    ///
+    /// `daemon` is queried only if the block is unknown, and may be older than the pruning point.
+    pub(crate) async fn evaluate(
+        &self,
+        daemon: &dyn Daemon,
+        block: &Block,
+        seen: Option<&ChainBlock>,
+    ) -> Result<BlockObservation, WaitReason> {
+        let pruned_topoheight = self.tip.pruned_topoheight;
+        // A block's topoheight is at least its height, so a block whose height reaches the pruning
+        // point cannot have been pruned. The reverse does not hold: on XELIS's mainnet, the two are
+        // more than a million apart.
+        if seen.is_none()
+            && block.height < pruned_topoheight
+            && may_precede(block.height, &oldest_block(daemon, pruned_topoheight).await?)
+        {
+            return Ok(BlockObservation::Pruned { pruned_topoheight });
+        }
+        Ok(self.decide(block, seen))
+    }
+
+    /// Decides on a block that the daemon cannot have pruned.
+    fn decide(&self, block: &Block, seen: Option<&ChainBlock>) -> BlockObservation {
         let stable = self.tip;
         if let Some(seen) = seen
             && seen.miner != self.pool_address
@@ -80,18 +107,12 @@ impl<'a> BlockRules<'a> {
         {
             return BlockObservation::ForeignMiner { miner: seen.miner.clone() };
         }
-        // A block's topoheight is at least its height, so a block whose height reaches the pruning
-        // point cannot have been pruned.
-        let may_be_pruned = seen.is_none() && block.height < stable.pruned_topoheight;
         let height = seen.map_or(block.height, |seen| seen.height.max(block.height));
         match seen.and_then(|seen| seen.ordered) {
             Some(ordered) if height <= stable.height && ordered.topoheight <= stable.topoheight => {
                 settle(ordered, self.reward_max_atomic)
             }
             Some(_) => BlockObservation::Wait,
-            None if may_be_pruned => {
-                BlockObservation::Pruned { pruned_topoheight: stable.pruned_topoheight }
-            }
             None if height.saturating_add(self.margin_heights) <= stable.height => {
                 let state = if seen.is_some() { "not ordered" } else { "unknown to the daemon" };
                 let past = stable.height - height;
@@ -139,6 +160,11 @@ impl BlockObservation {
             observe => observe,
         }
     }
+}
+
+/// Returns whether a block of this height may be ordered before `other`.
+fn may_precede(height: u64, other: &ChainBlock) -> bool {
+    !is_genesis(other) && height <= other.height.saturating_add(DISORDER_HEIGHTS_MAX)
 }
 
 fn settle(ordered: OrderedBlock, max_atomic: u64) -> BlockObservation {
@@ -207,7 +233,7 @@ mod tests {
             margin_heights: 24,
             reward_max_atomic: 40,
         };
-        rules.evaluate(&block(height), seen.as_ref())
+        rules.decide(&block(height), seen.as_ref())
     }
 
     #[test]
@@ -258,10 +284,10 @@ mod tests {
     }
 
     #[test]
-    fn a_block_that_may_be_pruned_is_never_orphaned() {
-        let pruned = BlockObservation::Pruned { pruned_topoheight: 20 };
-        assert_eq!(observe(19, None), pruned);
-        assert!(matches!(observe(20, None), BlockObservation::Orphan { .. }));
-        assert!(matches!(observe(19, Some(seen(19, None))), BlockObservation::Orphan { .. }));
+    fn only_blocks_up_to_the_height_of_the_pruning_point_and_a_margin_may_be_pruned() {
+        let oldest = seen(6_909_000, Some(8_253_610));
+        assert!(may_precede(6_909_048, &oldest));
+        assert!(!may_precede(6_909_049, &oldest));
+        assert!(!may_precede(1, &seen(0, Some(1_344_610))));
     }
 }

@@ -32,7 +32,7 @@ pub(crate) async fn payment(ctx: &Context, hash: [u8; 32]) -> Result<Payment, Wa
     let seen = ctx.chain.block(hash).await?;
     let after = ctx.chain.trusted_tip().await?;
     let rules = BlockRules::between(ctx, &before, &after)?;
-    let outcome = match rules.evaluate(&block, seen.as_ref()) {
+    let outcome = match rules.evaluate(&*ctx.chain.daemons, &block, seen.as_ref()).await? {
         outcome @ BlockObservation::Settle { .. } => {
             ctx.chain.cross_check_settlement(&block, outcome, &rules).await
         }

@@ -139,6 +139,31 @@ async fn possibly_pruned_block_is_not_orphaned() {
 }
 
 #[tokio::test]
+async fn pruned_daemon_orphans_only_blocks_that_it_cannot_have_pruned() {
+    // The block at topoheight 300 has height 100, and may be a side block that follows higher ones.
+    for (height, is_stored, is_orphaned) in
+        [(99, false, false), (124, false, false), (200, false, true), (99, true, true)]
+    {
+        let (fixture, hash) = (PayoutFixture::new(), Hash([5; 32]));
+        fixture.mine(500);
+        {
+            let mut chain = fixture.chain.lock();
+            chain.pruned = Some(300);
+            chain.blocks[300].height = Some(100);
+            if is_stored {
+                chain.unordered.insert(hash, (height, pool().as_str().to_owned()));
+            }
+        }
+        fixture.record(hash, height, &miner(1));
+        let mut settler = fixture.settler();
+        settler.run_steps(10).await;
+        let status = fixture.block(hash).status;
+        assert_eq!(matches!(status, BlockStatus::Orphaned { .. }), is_orphaned, "height {height}");
+        assert_eq!(settler.alarms().is_empty(), is_orphaned, "height {height}");
+    }
+}
+
+#[tokio::test]
 async fn implausible_reward_is_not_settled() {
     let fixture = PayoutFixture::new();
     let (hash, height) = find_block(&fixture, 46_306_187);

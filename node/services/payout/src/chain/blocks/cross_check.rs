@@ -85,7 +85,7 @@ impl Chain {
         let hash = block.hash;
         for daemon in self.coin.trusted_daemons() {
             let seen = daemon.block(hash).await.map_err(WaitReason::daemon("block"))?;
-            let observe = rules.evaluate(block, seen.as_ref());
+            let observe = rules.evaluate(&*self.daemons, block, seen.as_ref()).await?;
             if !matches!(observe, BlockObservation::Orphan { .. }) {
                 return Err(WaitReason::Inconsistent(format!(
                     "{} has block {}",
@@ -120,7 +120,7 @@ impl Chain {
             return None;
         }
         let rules = BlockRules { tip: StableRange::from_tip(&tip), ..*rules };
-        Some(rules.evaluate(block, seen.as_ref()))
+        rules.evaluate(daemon, block, seen.as_ref()).await.ok()
     }
 
     fn is_behind(&self, tip: &Tip, stable: StableRange) -> bool {
