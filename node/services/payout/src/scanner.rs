@@ -25,6 +25,7 @@ use raftpool_ledger::view::NetworkFees;
 use crate::CrashPoint;
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::Tip;
+use crate::chain::pruning::oldest_block;
 use crate::context::{Context, Proposal};
 use crate::observations::ObservationCounter;
 use crate::scanner::orphans::OrphanChecks;
@@ -152,6 +153,12 @@ impl Scanner {
         let chain = &self.ctx.chain;
         let recent =
             tip.stable_topoheight.saturating_sub(chain.coin.params().network_blocks_kept - 1);
+        // Blocks from before the pool would only add to the fee statistics, so they need no alarm.
+        if let Some(pruned) = tip.pruned_topoheight.filter(|pruned| *pruned > recent)
+            && strays::covers_pool(&self.ctx, &oldest_block(&*chain.daemons, pruned).await?)?
+        {
+            return Ok(pruned);
+        }
         let (restore, created_at_ms) =
             self.ctx.read(|view| Ok((view.last_restore()?, view.created_at_ms()?)))?;
         let Some(since_ms) = restore.and(created_at_ms).filter(|_| recent > 0) else {

@@ -13,6 +13,7 @@ use raftpool_ledger::command::{RecordWalletHistory, command::Body};
 use raftpool_ledger::view::{LedgerView, WalletFunding, WalletHistory, WalletStart};
 use raftpool_ledger::{Rule, StateError};
 
+use crate::chain::pruning::is_genesis;
 use crate::chain::slots::Nonces;
 use crate::chain::{Chain, Tip};
 use crate::context::Context;
@@ -200,7 +201,7 @@ pub(crate) async fn first_block_since(
         let earlier = blocks(first, low - 1).await?.iter().position(is_since);
         low = earlier.map_or(low, |position| first + position as u64);
     }
-    if low == lowest && lowest > 0 {
+    if low == lowest && lowest > 0 && !blocks(lowest, lowest).await?.iter().any(is_genesis) {
         return Err(WaitReason::Pruned {
             pruned: lowest,
             detail: "cannot tell the pool's payouts from the wallet's earlier transactions; use a \

@@ -10,6 +10,7 @@ use super::Scanner;
 use crate::CrashPoint;
 use crate::alarm::AlarmKind;
 use crate::chain::Tip;
+use crate::chain::pruning::is_genesis;
 use crate::context::{Context, Proposal};
 use crate::status::ScanStep;
 use crate::wait_reason::WaitReason;
@@ -131,6 +132,11 @@ pub(super) fn predates_pool(ctx: &Context, mined_at_ms: u64) -> Result<bool, Wai
     let created_at_ms = ctx.read(|view| view.created_at_ms())?;
     let created_at_ms = created_at_ms.filter(|at_ms| *at_ms <= ctx.now_ms());
     Ok(created_at_ms.is_some_and(|at_ms| mined_at_ms < at_ms))
+}
+
+/// Returns whether the blocks from `oldest` onwards include every block that the pool can have mined.
+pub(super) fn covers_pool(ctx: &Context, oldest: &ChainBlock) -> Result<bool, WaitReason> {
+    Ok(is_genesis(oldest) || predates_pool(ctx, oldest.timestamp_ms)?)
 }
 
 impl PoolBlock {

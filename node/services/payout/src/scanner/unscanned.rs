@@ -5,7 +5,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{BlockStatus, LedgerView};
 
 use super::orphans::returned_orphans;
-use super::strays::{PoolBlock, predates_pool};
+use super::strays::{PoolBlock, covers_pool, predates_pool};
 use crate::chain::WalletBalance;
 use crate::context::Context;
 use crate::driver::snapshot::LedgerSnapshot;
@@ -33,7 +33,7 @@ pub(crate) async fn unrecorded_rewards_atomic(
     let blocks = ctx.chain.daemons.ordered_blocks(first, tip.topoheight).await;
     let blocks = blocks.map_err(WaitReason::daemon("ordered blocks"))?;
     if let Some(oldest) = blocks.first().filter(|_| first > unscanned)
-        && !predates_pool(ctx, oldest.timestamp_ms)?
+        && !covers_pool(ctx, oldest)?
     {
         return Err(WaitReason::NotScanned);
     }

@@ -123,6 +123,16 @@ async fn pruned_start_is_skipped_after_three_polls() {
 }
 
 #[tokio::test]
+async fn daemon_that_was_pruned_before_the_pool_began_raises_no_alarm() {
+    let fixture = chain_with_fees();
+    fixture.chain.lock().pruned = Some(13);
+    fixture.chain.lock().blocks[13].is_old = true;
+    let mut scanner = fixture.scanner();
+    assert_eq!(scanner.step().await, published(13, 175));
+    assert_eq!(scanner.alarms(), []);
+}
+
+#[tokio::test]
 async fn history_gap_is_skipped_only_after_retries_and_is_reported() {
     let fixture = chain_with_fees();
     let mut scanner = fixture.scanner();
