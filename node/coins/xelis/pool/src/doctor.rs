@@ -10,8 +10,8 @@ use raftpool_adapter::finding::{Finding, Severity, error_chain};
 use raftpool_adapter::versions::TestedVersions;
 use raftpool_ledger::text::{duration, pluralize};
 use raftpool_xelis_chain::{
-    Address, ChainError, ChainReader, DaemonClient, HealthSettings, MiningDaemon, Network,
-    PeersNeeded, STALL_TIMEOUT, TIP_AGE_MAX, Wallet, WalletClient, without_credentials,
+    Address, ChainError, ChainInfo, ChainReader, DaemonClient, HealthSettings, MiningDaemon,
+    Network, PeersNeeded, STALL_TIMEOUT, TIP_AGE_MAX, Wallet, WalletClient, without_credentials,
 };
 
 use super::chain::wallet_daemons;
@@ -135,10 +135,6 @@ async fn check_daemon(
             let summary = format!("{summary}: it is stuck, with a block {age} old");
             Finding::problem("daemon", summary, "see `raftpool help DaemonUnhealthy`")
         }
-    } else if let Some(pruned) = info.pruned_topoheight {
-        let summary = format!("{summary}, pruned up to {pruned}");
-        let advice = "keep at least one daemon unpruned, so that old blocks can be verified";
-        Finding::warning("daemon", summary, advice)
     } else if status.peers == 0 || block_ms.is_none() {
         Finding::note("daemon", format!("{summary}; cannot check whether it is current"))
     } else {
@@ -150,10 +146,21 @@ async fn check_daemon(
         findings.retain(|finding| finding.severity != Severity::Fine);
         findings.push(Finding::problem("daemon", summary, advice));
     }
+    findings.extend(info.pruned_topoheight.map(|pruned| describe_history(&url, pruned, &info)));
     findings.extend(TESTED.check(&format!("daemon {url}"), version));
     let follows_network = behind > 0 || (peers_needed != PeersNeeded::Never && status.peers > 0);
     let tip = |block_ms| Tip { daemon: client, block_ms, topoheight, follows_network };
     Ok((findings, block_ms.map(tip)))
+}
+
+/// Says what a pruned or fast-synced daemon cannot do. Mining and new payouts need no old blocks.
+fn describe_history(url: &str, pruned_topoheight: u64, info: &ChainInfo) -> Finding {
+    let kept = pluralize(info.topoheight.saturating_sub(pruned_topoheight) + 1, "block");
+    let seen = format!(
+        "{url} has only the last {kept}: it cannot settle or audit older blocks and payouts, or \
+         recover them for a restored ledger or wallet; see `raftpool help host`"
+    );
+    Finding::note("daemon history", seen)
 }
 
 /// Checks the host's clock against a daemon's blocks.
