@@ -47,6 +47,7 @@ impl SimulatedNetwork {
             &format!("--backends={}", options.backends),
             &format!("--dialect={}", options.dialect),
             &format!("--stable-depth={}", options.stable_depth),
+            &format!("--topoheight-gap={}", options.topoheight_gap),
             &format!("--foreign-block-every-ms={}", options.foreign_block_every_ms),
             &format!("--wallet-password-file={}", password_file.display()),
             &format!("--addresses-file={}", at("network.json").display()),

@@ -40,6 +40,8 @@ pub struct PoolOptions {
     pub backends: u8,
     /// Heights until a block is stable.
     pub stable_depth: u64,
+    /// How far the topoheight is above the height. With a gap, the daemons are pruned.
+    pub topoheight_gap: u32,
     /// Interval between foreign blocks; with 0, the test produces every block.
     pub foreign_block_every_ms: u64,
     /// Starting difficulty of every worker.
@@ -81,6 +83,7 @@ impl Default for PoolOptions {
             network_host: Ipv4Addr::LOCALHOST.into(),
             backends: 1,
             stable_depth: 24,
+            topoheight_gap: 0,
             foreign_block_every_ms: 0,
             share_difficulty: 1_000,
             hashing: false,

@@ -63,6 +63,9 @@ pub struct DevnetArgs {
     /// Depth at which a block becomes stable
     #[arg(long, default_value_t = 24)]
     stable_depth: u64,
+    /// How far a new chain's topoheight is above its height; the daemon reports the gap as pruned
+    #[arg(long, value_name = "BLOCKS", default_value_t = 0)]
+    topoheight_gap: u32,
     /// Response format of the daemon and wallet: that of release 1.23, that of later development
     /// versions, or one with every error message replaced and most error kinds removed
     #[arg(long, default_value_t, value_parser = dialect(), ignore_case = true)]
@@ -178,6 +181,7 @@ fn configuration(args: &DevnetArgs) -> anyhow::Result<DevnetConfig> {
         daemons: args.backends.into(),
         wallets: args.backends.into(),
         stable_depth: args.stable_depth,
+        topoheight_gap: args.topoheight_gap,
         dialect: args.dialect,
         auto_mine_every_ms: (args.foreign_block_every_ms > 0)
             .then_some(args.foreign_block_every_ms),

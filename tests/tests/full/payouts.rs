@@ -3,6 +3,7 @@
 mod closing;
 mod credits;
 mod migration;
+mod pruned;
 mod sales;
 mod stalls;
 mod wallet_limit;

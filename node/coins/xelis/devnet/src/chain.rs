@@ -72,6 +72,8 @@ pub struct Rules {
     pub stable_depth: u64,
     /// Maximum distance below the best tip at which another tip is still merged, in heights.
     pub merge_depth: u64,
+    /// Topoheight of the genesis block.
+    pub first_topoheight: u64,
     /// Whether transactions undone by a reorganization return to the mempool, as they usually do.
     pub returns_to_mempool: bool,
     /// Minimum base fee per KiB.
@@ -92,6 +94,7 @@ impl Rules {
             // A tip at or below the stable height must never be merged, because the order there is
             // final.
             merge_depth: config.merge_depth.min(stable_depth - 1),
+            first_topoheight: config.topoheight_gap.into(),
             returns_to_mempool: true,
             fee_per_kib_atomic: FEE_PER_KIB_ATOMIC,
             clock: Arc::clone(&config.clock),
@@ -201,6 +204,7 @@ impl Chain {
     }
 
     fn empty(rules: Rules, seed: u64) -> Self {
+        let stable_topoheight = rules.first_topoheight;
         Self {
             rules,
             execution_is_stalled: false,
@@ -211,7 +215,7 @@ impl Chain {
             abandoned: HashSet::new(),
             order: Vec::new(),
             topoheights: HashMap::new(),
-            stable_topoheight: 0,
+            stable_topoheight,
             accounts: Accounts::default(),
             transactions: HashMap::new(),
             blocks_of_transaction: HashMap::new(),
@@ -238,15 +242,13 @@ impl Chain {
     /// Returns the topoheight of the best block.
     #[must_use]
     pub fn topoheight(&self) -> u64 {
-        (self.order.len() as u64).saturating_sub(1)
+        self.next_topoheight().saturating_sub(1)
     }
 
     /// Returns the height below which the chain is final.
     #[must_use]
     pub fn stable_height(&self) -> u64 {
-        self.order
-            .get(self.stable_topoheight as usize)
-            .map_or(0, |ordered| self.height_of(&ordered.hash))
+        self.ordered(self.stable_topoheight).map_or(0, |ordered| self.height_of(&ordered.hash))
     }
 
     #[must_use]
@@ -305,7 +307,8 @@ impl Chain {
     /// Returns the ordered block at `topoheight`.
     #[must_use]
     pub fn ordered(&self, topoheight: u64) -> Option<&OrderedBlock> {
-        self.order.get(usize::try_from(topoheight).ok()?)
+        let index = topoheight.checked_sub(self.rules.first_topoheight)?;
+        self.order.get(usize::try_from(index).ok()?)
     }
 
     /// Returns a block's topoheight, or `None` if it is not ordered.
@@ -352,6 +355,10 @@ impl Chain {
     /// Drains the events emitted since the last call.
     pub fn take_events(&mut self) -> Vec<Event> {
         std::mem::take(&mut self.events)
+    }
+
+    fn next_topoheight(&self) -> u64 {
+        self.rules.first_topoheight + self.order.len() as u64
     }
 
     fn height_of(&self, hash: &Hash) -> u64 {

@@ -10,6 +10,9 @@ use raftpool_xelis_pow::Algorithm;
 
 use crate::dialect::Dialect;
 
+/// How far the topoheight of XELIS's mainnet has been seen above its height.
+pub const MAINNET_TOPOHEIGHT_GAP: u32 = 1_344_610;
+
 /// Returns the caller's time in milliseconds since the Unix epoch.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
@@ -49,6 +52,9 @@ pub struct DevnetConfig {
     /// Maximum distance below the best tip at which a template still merges another tip, in
     /// heights.
     pub merge_depth: u64,
+    /// Topoheight of the block at height 0. Daemons report all lower ones as pruned. A saved chain
+    /// keeps its own gap.
+    pub topoheight_gap: u32,
     /// Number of daemons that share the chain.
     pub daemons: usize,
     /// Number of wallets. They share one key, but each has its own cache.
@@ -97,6 +103,7 @@ impl DevnetConfig {
             block_time_ms: 5_000,
             stable_depth: 24,
             merge_depth: 6,
+            topoheight_gap: 0,
             daemons: 1,
             wallets: 1,
             p2p_peers: Some(8),

@@ -50,7 +50,7 @@ mod net;
 mod persistence;
 
 pub use chain::{BlockRejection, ExecutedTransaction, ManipulationError, RestoreError};
-pub use config::{Clock, DevnetConfig, DifficultyRule, ListenConfig};
+pub use config::{Clock, DevnetConfig, DifficultyRule, ListenConfig, MAINNET_TOPOHEIGHT_GAP};
 pub use control::{AccountState, Branch, Control, ControlError, DaemonState, NetworkState};
 pub use devnet::{Devnet, DevnetError};
 pub use dialect::{Dialect, UnknownDialect};

@@ -101,9 +101,9 @@ impl Chain {
     #[must_use]
     pub fn executed_transactions(&self) -> Vec<ExecutedTransaction> {
         let mut list = Vec::new();
-        for (topoheight, ordered) in self.order.iter().enumerate() {
+        for (topoheight, ordered) in (self.rules.first_topoheight..).zip(&self.order) {
             for execution in &ordered.executed {
-                list.extend(self.describe_execution(execution, ordered.hash, topoheight as u64));
+                list.extend(self.describe_execution(execution, ordered.hash, topoheight));
             }
         }
         list

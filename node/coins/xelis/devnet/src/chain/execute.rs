@@ -21,7 +21,7 @@ impl Chain {
         let (miner, height) = (block.header.miner_key, block.header.height);
         let per_kib_atomic = block.fee_per_kib_atomic;
         let carried = block.header.transactions.clone();
-        let topoheight = self.order.len() as u64;
+        let topoheight = self.next_topoheight();
         let supply_before = self.supply_atomic();
         let reward = emission::reward(supply_before, height);
         let mut ordered = OrderedBlock {
@@ -48,13 +48,13 @@ impl Chain {
     }
 
     /// Reverts every block from `topoheight` onward, newest first, and removes it from the order.
-    pub(super) fn revert_from(&mut self, topoheight: usize) -> Vec<(u64, OrderedBlock)> {
+    pub(super) fn revert_from(&mut self, topoheight: u64) -> Vec<(u64, OrderedBlock)> {
         let mut removed = Vec::new();
-        while self.order.len() > topoheight {
+        while self.next_topoheight() > topoheight {
             let Some(ordered) = self.order.pop() else {
                 break;
             };
-            let at = self.order.len() as u64;
+            let at = self.next_topoheight();
             for key in &ordered.touched {
                 self.accounts.undo_from(key, at);
             }

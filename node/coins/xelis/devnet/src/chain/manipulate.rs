@@ -99,11 +99,11 @@ impl Chain {
     /// official daemon has been observed to lose them.
     pub fn rewind(&mut self, count: u64, return_to_mempool: bool) -> Result<(), ManipulationError> {
         let topoheight = self.topoheight();
-        if count > topoheight {
+        if count > topoheight - self.rules.first_topoheight {
             return Err(ManipulationError::RewindTooFar { count, topoheight });
         }
         let before = self.head();
-        let removed = self.revert_from((topoheight - count + 1) as usize);
+        let removed = self.revert_from(topoheight - count + 1);
         for (_, ordered) in &removed {
             self.remove_block(&ordered.hash);
         }

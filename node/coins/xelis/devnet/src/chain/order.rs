@@ -53,13 +53,13 @@ impl Chain {
             return;
         };
         let new_order = self.order_above_stable(best);
-        let first = self.stable_topoheight as usize + 1;
+        let first = self.stable_topoheight + 1;
         let kept = new_order
             .iter()
-            .zip(self.order.get(first..).unwrap_or_default())
+            .zip((first..).map_while(|topoheight| self.ordered(topoheight)))
             .take_while(|(hash, ordered_block)| **hash == ordered_block.hash)
             .count();
-        let removed = self.revert_from(first + kept);
+        let removed = self.revert_from(first + kept as u64);
         for hash in &new_order[kept..] {
             self.execute_block(*hash);
             let topoheight = self.topoheights.get(hash);
@@ -79,10 +79,11 @@ impl Chain {
     /// Recomputes the stable topoheight.
     pub(super) fn update_stable(&mut self) {
         let height = self.height();
-        self.stable_topoheight = (0..=self.topoheight())
+        let first = self.rules.first_topoheight;
+        self.stable_topoheight = (first..=self.topoheight())
             .rev()
             .find(|topoheight| self.is_sync(*topoheight, height))
-            .unwrap_or(0);
+            .unwrap_or(first);
     }
 
     /// Returns the blocks that `others` add to the ancestry of `best`.

@@ -17,6 +17,9 @@ use crate::{fees::FEE_PER_KIB_ATOMIC, transaction::Transaction};
 pub struct SavedChain {
     network: String,
     algorithm: String,
+    /// Stored only if it is above 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    first_topoheight: Option<u64>,
     blocks: Vec<SavedBlock>,
     order: Vec<Hash>,
     tips: Vec<Hash>,
@@ -93,6 +96,7 @@ impl Chain {
         SavedChain {
             network: self.rules.network.to_string(),
             algorithm: self.rules.algorithm.to_string(),
+            first_topoheight: Some(self.rules.first_topoheight).filter(|first| *first > 0),
             blocks,
             order: self.order.iter().map(|ordered| ordered.hash).collect(),
             tips: self.tips.clone(),
@@ -113,7 +117,8 @@ impl Chain {
     /// Fails if it is incomplete or belongs to another network.
     pub fn restore(rules: Rules, seed: u64, saved: &SavedChain) -> Result<Self, RestoreError> {
         check_network(&rules, saved)?;
-        let mut chain = Self::empty(rules, seed);
+        let first_topoheight = saved.first_topoheight.unwrap_or(0);
+        let mut chain = Self::empty(Rules { first_topoheight, ..rules }, seed);
         for (index, saved_block) in saved.blocks.iter().enumerate() {
             let (header, difficulty, cumulative) =
                 saved_block.read().ok_or(RestoreError::Block(index))?;

@@ -125,7 +125,7 @@ impl Chain {
     /// Returns the average block time over the most recent ordered blocks.
     #[must_use]
     pub fn average_block_time_ms(&self) -> u64 {
-        let count = self.topoheight().min(50);
+        let count = (self.topoheight() - self.rules.first_topoheight).min(50);
         let timestamp_ms = |topoheight: u64| {
             self.ordered(topoheight)
                 .and_then(|ordered| self.block(&ordered.hash))

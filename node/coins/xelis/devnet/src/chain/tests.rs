@@ -54,6 +54,26 @@ fn pay(chain: &mut Chain, from: u8, to: u8, nonce: u64) -> Transaction {
 }
 
 #[test]
+fn topoheight_gap_shifts_the_order_and_is_saved_with_the_chain() {
+    const GAP: u64 = 1_344_610;
+    let [plain, shifted] = [0, GAP].map(|first_topoheight| {
+        let mut chain = Chain::new(Rules { first_topoheight, ..chain(8).rules }, 1);
+        produce(&mut chain, 20, 1);
+        chain.reorder(2, key(2)).unwrap();
+        chain.rewind(1, true).unwrap();
+        assert!(chain.rewind(100, true).is_err());
+        assert_consistent(&chain);
+        chain
+    });
+    let shifted = Chain::restore(plain.rules.clone(), 1, &shifted.save()).unwrap();
+    assert_eq!(shifted.topoheight(), plain.topoheight() + GAP);
+    assert_eq!(shifted.stable_topoheight(), plain.stable_topoheight() + GAP);
+    assert_eq!(shifted.stable_height(), plain.stable_height());
+    assert_eq!(shifted.average_block_time_ms(), plain.average_block_time_ms());
+    assert!(shifted.ordered(GAP - 1).is_none());
+}
+
+#[test]
 fn linear_chain_is_stable_at_depth_24() {
     let mut chain = chain(24);
     produce(&mut chain, 23, 1);

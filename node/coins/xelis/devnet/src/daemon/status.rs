@@ -89,7 +89,7 @@ impl Daemon {
             "mempool_size": chain.mempool().len(),
             "miner_reward": reward.miner_atomic,
             "network": chain.rules.network.to_string(),
-            "pruned_topoheight": null,
+            "pruned_topoheight": Some(chain.rules.first_topoheight).filter(|first| *first > 0),
             "stable_topoheight": chain.stable_topoheight(),
             "stableheight": chain.stable_height(),
             "top_block_hash": chain.top_hash().to_string(),

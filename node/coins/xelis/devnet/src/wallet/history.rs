@@ -76,7 +76,7 @@ impl Wallet {
         let query: ListParams = params.read_or_default()?;
         Ok(self.with_chain(|chain| {
             let last = query.max_topoheight.unwrap_or(u64::MAX).min(chain.topoheight());
-            let first = query.min_topoheight.unwrap_or(0);
+            let first = query.min_topoheight.unwrap_or(0).max(chain.rules.first_topoheight);
             (first..=last)
                 .rev()
                 .flat_map(|topoheight| self.recorded(chain, topoheight))
