@@ -56,7 +56,8 @@ pub struct ClusterOptions {
     /// Runs each node on its own host. Requires `is_plain`.
     pub hosts: Option<Hosts>,
     /// The binary to run instead of the one built for the tests. Each node gets its own copy, which
-    /// may be replaced while it runs; see [`Member::program`].
+    /// may be replaced while it runs; see [`Member::program`]. It may be a released one, so the chain
+    /// then has [no gap](PoolOptions::without_gap).
     pub program: Option<PathBuf>,
     /// Disables proxies and fault injection, for example for benchmarks.
     pub is_plain: bool,
@@ -108,7 +109,10 @@ pub struct ClusterPool {
 
 impl ClusterPool {
     /// Starts all processes, forms the cluster, and waits until every node serves miners.
-    pub async fn start(options: ClusterOptions) -> Result<Arc<Self>> {
+    pub async fn start(mut options: ClusterOptions) -> Result<Arc<Self>> {
+        if options.program.is_some() {
+            options.pool = options.pool.without_gap();
+        }
         let directory = tempfile::tempdir().context("make a directory")?;
         let root = directory.path().to_owned();
         let network = SimulatedNetwork::start(&root, &options.pool).await?;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use raftpool_xelis_devnet::Dialect;
+use raftpool_xelis_devnet::{Dialect, MAINNET_TOPOHEIGHT_GAP};
 use raftpool_xelis_pow::Algorithm;
 use serde_json::Value;
 use tempfile::TempDir;
@@ -73,6 +73,15 @@ pub struct PoolOptions {
     pub sections: String,
 }
 
+impl PoolOptions {
+    /// Removes the topoheight gap, for released binaries and their recorded ledgers. Releases up to
+    /// 0.7.0 cannot orphan a block with it, and their ledgers continue from low topoheights.
+    #[must_use]
+    pub fn without_gap(self) -> Self {
+        Self { topoheight_gap: 0, ..self }
+    }
+}
+
 impl Default for PoolOptions {
     fn default() -> Self {
         Self {
@@ -83,7 +92,7 @@ impl Default for PoolOptions {
             network_host: Ipv4Addr::LOCALHOST.into(),
             backends: 1,
             stable_depth: 24,
-            topoheight_gap: 0,
+            topoheight_gap: MAINNET_TOPOHEIGHT_GAP,
             foreign_block_every_ms: 0,
             share_difficulty: 1_000,
             hashing: false,

@@ -22,7 +22,7 @@ use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use crate::chain::{ChainTransport, DAEMON_PORT};
+use crate::chain::{ChainTransport, DAEMON_PORT, FIRST_TOPOHEIGHT};
 use crate::node::Process;
 use crate::runtime::now_ms;
 use crate::world::World;
@@ -147,8 +147,12 @@ impl Wrapped {
         }
         if self.has(Bug::ConfirmEarly) {
             let (raft, SignPayout { payout_id, tx_hash, .. }) = (self.raft.clone(), sign);
-            let confirm =
-                ConfirmPayout { payout_id, tx_hash, block_hash: vec![0; 32], topoheight: 1 };
+            let confirm = ConfirmPayout {
+                payout_id,
+                tx_hash,
+                block_hash: vec![0; 32],
+                topoheight: FIRST_TOPOHEIGHT + 1,
+            };
             tokio::spawn(async move {
                 sleep(Duration::from_secs(3)).await;
                 raft.propose(compose("bug", now_ms(), Body::ConfirmPayout(confirm))).await

@@ -9,7 +9,9 @@ use anyhow::Context;
 use parking_lot::Mutex;
 use raftpool_base::time::HOUR_MS;
 use raftpool_xelis_chain::{BlockHeader, BoxFuture, Hash, RpcTransport};
-use raftpool_xelis_devnet::{Control, Devnet, DevnetConfig, Dialect, DifficultyRule, Endpoint};
+use raftpool_xelis_devnet::{
+    Control, Devnet, DevnetConfig, Dialect, DifficultyRule, Endpoint, MAINNET_TOPOHEIGHT_GAP,
+};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -20,6 +22,8 @@ use crate::world::World;
 /// Interval between the blocks of other miners.
 pub const BLOCK_TIME_MS: u64 = 1_000;
 pub const STABLE_DEPTH: u64 = 8;
+/// The topoheight of the genesis block.
+pub const FIRST_TOPOHEIGHT: u64 = MAINNET_TOPOHEIGHT_GAP as u64;
 pub const DAEMON_PORT: u16 = 8_000;
 pub const WALLET_PORT: u16 = 9_000;
 /// The operator's own blocks, which keep the reserve from running out by chance.
@@ -68,6 +72,7 @@ impl Chain {
             difficulty: DifficultyRule::Fixed(difficulty.into()),
             block_time_ms: BLOCK_TIME_MS,
             stable_depth: STABLE_DEPTH,
+            topoheight_gap: MAINNET_TOPOHEIGHT_GAP,
             daemons: nodes,
             wallets: nodes,
             spare_wallet_seed: Some(Wallet::Second.seed().to_owned()),
@@ -145,13 +150,14 @@ impl Chain {
     pub async fn blocks(&self) -> anyhow::Result<Vec<Block>> {
         let pool = [Wallet::First, Wallet::Second].map(|wallet| json!(self.address(wallet)));
         let mut blocks = Vec::new();
-        for topoheight in 0..=self.control.state().topoheight {
+        for topoheight in FIRST_TOPOHEIGHT..=self.control.state().topoheight {
             let params = json!({"topoheight": topoheight});
             let method = "get_block_at_topoheight";
             let request = json!({"jsonrpc": "2.0", "id": 0, "method": method, "params": params});
             let block = self.control.call(Endpoint::Daemon, 0, request).await?["result"].take();
             let number = |name| block[name].as_u64().with_context(|| format!("no {name}: {block}"));
-            let is_found = topoheight > CAPITAL_BLOCKS && pool.contains(&block["miner"]);
+            let is_found =
+                topoheight > FIRST_TOPOHEIGHT + CAPITAL_BLOCKS && pool.contains(&block["miner"]);
             blocks.push(Block {
                 hash: serde_json::from_value::<Hash>(block["hash"].clone())?.0,
                 time_ms: number("timestamp")?,

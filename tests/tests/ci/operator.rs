@@ -21,6 +21,7 @@ use raftpool_tests::scenario::{
     atomic, audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use raftpool_tests::wait;
+use raftpool_xelis_devnet::MAINNET_TOPOHEIGHT_GAP;
 use serde_json::{Value, json};
 
 /// Every command that needs a running node.
@@ -117,12 +118,12 @@ async fn stray_block_is_reported_until_acknowledged_and_never_credited() -> Resu
         })
         .await?;
     ensure!(fees["items"][0]["blocks"] == json!(120), "{fees}");
-    ensure!(fees["items"][0]["first_topoheight"] == json!(0), "{fees}");
+    ensure!(fees["items"][0]["first_topoheight"] == MAINNET_TOPOHEIGHT_GAP, "{fees}");
     let status = node.run_cli(&["payout", "status"], &[])?;
     ensure_contains(&status, "\nstrays    1 unacknowledged stray block:")?;
     let strays = node.run_cli_json(&["block", "list-stray"], &[])?;
     let stray = &strays["blocks"][0];
-    ensure!(stray["topoheight"] == json!(1), "{strays}");
+    ensure!(stray["topoheight"] == MAINNET_TOPOHEIGHT_GAP + 1, "{strays}");
     ensure!(atomic(&stray["amount_atomic"]) > Some(0), "{strays}");
     let is_alarmed = |response: &Value| {
         let alarms = response["node"]["payout_alarms"].to_string();

@@ -6,6 +6,7 @@ use anyhow::{Context, ensure};
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{self, EntryKind, LedgerView};
 
+use crate::chain::FIRST_TOPOHEIGHT;
 use crate::miner::Miner;
 use crate::model::{Bounds, Model};
 use crate::node::{PPLNS_FEE_BPS, REBATE_BPS};
@@ -119,7 +120,7 @@ fn check_income(
 
 /// Checks each credit by itself, so that the wide range of one cannot hide an error in another.
 fn check_statement(model: &Model, miner: usize, mut statement: Statement) -> anyhow::Result<()> {
-    for (topoheight, block) in model.chain.iter().enumerate() {
+    for (topoheight, block) in (FIRST_TOPOHEIGHT..).zip(model.chain.iter()) {
         let credited = statement.blocks_atomic.remove(&block.hash).unwrap_or(0);
         compare(miner, &format!("block {topoheight}"), credited, model.block_reward(block, miner))?;
     }

@@ -126,7 +126,7 @@ async fn extract(
     has_accounts: bool,
 ) -> Result<(TempDir, SimulatedNetwork, NodeProcess)> {
     let directory = tempfile::tempdir()?;
-    let options = PoolOptions { has_accounts, ..PoolOptions::default() };
+    let options = PoolOptions { has_accounts, ..PoolOptions::default().without_gap() };
     let network = SimulatedNetwork::start(directory.path(), &options).await?;
     let text = configuration::standalone(&options, &network.addresses, network.password_file());
     let node = NodeProcess::new("node", directory.path(), Vec::new())?;

@@ -30,7 +30,7 @@ pub(crate) async fn fill_ledger(pool: PoolView<'_>) -> Result<()> {
 }
 
 async fn record(release: Release, program: &Path) -> Result<()> {
-    let (directory, options) = (tempfile::tempdir()?, hashing_options());
+    let (directory, options) = (tempfile::tempdir()?, hashing_options().without_gap());
     let network = &SimulatedNetwork::start(directory.path(), &options).await?;
     let node =
         &NodeProcess::new("node", directory.path(), Vec::new())?.with_program(program.into());

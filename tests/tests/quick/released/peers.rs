@@ -151,7 +151,8 @@ async fn check(release: Release) -> Result<()> {
     check_decoding(&schema, &recording)?;
 
     let directory = tempfile::tempdir()?;
-    let network = SimulatedNetwork::start(directory.path(), &PoolOptions::default()).await?;
+    let network =
+        SimulatedNetwork::start(directory.path(), &PoolOptions::default().without_gap()).await?;
     let certificates = Certificates::issue(directory.path())?;
     let peers = RecordedPeers::new(schema.clone(), recording.cluster);
     let replay = start_second_node(&certificates, &network, peers).await?;

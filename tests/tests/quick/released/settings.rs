@@ -86,7 +86,8 @@ pub(crate) async fn operate_released_node(
     program: &Path,
 ) -> Result<Vec<Exchange>> {
     let directory = tempfile::tempdir()?;
-    let network = SimulatedNetwork::start(directory.path(), &PoolOptions::default()).await?;
+    let network =
+        SimulatedNetwork::start(directory.path(), &PoolOptions::default().without_gap()).await?;
     let node = configure(directory.path(), &network)?.with_program(program.to_owned());
     node.start(&[]).await?;
     wait_until_healthy(&node).await?;

@@ -41,7 +41,7 @@ impl Operator {
         let options = PoolOptions {
             network_host: hosts.own_ip(),
             network_difficulty: DIFFICULTY,
-            ..PoolOptions::default()
+            ..PoolOptions::default().without_gap()
         };
         let network = SimulatedNetwork::start(directory, &options).await?;
         network.produce_blocks(2).await?;

@@ -113,7 +113,7 @@ impl Recorder {
         let generated = daemon.generate(regtest::BLOCKS_BEFORE_MINING, &others);
         generated.await?;
 
-        let options = PoolOptions { has_accounts: true, ..hashing_options() };
+        let options = PoolOptions { has_accounts: true, ..hashing_options().without_gap() };
         let clock = directory.join("clock");
         let offset_ms = noon_ms(FIRST_DAY).cast_signed() - now_ms().cast_signed();
         write_clock_file(&clock, offset_ms)?;

@@ -48,7 +48,8 @@ pub async fn record(release: Release, program: &Path, schema: &Schema) -> Result
         release,
         program: program.to_owned(),
         schema: schema.clone(),
-        network: SimulatedNetwork::start(directory.path(), &PoolOptions::default()).await?,
+        network: SimulatedNetwork::start(directory.path(), &PoolOptions::default().without_gap())
+            .await?,
         certificates: Certificates::issue(directory.path())?,
         exchanges: Arc::default(),
     };
