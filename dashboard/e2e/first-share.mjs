@@ -5,6 +5,7 @@ import { openPage, screenshot, settled } from "./browser.mjs";
 import { startMiner } from "./pool.mjs";
 
 const NEW_MINER = "xet:sfvczzkh9ma8pm6y0r0krxvrmycvnftevxepshc2x747wjzhd48sq66yh5r";
+const STRANGER = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 const WORKER = "browser-test";
 
 export function firstShareTests(fixture) {
@@ -12,8 +13,16 @@ export function firstShareTests(fixture) {
     const { page, close } = await openPage(fixture.browser);
     let stopMiner = () => {};
     try {
+      // Releases up to 0.7.0 left viewed addresses under this key, and treated them as the visitor's.
+      await page.addInitScript(
+        (address) => localStorage.setItem("raftpool.addresses", JSON.stringify([address])),
+        STRANGER,
+      );
       await page.goto(`${fixture.pool.api(1)}/start`);
       await settled(page);
+      const myMiner = page.getByRole("link", { name: "My miner" });
+      assert.equal(await page.getByLabel("Your XELIS address").inputValue(), "");
+      assert.equal(await myMiner.count(), 0);
       await page.getByLabel("Your XELIS address").fill(NEW_MINER);
       await page.getByText("Advanced", { exact: true }).click();
       await page.getByLabel("Worker name").fill(WORKER);
@@ -27,6 +36,9 @@ export function firstShareTests(fixture) {
       await screenshot(page, "first-share");
       await page.getByRole("link", { name: "Open your miner page" }).click();
       await page.getByRole("link", { name: WORKER }).waitFor();
+      await page.goto(`${fixture.pool.api(1)}/start?address=${STRANGER}`);
+      await page.getByText("which came from a link").waitFor();
+      assert.equal(decodeURIComponent(await myMiner.getAttribute("href")), `/miner/${NEW_MINER}`);
     } finally {
       stopMiner();
       await close();

@@ -30,7 +30,7 @@ const EXPECTED = {
     payouts: [/Earliest next payout –/],
     settings: [/Mining to an exchange/],
     miner_payouts: [/ 20\d\d, \d\d:\d\d 0\.\d{12} XMR/, /Tax report for/],
-    block: [/Matches Your browser computed the same amount that your statement shows/],
+    block: [/Matches Your browser computed the same amount that the statement shows/],
   },
   fast: {
     // About 0.06 XEL are missing, and 30 kH/s earn 0.047 XEL an hour.

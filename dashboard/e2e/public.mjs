@@ -79,7 +79,7 @@ async function verifyBlock(page, fixture) {
   const { block_hash, own_amounts } = await creditedLine(fixture);
   await page.goto(`${fixture.pool.api(1)}/blocks?state=settled`);
   await page.locator(`main a[href="/blocks/${block_hash}"]`).click();
-  const own = region(page, "Your reward");
+  const own = region(page, "Miner’s reward");
   await own.getByLabel("Miner address").fill(ALICE);
   await own.getByRole("button", { name: "Verify" }).click();
   await own.getByText("Matches", { exact: true }).waitFor();

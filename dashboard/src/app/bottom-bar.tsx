@@ -2,7 +2,7 @@ import { Link, useRouterState } from "@tanstack/react-router";
 import { Boxes, Ellipsis, Gauge, Home, Pickaxe } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { common, navigation } from "@/lib/messages";
-import { useRecentAddresses } from "@/lib/recent";
+import { useOwnAddress } from "@/lib/own-address";
 import { cx } from "@/ui/cx";
 import { Dialog } from "@/ui/dialog";
 import { usePages } from "./pages";
@@ -17,7 +17,7 @@ const rankOf = (path: string) => RANKS[path] ?? 0;
 
 /** The navigation on small screens. */
 export function BottomBar() {
-  const [address] = useRecentAddresses();
+  const address = useOwnAddress();
   const pages = usePages().toSorted((a, b) => rankOf(a.to) - rankOf(b.to));
   const [isOpen, setOpen] = useState(false);
   const path = useRouterState({ select: (state) => state.location.pathname });

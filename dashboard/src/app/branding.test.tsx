@@ -1,7 +1,7 @@
 import { act, fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, test } from "vitest";
 import type { Branding } from "@/api/branding";
-import { clearAddresses, rememberAddress } from "@/lib/recent";
+import { setOwnAddress } from "@/lib/own-address";
 import { OWNED } from "@/testing/owner";
 import { renderPage, serve } from "@/testing/render";
 import { PageTitle } from "@/ui/page-title";
@@ -69,7 +69,7 @@ test.each([
   expect(screen.getByRole("dialog").querySelector("a")?.getAttribute("href")).toBe("/status");
 });
 
-test("the header's search opens a miner, and My miner leads to the last one viewed", async () => {
+test("the header's search opens a miner, and My miner leads only to the visitor's own", async () => {
   serve({});
   const { router } = renderPage(<Header />);
   fireEvent.click(await screen.findByRole("button", { name: "Search" }));
@@ -80,7 +80,7 @@ test("the header's search opens a miner, and My miner leads to the last one view
   const path = `/miner/${OWNED}`;
   await waitFor(() => expect(decodeURIComponent(router.state.location.pathname)).toBe(path));
   await waitFor(() => expect(screen.queryByRole("dialog")).toBeNull());
-  act(() => rememberAddress(OWNED));
+  expect(screen.queryByText("My miner")).toBeNull();
+  act(() => setOwnAddress(OWNED));
   expect(decodeURIComponent(screen.getByText("My miner").getAttribute("href") ?? "")).toBe(path);
-  act(clearAddresses);
 });

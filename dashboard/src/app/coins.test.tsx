@@ -119,7 +119,8 @@ test("a coin without a folder gets a generic command", async () => {
   const panel = await screen.findByRole("region", { name: "Command" });
   expect(panel.textContent).toContain("-o stratum+tcp://a:1 -u dzn1abc.rig1 -p x");
   expect(screen.getByRole("main").textContent).not.toMatch(/XEL|HiveOS/);
-  expect(screen.getByLabelText("Your Dozen address")).toHaveProperty("value", "dzn1abc");
+  fireEvent.change(screen.getByDisplayValue("dzn1abc"), { target: { value: "dzn1def" } });
+  expect(screen.getByLabelText("Your Dozen address")).toHaveProperty("value", "dzn1def");
 });
 
 const ACCOUNT = {

@@ -9,7 +9,7 @@ import { serviceQuery } from "@/api/service";
 import { useStore } from "@/api/store";
 import type { Coin } from "@/lib/coin";
 import { addresses, common, navigation } from "@/lib/messages";
-import { useRecentAddresses } from "@/lib/recent";
+import { useOwnAddress } from "@/lib/own-address";
 import { setTheme, THEMES, useTheme } from "@/lib/theme";
 import { CoinSwitch } from "@/ui/coins";
 import { Logo } from "@/ui/logo";
@@ -73,7 +73,7 @@ export function Header() {
 
 function PageLinks() {
   const pages = usePages().filter((page) => page.inHeader);
-  const [address] = useRecentAddresses();
+  const address = useOwnAddress();
   return (
     <nav aria-label={navigation.label} className="mx-3 hidden flex-1 lg:block">
       <ul className="flex items-center">

@@ -1,4 +1,5 @@
-// Recently viewed addresses, stored in this browser only.
+// Recently viewed addresses, stored in this browser only. They can be anybody's, so they serve
+// only as the search history.
 
 import { useSyncExternalStore } from "react";
 import { checkAddress } from "./address";

@@ -5,6 +5,7 @@ import type { Block } from "@/api/types";
 import { formatAmount } from "@/lib/amount";
 import { samePageIn } from "@/lib/coin";
 import { blockPage as messages } from "@/lib/messages/block-page";
+import { setOwnAddress } from "@/lib/own-address";
 import { clearAddresses, rememberAddress } from "@/lib/recent";
 import { openSite } from "@/testing/coins";
 import { RECORDED, recorded } from "@/testing/recorded";
@@ -57,8 +58,15 @@ async function open(
 const isProofRequest = ([url]: unknown[]) => String(url).includes("/proof");
 const region = async (name: string) => within(await screen.findByRole("region", { name }));
 
-test("the row of the last viewed address matches, and is marked in the split", async () => {
+test("a viewed or linked address is not marked as the visitor's", async () => {
   rememberAddress(address);
+  await open(OWN_PAGE);
+  await (await region(messages.split)).findAllByRole("link");
+  expect(screen.queryByText(messages.you)).toBeNull();
+});
+
+test("the row of the visitor's own address matches, and is marked in the split", async () => {
+  setOwnAddress(address);
   await open(PAGE);
   const own = await region(messages.own);
   await own.findByText(messages.match);

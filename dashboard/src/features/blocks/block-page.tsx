@@ -9,7 +9,7 @@ import { isPaidPerShare } from "@/lib/earnings";
 import { blocks, schemes } from "@/lib/messages";
 import { blockPage as messages } from "@/lib/messages/block-page";
 import { formatBasisPoints, formatCount } from "@/lib/number";
-import { useRecentAddresses } from "@/lib/recent";
+import { useOwnAddress } from "@/lib/own-address";
 import { Breakdown } from "@/ui/figure-card";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel } from "@/ui/panel";
@@ -50,8 +50,8 @@ export default function BlockPage() {
 }
 
 function Details({ block }: { block: Block }) {
-  const [recent] = useRecentAddresses();
-  const check = checkAddress(route.useSearch().miner ?? recent ?? "");
+  const own = useOwnAddress();
+  const check = checkAddress(route.useSearch().miner ?? own ?? "");
   const address = check.ok ? check.address : undefined;
   const navigate = route.useNavigate();
   const split = splitOf(block);
@@ -64,7 +64,7 @@ function Details({ block }: { block: Block }) {
             {...{ block, split, address }}
             onAddress={(miner) => navigate({ search: { miner }, replace: true })}
           >
-            <SplitPanel {...{ block, split, address }} />
+            <SplitPanel {...{ block, split, own }} />
           </OwnRow>
         ) : (
           <Panel>{whyUnshared(block)}</Panel>

@@ -19,7 +19,7 @@ import { isVerified, rewardOf, type Split, shareOf } from "./split";
 
 type Props = { block: Block; split: Split };
 
-/** The visitor's reward, recomputed in the browser. `children` appear once its height is known. */
+/** One miner's reward, recomputed in the browser. `children` appear once its height is known. */
 export function OwnRow({
   block,
   split,

@@ -20,11 +20,12 @@ import { isVerified, type Split, shareOf, sumOf } from "./split";
 export function SplitPanel({
   block,
   split,
-  address,
+  own,
 }: {
   block: Block;
   split: Split;
-  address: string | undefined;
+  /** The visitor's own address. */
+  own: string | undefined;
 }) {
   const query = useInfiniteQuery(blockProofQuery(block.hash, String(split.amount)));
   const { items, loadRest } = useAllPages(query);
@@ -64,7 +65,7 @@ export function SplitPanel({
                     <tr key={part.miner}>
                       <td>
                         <AddressLink address={part.miner} />{" "}
-                        {part.miner === address && <Tag>{messages.you}</Tag>}
+                        {part.miner === own && <Tag>{messages.you}</Tag>}
                       </td>
                       <td data-align="right">
                         <Amount atomic={part.amount_atomic} />

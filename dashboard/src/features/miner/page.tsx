@@ -77,7 +77,7 @@ function ValidMiner({ address }: { address: string }) {
       {query.data === undefined && isMissing(query.error) ? (
         <>
           <PoolTrouble />
-          <UnknownMiner address={address} />
+          <UnknownMiner />
         </>
       ) : (
         <Loaded

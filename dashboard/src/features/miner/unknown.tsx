@@ -3,7 +3,7 @@ import { miner } from "@/lib/messages";
 import { buttonClass } from "@/ui/button";
 
 /** Troubleshooting steps for a valid address that has not mined here, most useful first. */
-export function UnknownMiner({ address }: { address: string }) {
+export function UnknownMiner() {
   const { unknown } = miner;
   return (
     <section className="panel px-6 py-8 max-sm:px-4">
@@ -17,7 +17,7 @@ export function UnknownMiner({ address }: { address: string }) {
           <li key={step}>{step}</li>
         ))}
       </ol>
-      <Link to="/start" search={{ address }} className={buttonClass("primary", "mt-5")}>
+      <Link to="/start" className={buttonClass("primary", "mt-5")}>
         {unknown.start}
       </Link>
     </section>

@@ -10,7 +10,7 @@ import { useHasAccounts } from "@/api/service";
 import { useStore } from "@/api/store";
 import { useTopic } from "@/api/stream-context";
 import { shortAddress } from "@/lib/address";
-import { start } from "@/lib/messages";
+import { addresses, start } from "@/lib/messages";
 import { formatCount } from "@/lib/number";
 import { buttonClass } from "@/ui/button";
 import { cx } from "@/ui/cx";
@@ -22,19 +22,25 @@ const SLOW_AFTER_MS = 90_000;
 const POLL_INTERVAL_MS = 5_000;
 
 /** Waits for a share of an address and turns green when it comes. */
-export function FirstShare({ address }: { address: string | null }) {
+export function FirstShare({
+  address,
+  isFromLink = false,
+}: {
+  address: string | null;
+  isFromLink?: boolean;
+}) {
   return (
     <Panel title={start.waiting.title}>
       {address === null ? (
         <Line icon={<Radio size={22} aria-hidden />} title={start.waiting.idle} />
       ) : (
-        <Watch key={address} address={address} />
+        <Watch key={address} address={address} isFromLink={isFromLink} />
       )}
     </Panel>
   );
 }
 
-function Watch({ address }: { address: string }) {
+function Watch({ address, isFromLink }: { address: string; isFromLink: boolean }) {
   useTopic(`miner:${address}`);
   const update = useStore(minerUpdates).get(address);
   const [baseline, setBaseline] = useState<number | null>(null);
@@ -63,7 +69,7 @@ function Watch({ address }: { address: string }) {
       params={{ address }}
       className={buttonClass(hasArrived ? "primary" : "plain")}
     >
-      {waiting.open} <ArrowRight size={15} aria-hidden />
+      {isFromLink ? addresses.open : waiting.open} <ArrowRight size={15} aria-hidden />
     </Link>
   );
   return (

@@ -2,10 +2,11 @@ import { getRouteApi } from "@tanstack/react-router";
 import { useIncentives } from "@/api/incentives";
 import { clearInvitation, useInvitation } from "@/api/invitation";
 import { useReferral } from "@/api/referral";
+import { shortAddress } from "@/lib/address";
 import { pageUrl } from "@/lib/coin";
 import { start } from "@/lib/messages";
 import { referral as messages } from "@/lib/messages/incentives";
-import { useRecentAddresses } from "@/lib/recent";
+import { Warning } from "@/ui/form";
 import { InvitationNote } from "@/ui/incentives/invitation";
 import { PageQr } from "@/ui/page-qr";
 import { PageTitle } from "@/ui/page-title";
@@ -20,9 +21,13 @@ import { SetupForm } from "./setup-form";
 const route = getRouteApi("/start");
 
 export default function StartPage() {
-  const search = route.useSearch();
-  const [recent] = useRecentAddresses();
-  const setup = useSetup(search.address ?? recent ?? "");
+  const { address } = route.useSearch();
+  // Without the key, a link's address would stay in the form, unmarked, after it has left the URL.
+  return <Start key={address} linked={address} />;
+}
+
+function Start({ linked }: { linked: string | undefined }) {
+  const setup = useSetup(linked);
   const code = useInvitation();
   const { referral, isLoading: isChecking } = useReferral();
   const terms = useIncentives().incentives?.referral;
@@ -52,6 +57,9 @@ export default function StartPage() {
                   : terms && messages.afterShare(terms.bind_within_days)}
               </InvitationNote>
             )}
+            {setup.address.isFromLink && login.address && (
+              <Warning>{start.linkedWarning(shortAddress(login.address))}</Warning>
+            )}
             <CommandPanel
               program={setup.program}
               nodes={setup.nodes}
@@ -59,7 +67,7 @@ export default function StartPage() {
               login={login}
               defaultScheme={setup.schemes.find(({ is_default }) => is_default)?.name ?? null}
             />
-            <FirstShare address={setup.login.address} />
+            <FirstShare address={setup.login.address} isFromLink={setup.address.isFromLink} />
           </div>
         )}
       </div>

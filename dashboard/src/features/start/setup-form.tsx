@@ -10,15 +10,15 @@ import type { Setup } from "./setup";
 
 /** The address, mining program and node. */
 export function SetupForm({ setup }: { setup: Setup }) {
-  const { fields, change, errors, foreign } = setup;
+  const { address, change, errors, foreign } = setup;
   return (
     <form className="flex flex-col gap-4" onSubmit={(event) => event.preventDefault()}>
       <TextField
-        label={start.address}
-        hint={start.addressHint}
+        label={address.isFromLink ? start.linkedAddress : start.address}
+        hint={address.isFromLink ? start.linkedHint : start.addressHint}
         error={errors.address}
-        value={fields.address}
-        onChange={(event) => change({ address: event.target.value })}
+        value={address.text}
+        onChange={(event) => address.change(event.target.value)}
         placeholder={adapter.placeholder(setup.prefix)}
         spellCheck={false}
         autoComplete="off"

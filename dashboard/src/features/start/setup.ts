@@ -12,6 +12,7 @@ import { start } from "@/lib/messages";
 import { type Device, endpointFor, endpointsOf, isWorkerName, type Login } from "@/lib/programs";
 import { providerNames } from "@/lib/sale";
 import { trimmed, typedWhole } from "@/lib/typed";
+import { usePayoutAddress } from "./address";
 import { distinctNodes } from "./nodes";
 
 const DIFFICULTY = /^[1-9]\d{0,11}$/;
@@ -19,7 +20,6 @@ const WORKER = "rig1";
 const DEVICES = ["cpu", "gpu"] as const;
 
 export type Fields = {
-  address: string;
   worker: string;
   device: Device;
   /** null is the first program. */
@@ -31,9 +31,8 @@ export type Fields = {
   scheme: string;
 };
 
-export function useSetup(address: string) {
+export function useSetup(linked: string | undefined) {
   const [fields, setFields] = useState<Fields>({
-    address,
     worker: WORKER,
     // A wrong GPU command fails at once, whereas a wrong CPU command would silently earn less.
     device: "gpu",
@@ -45,8 +44,9 @@ export function useSetup(address: string) {
   const pool = useQuery(poolQuery);
   const connect = useQuery(connectQuery);
   const { prefix } = useLinks();
-  const check = checkAddress(fields.address, prefix);
-  const foreign = useForeignAddress(fields.address, useCoins());
+  const address = usePayoutAddress(linked, prefix);
+  const check = checkAddress(address.text, prefix);
+  const foreign = useForeignAddress(address.text, useCoins());
   const miners = useCoinPart("miners");
   const nodes = distinctNodes(connect.data?.nodes ?? [], location.hostname);
   const endpoints = nodes.flatMap((node) => endpointsOf(node, location.hostname));
@@ -67,10 +67,11 @@ export function useSetup(address: string) {
     scheme: fields.scheme === "" ? null : fields.scheme,
   };
   return {
+    address,
     fields,
     change: (change: Partial<Fields>) => setFields({ ...fields, ...change }),
     errors: {
-      address: check.ok || trimmed(fields.address) === "" ? undefined : check.problem,
+      address: check.ok || trimmed(address.text) === "" ? undefined : check.problem,
       worker: hasWorker ? undefined : start.badWorker,
       difficulty:
         hasDifficulty || trimmed(fields.difficulty) === "" ? undefined : start.badDifficulty,

@@ -5,6 +5,10 @@ export const start = {
   intro:
     "No registration is required. Enter your address, copy the command, and watch for your first share below.",
   form: "Miner setup",
+  linkedAddress: "Address from the link",
+  linkedHint: "If it is not yours, replace it with the address from your wallet.",
+  linkedWarning: (address: string) =>
+    `Your rewards would go to ${address}, which came from a link. Check that it is yours.`,
   get address() {
     return `Your ${coin.display_name} address`;
   },

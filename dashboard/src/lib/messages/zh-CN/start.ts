@@ -6,6 +6,9 @@ export const start = {
   title: "开始挖矿",
   intro: "无需注册。输入地址，复制命令，然后在下方等待您的首个份额。",
   form: "挖矿配置",
+  linkedAddress: "链接中的地址",
+  linkedHint: "如果这不是您的地址，请替换为您钱包中的地址。",
+  linkedWarning: (address) => `收益将支付到 ${address}，该地址来自链接。请确认它属于您。`,
   get address() {
     return `您的 ${coin.display_name} 地址`;
   },
