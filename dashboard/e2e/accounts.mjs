@@ -14,8 +14,10 @@ import {
   link,
   loggedIn,
   logOut,
+  onOtherDevice,
   PASSWORD,
   register,
+  requestReset,
   sendCode,
   sendPassword,
   takeCodes,
@@ -231,16 +233,14 @@ async function leave(page, fixture) {
   const { id } = await change(page, "POST", "/contacts", { way: "mail", to });
   const code = await fixture.mailbox.find(to, /\b[0-9A-Z]{4}-[0-9A-Z]{4}\b/);
   await change(page, "PUT", `/contacts/${id}/confirmation`, { code });
-  await logOut(page);
-  await link(page, "Forgot your password?").click();
-  await page.getByText("By email").click();
-  await field(page, "Username").fill("leaving");
-  await button(page, "Send reset link").click();
-  await page.getByText("a reset link has been sent").waitFor();
-  await page.goto(await fixture.mailbox.find(to, /http\S+\/account\/reset#\S+/));
-  await field(page, "New password").fill(NEW_PASSWORD);
-  await inspectPage(page, "account_reset");
-  await button(page, "Set password").click();
+  await requestReset(page, "leaving");
+  const url = await fixture.mailbox.find(to, /http\S+\/account\/reset#\S+/);
+  await onOtherDevice(fixture, url, async (phone) => {
+    await field(phone, "New password").fill(NEW_PASSWORD);
+    await inspectPage(phone, "account_reset");
+    await button(phone, "Set password").click();
+    await phone.getByText("Your password has been reset.").waitFor();
+  });
   await link(page, "Go to login").click();
   await sendPassword(page, "leaving", NEW_PASSWORD);
 

@@ -1,7 +1,7 @@
 // A user who follows an address groups its workers and receives notifications by email.
 import assert from "node:assert/strict";
 import { json, until } from "./pool.mjs";
-import { button, dialog, field, link, logOut, sendPassword } from "./user.mjs";
+import { button, dialog, field, link, logOut, onOtherDevice, sendPassword } from "./user.mjs";
 
 const MAILBOX = "farm@example.org";
 
@@ -80,7 +80,7 @@ async function receiveLoginEmail(page, fixture) {
   await logOut(page);
   await sendPassword(page, "farm");
   await link(page, "Alerts").click();
-  await fixture.mailbox.find(MAILBOX, /account\/security/);
+  const url = await fixture.mailbox.find(MAILBOX, /http\S+\/account\/security/);
   // Emails from earlier releases link to the former URL.
   await page.goto(new URL("/account/notices", page.url()).href);
   await page.waitForURL("**/account/notifications");
@@ -89,6 +89,10 @@ async function receiveLoginEmail(page, fixture) {
   assert.equal(await choice(page, "Time zone").inputValue(), "Europe/Berlin");
   assert.equal(await field(page, "From").inputValue(), "22:00");
   assert.ok(await field(page, "Low hashrate").isChecked());
+  await onOtherDevice(fixture, url, async (phone) => {
+    await sendPassword(phone, MAILBOX);
+    await button(phone, "Secure account").waitFor();
+  });
 }
 
 async function unsubscribe(page, fixture) {
@@ -97,9 +101,10 @@ async function unsubscribe(page, fixture) {
     /\/api\/v1\/account\/unsubscribe\/[\w-]+/,
     "head",
   );
-  await page.goto(new URL(path, page.url()).href);
-  await button(page, "Unsubscribe").click();
-  await page.getByRole("heading", { name: "You are unsubscribed" }).waitFor();
-  await link(page, "Manage notifications").click();
+  await onOtherDevice(fixture, new URL(path, page.url()).href, async (phone) => {
+    await button(phone, "Unsubscribe").click();
+    await phone.getByRole("heading", { name: "You are unsubscribed" }).waitFor();
+  });
+  await page.reload();
   await button(page, "Turn on").waitFor();
 }

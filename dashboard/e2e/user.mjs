@@ -31,6 +31,26 @@ export async function visit(fixture, steps, options) {
   }
 }
 
+/** Opens an emailed link on a phone that has never visited the pool, and runs `steps` there. */
+export function onOtherDevice(fixture, url, steps) {
+  const otherDevice = async (phone) => {
+    await phone.goto(url);
+    await steps(phone);
+  };
+  return visit(fixture, otherDevice, { view: "phone" });
+}
+
+/** Logs out, and requests a reset link for a username or an email address. */
+export async function requestReset(page, name) {
+  await logOut(page);
+  await link(page, "Forgot your password?").click();
+  await page.getByText("By email").click();
+  await page.getByText("less than 48 hours ago gets no link").waitFor();
+  await field(page, "Username").fill(name);
+  await button(page, "Send reset link").click();
+  await page.getByText("a link has been sent").waitFor();
+}
+
 export async function register(page, fixture, name, address = "") {
   await page.goto(`${fixture.balancer.url}/account/register`);
   await field(page, "Username").fill(name);

@@ -310,16 +310,17 @@ test("a rejected email address is corrected without a second registration", asyn
   await enter("Email address", "typo");
   await screen.findByText(errors.fields.to);
   await enter("Email address", "a@example.org");
-  await screen.findByText(/Open the link in the email/);
+  await screen.findByLabelText("Verification code");
   expect(asked.filter(({ method, path }) => method === "POST" && path === API)).toHaveLength(1);
 });
 
-test("the link of a verification email verifies once, and only after a login", async () => {
+test("the link of a verification email shows its code, and verifies only after a login", async () => {
   const { asked, changes } = open("/account/verify#3.01234567", {
     ...alertsNode(false),
+    [`${API}/service`]: WITH_ALERTS,
     [`PUT ${API}/contacts/3/confirmation`]: () => new Response(null, { status: 204 }),
   });
-  await screen.findByLabelText(login.name);
+  await screen.findByText("0123-4567");
   expect(changes()).toEqual([]);
   await enter(login.name, "farm");
   await screen.findByText(/The channel is verified/);

@@ -123,7 +123,7 @@ const alerts = createRoute({
 });
 
 const verify = createRoute({
-  getParentRoute: () => own,
+  getParentRoute: () => offered,
   path: "verify",
   component: preloadedPage(() => import("@/features/account/notifications/verify-page")),
 });
@@ -147,7 +147,7 @@ const unsubscribe = createRoute({
 });
 
 export const accountRoutes = offered.addChildren([
-  own.addChildren([overview, workers, payouts, notifications, settings, verify]),
+  own.addChildren([overview, workers, payouts, notifications, settings]),
   shared.addChildren([sharedOverview, sharedWorkers]),
   moved("groups", { to: "/account/workers" }),
   moved("shared/groups", { to: "/account/shared/workers" }),
@@ -158,6 +158,7 @@ export const accountRoutes = offered.addChildren([
   moved("data", { to: "/account/settings", hash: "data" }),
   register,
   alerts,
+  verify,
   forgot,
   reset,
   unsubscribe,

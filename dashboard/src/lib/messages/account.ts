@@ -67,8 +67,10 @@ export const entry = {
   goOn: "Continue",
   beginAgain: "Start over",
   sendMail: "Send reset link",
+  mailDelay:
+    "An email address that was verified less than 48 hours ago gets no link, unless you verified it right after registering, without logging in again. After repeated requests, a link is sent only every 20 minutes.",
   mailSent:
-    "If this account has a verified email address, a reset link has been sent to it. The link can be used once.",
+    "If this account has an email address that can reset its password, a link has been sent to it. The link works once, on any device.",
   reset: "Choose a new password",
   resetEnds:
     "Resetting your password ends all sessions and revokes the account’s API tokens. PayPal and Stripe payouts stop until your wallet signs again. After 7 days without a signature, the balance goes to that wallet; if you have lost it, contact the pool operator first.",

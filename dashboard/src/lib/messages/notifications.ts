@@ -76,7 +76,7 @@ export const notices = {
     awaitsApproval: (name: string) =>
       `Your account ${name} has been created. Once the pool operator approves it, log in and select “Alert me” again.`,
     checkMail:
-      "Open the link in the email that was sent to you. Check your spam folder if it does not arrive.",
+      "Enter the code from the email that was sent to you. Check your spam folder if it does not arrive.",
     notSent: (reason: string) =>
       `The email could not be sent (${reason}). Select “Manage notifications” to try again.`,
     untracked: "This address is not tracked yet. Select “Manage notifications” to track it.",
@@ -84,6 +84,13 @@ export const notices = {
   verify: {
     title: "Channel verification",
     busy: "Verifying the channel…",
+    enterCode: "Enter this code on the page where you requested it:",
+    pageClosed:
+      "If you have closed that page, open your account’s “Alerts” tab in the browser that you used.",
+    logIn: "Log in here instead",
+    logInDelay:
+      "Alerts start at once, but the channel cannot be used to reset your password for 48 hours.",
+    nameHint: "The name from the registration form. An unverified address does not work here.",
     done: "The channel is verified and receives your alerts.",
   },
   telegram: {

@@ -2,7 +2,7 @@ import { useState } from "react";
 import { login as messages } from "@/lib/messages/login";
 import { CheckField, TextField } from "../field";
 
-type Typed = { value: string; onChange: (value: string) => void; hint?: string };
+type Typed = { value: string; onChange: (value: string) => void; hint?: string | undefined };
 
 export function NameField({ value, onChange, hint }: Typed) {
   return (

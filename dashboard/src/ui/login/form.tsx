@@ -6,7 +6,16 @@ import { FactorsForm } from "./factors-form";
 import { NameField, PasswordField } from "./fields";
 
 /** Logs in by name, password and code, or by a passkey alone. */
-export function LoginForm({ door, onDone }: { door: AuthApi; onDone: () => unknown }) {
+export function LoginForm({
+  door,
+  hint,
+  onDone,
+}: {
+  door: AuthApi;
+  /** Shown below the username. */
+  hint?: string | undefined;
+  onDone: () => unknown;
+}) {
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
   return (
@@ -19,7 +28,7 @@ export function LoginForm({ door, onDone }: { door: AuthApi; onDone: () => unkno
       isPasskeyEnough
       onDone={onDone}
     >
-      <NameField hint={messages.orMailbox} value={name} onChange={setName} />
+      <NameField hint={hint} value={name} onChange={setName} />
       <PasswordField value={password} onChange={setPassword} />
     </FactorsForm>
   );

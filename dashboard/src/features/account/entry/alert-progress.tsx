@@ -5,13 +5,14 @@ import { type ContactAdded, contactsQuery, type TelegramLink } from "@/api/notif
 import { notices } from "@/lib/messages/notifications";
 import { Card } from "@/ui/card";
 import { Note, Problem, Warning } from "@/ui/form";
+import { CodeForm } from "../notifications/code-form";
 import { OpenTelegram } from "../notifications/telegram-link";
 
 const messages = notices.setup;
 
 export type PendingChannel = ContactAdded | TelegramLink;
 
-/** Waits while the visitor verifies the channel in another tab or app. */
+/** Waits until the visitor has verified the channel, here or in another tab or app. */
 export function AlertProgress({
   address,
   name,
@@ -42,5 +43,10 @@ function NextStep({ channel }: { channel: PendingChannel }) {
   if ("url" in channel) return <OpenTelegram url={channel.url} />;
   const { result, words: reason } = channel.sending;
   if (result === "failed") return <Problem>{messages.notSent(reason ?? "")}</Problem>;
-  return <Note>{messages.checkMail}</Note>;
+  return (
+    <div>
+      <Note>{messages.checkMail}</Note>
+      <CodeForm id={channel.id} />
+    </div>
+  );
 }

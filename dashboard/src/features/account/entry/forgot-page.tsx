@@ -5,6 +5,7 @@ import { useAction } from "@/api/action";
 import { serviceQuery } from "@/api/service";
 import { signing } from "@/lib/messages";
 import { entry as messages } from "@/lib/messages/account";
+import { login } from "@/lib/messages/login";
 import { trimmed } from "@/lib/typed";
 import { Card } from "@/ui/card";
 import { Form, Note } from "@/ui/form";
@@ -56,7 +57,8 @@ export default function ForgotPage() {
         </Form>
       ) : (
         <Form action={mail} submit={messages.sendMail} onSubmit={() => mail.run(name)}>
-          <NameField value={typed} onChange={setTyped} />
+          <NameField value={typed} onChange={setTyped} hint={login.orMailbox} />
+          <p className="text-sm">{messages.mailDelay}</p>
           {mail.isDone && <Note>{messages.mailSent}</Note>}
         </Form>
       )}

@@ -4,6 +4,7 @@ import { handleLogin } from "@/api/account";
 import { authApi } from "@/api/auth";
 import { serviceQuery } from "@/api/service";
 import { entry as messages } from "@/lib/messages/account";
+import { login } from "@/lib/messages/login";
 import { Card } from "@/ui/card";
 import { Note } from "@/ui/form";
 import { LoginForm } from "@/ui/login/form";
@@ -33,7 +34,11 @@ export function Login({ ending }: { ending: LogoutReason | null }) {
       footer={footer}
     >
       {ending && <Note>{messages.endings[ending]}</Note>}
-      <LoginForm door={authApi} onDone={() => handleLogin(queryClient)} />
+      <LoginForm
+        door={authApi}
+        hint={service?.has_mail_alerts ? login.orMailbox : undefined}
+        onDone={() => handleLogin(queryClient)}
+      />
     </Card>
   );
 }

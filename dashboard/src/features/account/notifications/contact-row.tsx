@@ -5,7 +5,6 @@ import {
   type Contact,
   type ContactAdded,
   changeContact,
-  confirmContact,
   notificationSettingsQuery,
   removeContact,
   type Sending,
@@ -17,9 +16,9 @@ import { State, Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
 import { CopyLine } from "@/ui/copy";
 import { Dialog } from "@/ui/dialog";
-import { TextField } from "@/ui/field";
 import { Form, Problem } from "@/ui/form";
 import { Switch } from "@/ui/switch";
+import { CodeForm } from "./code-form";
 import { kindName } from "./kinds";
 import { ConnectTelegram } from "./telegram-link";
 
@@ -109,28 +108,6 @@ function Outcome({ sending }: { sending: Sending | null | undefined }) {
         </samp>
       )}
     </div>
-  );
-}
-
-function CodeForm({ id, onDone }: { id: number; onDone: () => void }) {
-  const [code, setCode] = useState("");
-  const confirm = useAction(() => confirmContact(id, code), { onDone });
-  return (
-    <Form
-      action={confirm}
-      submit={messages.confirm}
-      className="mt-3 max-w-xs"
-      onSubmit={() => confirm.run()}
-    >
-      <TextField
-        label={messages.code}
-        inputMode="numeric"
-        autoComplete="one-time-code"
-        required
-        value={code}
-        onChange={(event) => setCode(event.target.value)}
-      />
-    </Form>
   );
 }
 

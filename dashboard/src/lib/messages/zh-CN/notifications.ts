@@ -72,13 +72,18 @@ export const notices = {
     created: (name) => `账户已创建，用户名为 ${name}。`,
     awaitsApproval: (name) =>
       `账户 ${name} 已创建。矿池运营方审核通过后，请登录并再次选择“提醒我”。`,
-    checkMail: "请打开邮件中的链接。如未收到，请查看垃圾邮件。",
+    checkMail: "请输入邮件中的验证码。如未收到，请查看垃圾邮件。",
     notSent: (reason) => `邮件发送失败（${reason}）。请选择“管理通知”重试。`,
     untracked: "尚未关注此地址。请选择“管理通知”进行关注。",
   },
   verify: {
     title: "渠道验证",
     busy: "正在验证渠道…",
+    enterCode: "请在申请验证码的页面输入此验证码：",
+    pageClosed: "如果该页面已关闭，请在原浏览器中打开账户的“提醒”标签页。",
+    logIn: "改为在此登录",
+    logInDelay: "提醒会立即生效，但 48 小时内无法通过此渠道重置密码。",
+    nameHint: "即注册表单中的用户名。未验证的地址不能用于登录。",
     done: "渠道已验证，可接收您的提醒。",
   },
   telegram: {

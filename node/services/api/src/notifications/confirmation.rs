@@ -45,11 +45,11 @@ pub(super) async fn send_code(
     let index = caller.change(Change::AddContact(contact)).await?;
     let (first, second) = code.split_at(CODE_DIGITS / 2);
     let mut text = format!(
-        "{first}-{second} is your code to enable notifications. If you did not request it, ignore \
-         this message."
+        "{first}-{second} is your code to enable notifications. Enter it where you requested it. If \
+         you did not request it, ignore this message."
     );
     if recipient.transport == ContactChannel::Mail && service.accounts.site_url().is_some() {
-        text += "\n\nInstead of entering the code, you can open this link:";
+        text += "\n\nIn the browser where you requested it, you can open this link instead:";
     }
     // Browsers do not send the fragment, so no server or proxy logs the code.
     let page = format!("verify#{contact_id}.{code}");
