@@ -76,7 +76,7 @@ async fn bad_shares_ban_only_that_worker_with_reason() {
     let mut second_connection = pool.miner(&worker("bad"), "x").await;
     let (response, last) = flood(&mut bad).await;
     assert_rejected(&response, 23, "low difficulty");
-    assert_rejected(&response, 23, "banned for another 600 s");
+    assert_rejected(&response, 23, "banned for another 10 minutes,");
     assert_rejected(&response, 23, "10 of its 10 shares");
     assert!(last.contains("banned for another"), "{last}");
     // The worker's other connection is also closed with the reason.

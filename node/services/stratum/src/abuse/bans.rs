@@ -19,10 +19,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::{self, Cluster};
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Clock, text};
 use tokio::sync::mpsc;
 
 use crate::abuse::ban_proposer::BanProposer;
@@ -125,8 +125,8 @@ impl Bans {
             Scope::Network => "this IP address".to_owned(),
         };
         format!(
-            "{subject} is banned for another {} s, until {}: {}",
-            left_ms.div_ceil(1_000),
+            "{subject} is banned for another {}, until {}: {}",
+            text::duration(left_ms.div_ceil(1_000).saturating_mul(1_000)),
             format_utc(banned.until_ms),
             banned.reason,
         )

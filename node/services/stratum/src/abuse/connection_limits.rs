@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use ipnet::IpNet;
 use parking_lot::Mutex;
+use raftpool_ledger::text;
 use raftpool_net::limit::{ConnectionLimiter, Permit, subnet_of};
 use tokio::time::Instant;
 
@@ -107,8 +108,9 @@ impl ConnectionRejection {
     pub(crate) fn message(self) -> String {
         let message = match self {
             Self::Banned { reason, left_s } => {
+                let left = text::duration(left_s.saturating_mul(1_000));
                 return format!(
-                    "this IP address is blocked on this node for another {left_s} s: {reason}"
+                    "this IP address is blocked on this node for another {left}: {reason}"
                 );
             }
             Self::NodeFull => "this node has reached its connection limit, use another node",
