@@ -12,6 +12,8 @@ pub use raftpool_ledger::text::trimmed;
 /// Maximum number of digits on either side of the decimal point, which is more than any amount has.
 const DIGITS_MAX: usize = 38;
 const GROUP_DIGITS: usize = 3;
+/// The reward schemes that can precede the address in a username.
+const SCHEMES: [&str; 4] = ["pplns", "solo", "pps", "fpps"];
 
 /// Removes all whitespace and invisible characters, for values that cannot contain any, such as an
 /// address that was wrapped over two lines.
@@ -25,6 +27,15 @@ pub fn without_whitespace(text: &str) -> String {
 pub(crate) fn is_address(text: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
     (1..=ADDRESS_BYTES_MAX).contains(&text.len()) && text.bytes().all(is_plain)
+}
+
+/// Returns the address in a miner's username, such as `solo:ADDRESS.worker` or `ADDRESS+5000`.
+pub(crate) fn address_of_username(username: &str) -> &str {
+    let rest = match username.split_once(':') {
+        Some((scheme, rest)) if SCHEMES.iter().any(|it| it.eq_ignore_ascii_case(scheme)) => rest,
+        _ => username,
+    };
+    rest.split(['.', '/', '+']).next().filter(|address| !address.is_empty()).unwrap_or(username)
 }
 
 /// Truncates user input so that it can be quoted in an error message.

@@ -20,7 +20,7 @@ use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 use crate::incentives::types::PayeeConfirmation;
-use crate::input::{shorten, trimmed};
+use crate::input::{address_of_username, shorten, trimmed};
 use crate::panel::types::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserDetail, UserRequest,
     UserRow, Users,
@@ -59,7 +59,7 @@ pub(crate) async fn list(
     let selection = match (search, operators > Some(0), pending > Some(0)) {
         ("", true, false) => Selection::Operators,
         ("", false, true) => Selection::Pending,
-        (_, false, false) => match admin.issuer.canonical_address(search) {
+        (_, false, false) => match admin.issuer.canonical_address(address_of_username(search)) {
             Ok(address) => Selection::TrackingAddress(address),
             // No name contains a colon.
             Err(error) if search.contains(':') => return Err(Problem::parameter("search", error)),

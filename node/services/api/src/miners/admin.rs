@@ -11,7 +11,7 @@ use crate::dto::Page;
 use crate::dto::page::ROWS_MAX;
 use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::reading::At;
-use crate::input::trimmed;
+use crate::input::{address_of_username, trimmed};
 use crate::panel::types::{MinerFound, MinersFound};
 
 /// Maximum number of miners scanned for one page of results.
@@ -20,7 +20,7 @@ const SCANNED_MAX: usize = 10_000;
 query_params! {
     /// A page of a search for miners.
     MinersPage {
-        /// An address, or a part of one.
+        /// An address, a part of one, or a miner's username.
         search: Option<String>,
         /// Pagination cursor: the `next_after` value of the previous page.
         after: Option<String>,
@@ -34,7 +34,8 @@ pub(crate) async fn search(
     params: QueryParams<MinersPage>,
 ) -> AdminResult<At<MinersFound>> {
     let MinersPage { search, after, limit } = params.params;
-    let typed = trimmed(search.as_deref().unwrap_or_default());
+    let typed = trimmed(search.as_deref().unwrap_or_default()).replace("...", "…");
+    let typed = address_of_username(&typed);
     let search = admin.issuer.canonical_address(typed);
     let search = search.unwrap_or_else(|_| typed.to_lowercase());
     let found = admin.reader.read(params.min_index, move |view| find(view, &search, after, limit));
@@ -47,7 +48,7 @@ fn find(
     after: Option<String>,
     limit: usize,
 ) -> Result<Page<MinerFound>, StateError> {
-    let parts: Vec<_> = search.split('…').flat_map(|part| part.split("...")).collect();
+    let parts: Vec<_> = search.split('…').collect();
     // A term with the network prefix is the start of an address, so only that range is scanned.
     let start = parts.first().copied().filter(|part| part.contains(':'));
     let row = |miner: Miner| {

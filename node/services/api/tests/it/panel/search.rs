@@ -19,6 +19,10 @@ async fn miner_search_matches_address_substring_and_paginates() -> anyhow::Resul
         ("09Z", &["xet:m009z", "xet:m109z", "xet:m209z"]),
         ("xet:m1…99z", &["xet:m199z"]),
         ("xet:m...00z", &["xet:m000z", "xet:m100z", "xet:m200z"]),
+        ("xet:alice.garage", &[ALICE]),
+        ("Solo:xet:alice%2B5000", &[ALICE]),
+        ("xet:m1...99z/rig.2", &["xet:m199z"]),
+        (".garage", &[]),
         ("nobody", &[]),
     ] {
         let (mut found, mut after) = (Vec::new(), Some(String::new()));
@@ -44,6 +48,7 @@ async fn accounts_are_found_by_name_address_role_and_state() -> anyhow::Result<(
         ("search=%20AN", &["ann", "anton"][..]),
         ("search=an&after=ann", &["anton"]),
         ("search=XET:ALICE", &["ann"]),
+        ("search=xet:alice.garage", &["ann"]),
         ("operators=1&after=cashier&limit=2", &["owner", "support"]),
         ("pending=1", &["anton"]),
     ] {
