@@ -98,7 +98,7 @@ export const todo = {
 export const secondFactor = {
   optional: "Your account is protected only by a password.",
   required: "Changes need two-factor authentication (2FA), which your account lacks.",
-  where: "Log in to the public site with the same password, and add it under Account > Settings.",
+  where: "Log in to the public site with this account, and set up 2FA under Account > Settings.",
   delay:
     "If your account is more than an hour old, changes then wait 48 hours, unless a command on a node ends the wait.",
   setUp: "Set up 2FA",

@@ -46,7 +46,7 @@ export const rules = {
     pool: "The pool pays the network fee.",
   }),
   orphan: (heights: string) =>
-    `A block is credited with its exact on-chain reward once it is stable, ${heights} heights after it was found. An orphaned block earns no reward. With PPS and FPPS, the pool absorbs that loss. A block is marked as orphaned only when two daemons agree.`,
+    `A block is credited with its exact on-chain reward once it is stable, ${heights} heights after it was found. An orphaned block earns no reward. With PPS and FPPS, the pool absorbs that loss.`,
   fiat: (providers: string) =>
     `Yes, by ${providers}. Create an account, prove that you own your address, and open Payouts. It shows the methods that this pool offers, the exchange rate and the fees.`,
   proof:
