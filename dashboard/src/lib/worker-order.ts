@@ -9,6 +9,7 @@ export type ListedWorker = {
   state: WorkerState;
   hashrates: { ten_minutes: number; day: number; started_ms?: number | null };
   shares: number;
+  work: string;
   difficulty: string | null;
   scheme?: string | null;
   fallback_from?: string | null;

@@ -3,8 +3,9 @@
 
 import { ArrowDown, ArrowUp } from "lucide-react";
 import type { ReactNode } from "react";
+import { formatDifficulty } from "@/lib/difficulty";
 import { workerList as messages } from "@/lib/messages/workers";
-import { formatCount, formatHashrate, formatPercent, formatScaled } from "@/lib/number";
+import { formatCount, formatHashrate, formatPercent } from "@/lib/number";
 import { rejectedOf } from "@/lib/worker";
 import type { ListedWorker, SortKey } from "@/lib/worker-order";
 import { cx } from "@/ui/cx";
@@ -32,10 +33,7 @@ const KEYS = Object.keys(LAYOUT) as SortKey[];
 const DETAILS = [
   {
     name: messages.columns.difficulty,
-    cell: ({ difficulty, state }: ListedWorker) => {
-      if (state === "offline") return "–";
-      return difficulty === null ? messages.notAdjusted : formatScaled(difficulty);
-    },
+    cell: (worker: ListedWorker) => (worker.state === "offline" ? "–" : formatDifficulty(worker)),
   },
   { name: messages.columns.shares, cell: ({ shares }: ListedWorker) => formatCount(shares) },
 ];

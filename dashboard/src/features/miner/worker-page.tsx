@@ -5,10 +5,11 @@ import { isMissing } from "@/api/client";
 import { minerSeriesQuery, workerQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
 import type { WorkerDetail } from "@/api/types";
+import { formatDifficulty } from "@/lib/difficulty";
 import { isPaidPerShare } from "@/lib/earnings";
 import { worker as messages } from "@/lib/messages";
-import { workerList, workerStates } from "@/lib/messages/workers";
-import { formatCount, formatPercent, formatScaled, hashrate } from "@/lib/number";
+import { workerStates } from "@/lib/messages/workers";
+import { formatCount, formatPercent, hashrate } from "@/lib/number";
 import { formatMoment } from "@/lib/time";
 import { rejectedOf } from "@/lib/worker";
 import { Banner } from "@/ui/banner";
@@ -96,7 +97,7 @@ function Numbers({ worker }: { worker: WorkerDetail }) {
         {
           label: stats.difficulty,
           hint: stats.difficultyHint,
-          value: difficulty === null ? workerList.notAdjusted : formatScaled(difficulty),
+          value: formatDifficulty({ ...worker, difficulty }),
         },
         { label: stats.accepted, value: formatCount(worker.shares) },
         { label: stats.refused, value: formatPercent(rejected.part) },

@@ -8,6 +8,7 @@ const ADDRESS = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz
 const worker = (name: string, more: object) => ({
   name,
   shares: 10,
+  work: "5000",
   rejects: {},
   difficulty: "300",
   hashrates: { ten_minutes: 100, day: 100 },
@@ -27,7 +28,7 @@ test("a worker's label is shown beside its name", async () => {
   expect(third?.textContent).toMatch(/^rig3Online/);
 });
 
-test("a difficulty that the pool does not adjust is a dash only for an offline worker", async () => {
+test("a difficulty that the pool does not adjust is the average of an online worker's shares", async () => {
   const items = [
     worker("rig1", { difficulty: null }),
     worker("rig2", { difficulty: null, state: "offline" }),
@@ -35,7 +36,7 @@ test("a difficulty that the pool does not adjust is a dash only for an offline w
   serve({ "/api/v1/miners/": { items, next_after: null } });
   renderPage(<WorkersTab address={ADDRESS} />);
   await screen.findByText("rig1");
-  expect(column("Difficulty")).toEqual(["–", "Fixed or initial"]);
+  expect(column("Difficulty")).toEqual(["–", "avg. 500"]);
 });
 
 test("a new rig has no daily average yet, and a slow one says how long it has had no share", async () => {

@@ -11,7 +11,7 @@ export const workerList = {
     difficulty: "Difficulty",
     shares: "Accepted",
   },
-  notAdjusted: "Fixed or initial",
+  averageDifficulty: (difficulty: string) => `avg. ${difficulty}`,
   search: "Search workers",
   show: "Show",
   states: { all: "All", active: "Online", offline: "Offline", cleared: "Hidden" },

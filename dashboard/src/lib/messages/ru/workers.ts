@@ -12,7 +12,7 @@ export const workerList = {
     difficulty: "Сложность",
     shares: "Принято",
   },
-  notAdjusted: "Фикс. или начальная",
+  averageDifficulty: (difficulty) => `ср. ${difficulty}`,
   search: "Поиск воркеров",
   show: "Показать",
   states: { all: "Все", active: "Онлайн", offline: "Офлайн", cleared: "Скрытые" },

@@ -12,7 +12,7 @@ export const workerList = {
     difficulty: "难度",
     shares: "已接受",
   },
-  notAdjusted: "固定或初始难度",
+  averageDifficulty: (difficulty) => `平均 ${difficulty}`,
   search: "搜索矿机",
   show: "显示",
   states: { all: "全部", active: "在线", offline: "离线", cleared: "已隐藏" },
