@@ -34,6 +34,7 @@ pub struct ChangeByHand {
     /// The type of change.
     pub change: ChangeName,
     /// The affected payout, address, block or account; null if there is none.
+    #[schema(required = true)]
     pub about: Option<String>,
     /// For a move of funds that was reversed, the log index of the reversal.
     #[serde(default, skip_serializing_if = "Option::is_none")]

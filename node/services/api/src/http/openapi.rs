@@ -32,7 +32,7 @@ use crate::pool::types::Pool;
 pub(crate) const PATH: &str = "/api/v1/openapi.json";
 
 /// Media type of error responses.
-const PROBLEM_TYPE: &str = "application/problem+json";
+pub(crate) const PROBLEM_TYPE: &str = "application/problem+json";
 
 const DESCRIPTION: &str = "\
 The pool's public API. Every node serves the same data.

@@ -28,7 +28,7 @@ pub(crate) struct Kind {
 
 /// Declares problem kinds and an ordered list of them. Pass `_` if the list is not needed.
 macro_rules! kinds {
-    ($all:tt: $($(#[doc = $doc:literal])+ $name:ident = $status:ident $code:literal: $title:literal;)+) => {
+    ($all:ident: $($(#[doc = $doc:literal])+ $name:ident = $status:ident $code:literal: $title:literal;)+) => {
         $($(#[doc = $doc])+ pub(crate) const $name: Kind = Kind {
             status: StatusCode::$status,
             code: $code,
@@ -114,7 +114,7 @@ kinds! {
 
 // Errors that only operators see.
 kinds! {
-    _:
+    OPERATORS:
     /// GET was used for a change, or POST for a read.
     WRONG_METHOD = METHOD_NOT_ALLOWED "wrong_method": "Method not allowed";
     /// The ledger has changed since the request was prepared.
@@ -272,6 +272,13 @@ impl PartialSchema for ProblemCode {
 }
 
 impl ToSchema for ProblemCode {}
+
+impl ProblemCode {
+    /// Returns the schema with the codes that only operators see as well.
+    pub(crate) fn schema_for_operators() -> RefOr<Schema> {
+        one_of("Machine-readable error code.", PUBLIC.iter().chain(OPERATORS).map(|kind| kind.code))
+    }
+}
 
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {

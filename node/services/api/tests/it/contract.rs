@@ -49,12 +49,19 @@ const HOSTILE_VALUES: [&str; 30] = [
 
 struct Contract {
     document: Value,
+    /// Whether a response may omit the fields that its schema does not require.
+    allows_omissions: bool,
 }
 
 impl Contract {
     fn read() -> anyhow::Result<Self> {
         let document = serde_json::from_str(raftpool_api::openapi_json())?;
-        Ok(Self { document })
+        Ok(Self { document, allows_omissions: false })
+    }
+
+    fn of_panel() -> anyhow::Result<Self> {
+        let document = serde_json::from_str(&raftpool_api::panel::openapi_json())?;
+        Ok(Self { document, allows_omissions: true })
     }
 
     /// Returns the method, path template and operation of each endpoint.
@@ -90,6 +97,14 @@ impl Contract {
         }
     }
 
+    /// Returns whether a schema or one of its `allOf` parts requires a field.
+    fn requires(&self, schema: &Value, name: &str) -> bool {
+        let schema = self.resolve(schema);
+        let list = |keyword: &str| schema[keyword].as_array().into_iter().flatten();
+        list("required").any(|required| required == name)
+            || list("allOf").any(|part| self.requires(part, name))
+    }
+
     /// Recursively checks that a value has exactly the fields of its schema.
     fn check(&self, schema: &Value, value: &Value, location: &str) -> anyhow::Result<()> {
         let schema = self.resolve(schema);
@@ -100,12 +115,13 @@ impl Contract {
             return Ok(());
         }
         if let Some(alternatives) = schema["oneOf"].as_array() {
-            let not_null = alternatives.iter().find(|alternative| alternative["type"] != "null");
-            return match (value, not_null) {
-                (Value::Null, _) => Ok(()),
-                (value, Some(alternative)) => self.check(alternative, value, location),
-                _ => anyhow::bail!("{location}: only null is documented, is {value}"),
-            };
+            let errors: Vec<_> = alternatives
+                .iter()
+                .filter_map(|alternative| self.check(alternative, value, location).err())
+                .map(|error| error.to_string())
+                .collect();
+            ensure!(errors.len() < alternatives.len(), "{}", errors.join("; or "));
+            return Ok(());
         }
         if let Some(variants) = schema["enum"].as_array() {
             ensure!(variants.contains(value), "{location}: {value} is none of {variants:?}");
@@ -122,8 +138,11 @@ impl Contract {
                 let names: BTreeSet<_> = fields.keys().collect();
                 let documented: BTreeSet<_> = known.keys().collect();
                 let is_map = schema["unevaluatedProperties"].is_object();
+                let may_omit =
+                    |name: &str| is_map || self.allows_omissions && !self.requires(schema, name);
                 ensure!(
-                    names == documented || is_map && names.is_subset(&documented),
+                    names.is_subset(&documented)
+                        && documented.difference(&names).all(|name| may_omit(name)),
                     "{location}: has {names:?}, documented {documented:?}"
                 );
                 for (name, value) in fields {
@@ -131,8 +150,9 @@ impl Contract {
                 }
             }
             Value::Array(items) => {
-                for item in items {
-                    self.check(&schema["items"], item, &format!("{location}[]"))?;
+                for (index, item) in items.iter().enumerate() {
+                    let item_schema = schema["prefixItems"].get(index).unwrap_or(&schema["items"]);
+                    self.check(item_schema, item, &format!("{location}[]"))?;
                 }
             }
             _ => {
@@ -150,32 +170,57 @@ impl Contract {
         }
         Ok(())
     }
+
+    fn check_response(
+        &self,
+        method: &str,
+        path: &str,
+        status: u16,
+        body: &Value,
+    ) -> anyhow::Result<()> {
+        let path = path.split('?').next().unwrap_or_default();
+        let matches_path = |template: &str| {
+            let mut pairs = template.split('/').zip(path.split('/'));
+            template.split('/').count() == path.split('/').count()
+                && pairs.all(|(part, actual)| part == actual || part.starts_with('{'))
+        };
+        let mut operations = self.operations().into_iter();
+        let found =
+            operations.find(|each| each.0.eq_ignore_ascii_case(method) && matches_path(each.1));
+        let Some((_, template, operation)) = found else {
+            return Ok(());
+        };
+        let responses = &operation["responses"];
+        let fallback = if status >= 400 { &responses["default"] } else { &Value::Null };
+        let documented = responses.get(status.to_string()).unwrap_or(fallback);
+        ensure!(documented.is_object(), "{method} {path}: {status} is not documented: {body}");
+        if status >= 400 {
+            let code = body["code"].as_str().unwrap_or_default();
+            ensure!(self.codes().contains(code), "{method} {path}: {body}");
+        }
+        match &documented["content"]["application/json"]["schema"] {
+            Value::Null => Ok(()),
+            schema => self.check(schema, body, template),
+        }
+    }
 }
 
 /// Checks a response's status and body against the document, if the path is documented.
 pub fn check_response(method: &str, path: &str, status: u16, body: &Value) -> anyhow::Result<()> {
     static CONTRACT: LazyLock<Contract> = LazyLock::new(|| Contract::read().expect("a document"));
-    let path = path.split('?').next().unwrap_or_default();
-    let matches_path = |template: &str| {
-        let mut pairs = template.split('/').zip(path.split('/'));
-        template.split('/').count() == path.split('/').count()
-            && pairs.all(|(part, actual)| part == actual || part.starts_with('{'))
-    };
-    let mut operations = CONTRACT.operations().into_iter();
-    let found = operations.find(|each| each.0.eq_ignore_ascii_case(method) && matches_path(each.1));
-    let Some((_, template, operation)) = found else {
-        return Ok(());
-    };
-    let documented = &operation["responses"][status.to_string()];
-    ensure!(documented.is_object(), "{method} {path}: {status} is not documented: {body}");
-    if status >= 400 {
-        let code = body["code"].as_str().unwrap_or_default();
-        ensure!(CONTRACT.codes().contains(code), "{method} {path}: {body}");
-    }
-    match &documented["content"]["application/json"]["schema"] {
-        Value::Null => Ok(()),
-        schema => CONTRACT.check(schema, body, template),
-    }
+    CONTRACT.check_response(method, path, status, body)
+}
+
+/// Like [`check_response`], for the panel's document.
+pub fn check_panel_response(
+    method: &str,
+    path: &str,
+    status: u16,
+    body: &Value,
+) -> anyhow::Result<()> {
+    static CONTRACT: LazyLock<Contract> =
+        LazyLock::new(|| Contract::of_panel().expect("a document"));
+    CONTRACT.check_response(method, path, status, body)
 }
 
 /// Returns a path parameter value that exists in the filled pool.
@@ -204,6 +249,17 @@ fn valid_path(template: &str, operation: &Value) -> String {
     names.iter().fold(template.to_owned(), |path, name| {
         path.replace(&format!("{{{name}}}"), &valid_value(name))
     })
+}
+
+#[test]
+fn both_documents_declare_every_path_parameter() -> anyhow::Result<()> {
+    for contract in [Contract::read()?, Contract::of_panel()?] {
+        for (method, template, operation) in contract.operations() {
+            let placeholders: Vec<_> = template.split(['{', '}']).skip(1).step_by(2).collect();
+            assert_eq!(parameters(operation, "path"), placeholders, "{method} {template}");
+        }
+    }
+    Ok(())
 }
 
 /// P8: responses contain exactly the fields that the document describes.

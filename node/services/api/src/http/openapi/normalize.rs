@@ -2,14 +2,14 @@
 //!
 //! The generator inlines the fields of a generic type wherever it is used, and treats nullable
 //! fields as optional. This module replaces inlined schemas with references and marks every
-//! response field as required, because responses never omit fields.
+//! response field as required, except in the few responses that omit fields.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
-/// The only response whose optional fields can be omitted, like those of requests.
-const PROBLEM: &str = "Problem";
+/// The only responses whose optional fields can be omitted, like those of requests.
+const SPARSE_RESPONSES: [&str; 2] = ["Problem", "ChangeByHand"];
 
 /// A request body that must have at least one field.
 const CHANGE: &str = "ChangeSettings";
@@ -22,7 +22,7 @@ pub(crate) fn normalize(document: &mut Value) {
     };
     let named = names_by_schema(schemas);
     for (name, schema) in schemas {
-        let is_response = name != PROBLEM && !sent.contains(name);
+        let is_response = !SPARSE_RESPONSES.contains(&name.as_str()) && !sent.contains(name);
         if let Value::Object(fields) = schema {
             for value in fields.values_mut() {
                 replace_with_refs(value, &named);

@@ -16,6 +16,7 @@ use raftpool_testkit::{ClusterHooks, repository_file};
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 
+use crate::contract::check_panel_response;
 use crate::socket::{AdminSocket, admin_coin_deps, admin_deps};
 use crate::support::{NOW_MS, TestPool};
 
@@ -142,12 +143,17 @@ pub fn config(listen: &str) -> anyhow::Result<PanelConfig> {
     })
 }
 
-/// Sends the request and returns "ok" or the problem code, together with the body.
+/// Sends the request and returns "ok" or the problem code, together with the body. Fails if the
+/// response differs from the panel's OpenAPI document.
 pub async fn send_request(request: RequestBuilder) -> anyhow::Result<(String, Value)> {
-    let response = request.send().await?;
-    let is_ok = response.status().is_success();
+    let (client, request) = request.build_split();
+    let request = request?;
+    let (method, url) = (request.method().clone(), request.url().clone());
+    let response = client.execute(request).await?;
+    let status = response.status();
     let body: Value = response.json().await.unwrap_or_default();
-    let code = if is_ok { Some("ok") } else { body["code"].as_str() };
+    check_panel_response(method.as_str(), url.path(), status.as_u16(), &body)?;
+    let code = if status.is_success() { Some("ok") } else { body["code"].as_str() };
     Ok((code.context("a problem")?.to_owned(), body))
 }
 

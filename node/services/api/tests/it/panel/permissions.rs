@@ -128,6 +128,7 @@ async fn all_roles_can_read_everything_and_non_operators_nothing() -> anyhow::Re
             .replace("by-name/{name}", "by-name/ann")
             .replace("distribution", &distribution)
             .replace("{name}", "NodeDown");
+        fixture.read(&path).await?;
         for role in ROLES {
             let response = fixture.request_as(role, Method::GET, &path).send().await?;
             assert_eq!(response.status(), 200, "{role} at {path}");
