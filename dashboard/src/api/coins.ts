@@ -10,6 +10,14 @@ export const coinsQuery = queryOptions({
   staleTime: 300_000,
 });
 
+/** The summary of a coin other than the page's. */
+export const otherPoolQuery = (name: string) => ({
+  queryKey: ["coins", name, "pool"],
+  // Every coin has the documented endpoints under its own prefix.
+  queryFn: ({ signal }: { signal: AbortSignal }) =>
+    dataOf(client.GET(`/api/v1/coins/${name}/pool` as "/api/v1/pool", { signal })),
+});
+
 /** Empty until the list has arrived. */
 export function useCoins(): readonly Coin[] {
   return useQuery(coinsQuery).data?.coins ?? [];

@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import { client, dataOf } from "@/api/client";
+import { otherPoolQuery } from "@/api/coins";
 import { poolQuery } from "@/api/queries";
 import { type Coin, coin as current, prefixOf } from "@/lib/coin";
 import { currentPrice, formatPrice } from "@/lib/fiat";
@@ -48,13 +48,6 @@ export function CoinCards({ coins }: { coins: readonly Coin[] }) {
     </ul>
   );
 }
-
-const otherPoolQuery = (name: string) => ({
-  queryKey: ["coins", name, "pool"],
-  // Every coin has the documented endpoints under its own prefix.
-  queryFn: ({ signal }: { signal: AbortSignal }) =>
-    dataOf(client.GET(`/api/v1/coins/${name}/pool` as "/api/v1/pool", { signal })),
-});
 
 function CoinCard({ coin }: { coin: Coin }) {
   const isCurrent = coin.name === current.name;

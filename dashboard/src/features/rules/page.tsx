@@ -6,6 +6,7 @@ import { useHasAccounts } from "@/api/service";
 import type { Pool } from "@/api/types";
 import { formatAmount } from "@/lib/amount";
 import { adapter } from "@/lib/coin";
+import { isPaidPerShare } from "@/lib/earnings";
 import { rules, schemes } from "@/lib/messages";
 import { formatBasisPoints, formatCount, toNumber } from "@/lib/number";
 import { providerNames } from "@/lib/sale";
@@ -152,6 +153,8 @@ function payQuestions(
   const other = settings?.schemes.find(({ is_default }) => !is_default);
   const every = settings ? formatDuration(settings.payout_interval_ms) : "–";
   const minimum = rules.minimum(formatAmount(settings?.payout_threshold_atomic), every);
+  const orphan = rules.orphan(pool ? String(pool.node.stability_heights) : "–");
+  const paysPerShare = settings?.schemes.some(({ name }) => isPaidPerShare(name));
   const fee = rules.networkFee[settings?.network_fee_payer ?? ""] ?? "";
   return [
     question(
@@ -176,7 +179,7 @@ function payQuestions(
       : []),
     question("minimum", [minimum, fee, adapter.words.payees].filter(Boolean).join(" ")),
     ...(settings?.has_gateways ? [question("fiat", rules.fiat(providerNames(settings)))] : []),
-    question("orphan", rules.orphan(pool ? String(pool.node.stability_heights) : "–")),
+    question("orphan", paysPerShare ? `${orphan} ${rules.orphanPerShare}` : orphan),
     question("proof", rules.proof),
   ];
 }

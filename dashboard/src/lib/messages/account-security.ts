@@ -20,12 +20,12 @@ export const security = {
     title: "Secure your account",
     text: "Use this if someone else may have accessed your account. It ends all sessions, revokes all API tokens and links, and cancels pending changes, including your own.",
     reverts:
-      "Changes that this account made in the last 48 hours to minimum payouts, reward schemes and mining tokens are reverted. PayPal and Stripe payouts stop until your wallet signs again. After 7 days without a signature, the balance goes to that wallet; if you have lost it, contact the pool operator first.",
+      "Changes that this account made in the last 48 hours to minimum payouts, reward schemes and mining tokens are reverted.",
     methods: "Recovery methods",
     methodsText: "Each of these can reset your password. Remove any that someone else may control.",
     remove: (name: string) => `Remove ${name}`,
     removed:
-      "A removed wallet or email address is not restored, so add yours again if it is missing. It can still reset the password for 48 hours after its removal.",
+      "A removed recovery method is not restored, so add yours again if it is missing. It can still reset the password for 48 hours after its removal.",
     begin: "Secure account",
     submit: "Secure and log out",
   },

@@ -48,6 +48,8 @@ export const entry = {
     "Your account has been created. You can log in once the pool operator approves it.",
   keepPassword:
     "Keep your password safe. Until you prove ownership of an address or verify an email address, only the pool operator can reset it.",
+  keepPasswordWithoutMail:
+    "Keep your password safe. Until you prove ownership of an address, only the pool operator can reset it.",
   create: "Create account",
   nameHint: "3 to 32 letters, digits, dots, dashes or underscores.",
   passwordHint: (least: number) =>
@@ -72,8 +74,9 @@ export const entry = {
   mailSent:
     "If this account has an email address that can reset its password, a link has been sent to it. The link works once, on any device.",
   reset: "Choose a new password",
-  resetEnds:
-    "Resetting your password ends all sessions and revokes the account’s API tokens. PayPal and Stripe payouts stop until your wallet signs again. After 7 days without a signature, the balance goes to that wallet; if you have lost it, contact the pool operator first.",
+  resetEnds: "Resetting your password ends all sessions and revokes the account’s API tokens.",
+  gatewaysStop: (providers: string) =>
+    `${providers} payouts stop until your wallet signs again. After 7 days without a signature, the balance goes to that wallet; if you have lost it, contact the pool operator first.`,
   resetSubmit: "Set password",
   resetDone: "Your password has been reset.",
   noToken: "This link is incomplete. Copy the full link from the email, or request a new one.",

@@ -22,7 +22,7 @@ export const miner = {
   onHold:
     "The pool operator has put payouts to this address on hold. It continues to earn rewards.",
   walletWait: (address: string, time: string) =>
-    `PayPal and Stripe payments for ${address} have stopped. Unless its wallet signs again, the balance is paid to that wallet from ${time}. If you have lost the wallet, contact the pool operator before then.`,
+    `Payments in a national currency for ${address} have stopped. Unless its wallet signs again, the balance is paid to that wallet from ${time}. If you have lost the wallet, contact the pool operator before then.`,
   alerts: {
     offline: (name: string, duration: string) => `${name} has been offline for ${duration}.`,
     neverOnline: (name: string) => `${name} has no accepted shares yet.`,

@@ -1,7 +1,7 @@
 // The first page of an account.
 
 export const overview = {
-  earningsNote: "Mining rewards, rebates and bonuses credited each day (UTC).",
+  earningsNote: "Mining earnings credited each day (UTC).",
   payouts: "Recent payouts",
   otherCoins: "This account also has addresses in:",
   noPayouts: "No payouts yet",

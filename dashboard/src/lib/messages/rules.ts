@@ -46,7 +46,8 @@ export const rules = {
     pool: "The pool pays the network fee.",
   }),
   orphan: (heights: string) =>
-    `A block is credited with its exact on-chain reward once it is stable, ${heights} heights after it was found. An orphaned block earns no reward. With PPS and FPPS, the pool absorbs that loss.`,
+    `A block is credited with its exact on-chain reward once it is stable, ${heights} heights after it was found. An orphaned block earns no reward.`,
+  orphanPerShare: "If you are paid per share, the pool absorbs that loss.",
   fiat: (providers: string) =>
     `Yes, by ${providers}. Create an account, prove that you own your address, and open Payouts. It shows the methods that this pool offers, the exchange rate and the fees.`,
   proof:
@@ -67,7 +68,7 @@ export const rules = {
     "The pool adjusts the difficulty to your hashrate, so that each worker submits shares at a steady rate. It is the same on every node. For a fixed difficulty, add d=5000 (or another value) to the password.",
   bans: "If most of a worker’s shares are invalid, it is banned for ten minutes and receives the reason. Stale shares and shares lost in a failover never count towards a ban.",
   alerts:
-    "Open your miner page and select “Alert me”. Choose email or Telegram if the pool offers them, set a password, and open the link that you receive. A stopped worker is usually reported after five minutes, and again when it is back online. No wallet signature is required.",
+    "Open your miner page and select “Alert me”. Set a password, choose where to receive alerts, and verify that channel. A stopped worker is usually reported after five minutes, and again when it is back online. No wallet signature is required.",
   keptWithAccounts:
     "The pool stores your address, worker names, share counts and data that is already public on the blockchain. Your browser stores the address you entered under “Start mining” and the last five you viewed, until you clear them. If you create an account, the site sets a cookie while you are logged in, and the pool also stores your username, addresses, groups, notifications and the browser types of your sessions. Your password hash, notification channels and the IP address of each session are stored encrypted. You can export or delete your account. It remains in backups until they expire.",
   kept: "The pool stores your address, worker names, share counts and data that is already public on the blockchain. It uses no accounts, email addresses or cookies. Your browser stores the address you entered under “Start mining” and the last five you viewed, until you clear them.",

@@ -34,6 +34,7 @@ function RegisterForm() {
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
   const [isWaiting, setWaiting] = useState(false);
+  const hasMail = useQuery(serviceQuery).data?.can_reset_by_mail;
   const hint = usePasswordHint();
   const field = useAddressField(messages.firstAddress, followed.addHint, useAlertSearch().track);
   const destination = useDestination();
@@ -64,7 +65,9 @@ function RegisterForm() {
         onChange={setPassword}
       />
       {field.element}
-      <p className="text-sm">{messages.keepPassword}</p>
+      <p className="text-sm">
+        {hasMail ? messages.keepPassword : messages.keepPasswordWithoutMail}
+      </p>
       <TermsLink />
     </Form>
   );

@@ -8,6 +8,7 @@ import { Note } from "@/ui/form";
 import { FactorsForm } from "@/ui/login/factors-form";
 import { NewPasswordField } from "@/ui/login/fields";
 import { usePasswordHint } from "../fields";
+import { GatewayWarning } from "../gateway-warning";
 import { LoginLink } from "./login";
 
 /** The last step of both reset methods. `again` offers a new proof if this one is rejected. */
@@ -27,6 +28,7 @@ export function ResetCard({ proof, again }: { proof: ResetProof; again: ReactNod
   }
   return (
     <Card title={messages.reset} intro={messages.resetEnds} footer={again}>
+      <GatewayWarning />
       <FactorsForm
         door={authApi}
         send={(second) => resetPassword({ ...proof, ...second, password })}

@@ -11,6 +11,7 @@ import { NewPasswordField } from "@/ui/login/fields";
 import { Section } from "@/ui/section";
 import { When } from "@/ui/when";
 import { usePasswordHint } from "../fields";
+import { GatewayWarning } from "../gateway-warning";
 import { Item, Items } from "../lists";
 import { LeaveContext } from "../logout";
 
@@ -62,6 +63,7 @@ export function SecureSection({ methods }: { methods: Security["recovery_methods
           className="max-w-[26rem]"
         >
           <p className="text-sm">{messages.reverts}</p>
+          <GatewayWarning />
           {methods.length > 0 && (
             <fieldset className="flex min-w-0 flex-col gap-1 [overflow-wrap:anywhere]">
               <legend className="font-medium">{messages.methods}</legend>

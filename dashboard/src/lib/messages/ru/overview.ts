@@ -2,7 +2,7 @@ import type { Translation } from "../../translation";
 import type * as english from "../overview";
 
 export const overview = {
-  earningsNote: "Награды за майнинг, возвраты комиссии и бонусы по дням (UTC).",
+  earningsNote: "Доход от майнинга по дням (UTC).",
   payouts: "Последние выплаты",
   otherCoins: "В аккаунте также есть адреса других монет:",
   noPayouts: "Выплат пока нет",

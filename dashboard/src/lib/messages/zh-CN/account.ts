@@ -45,6 +45,7 @@ export const entry = {
   registerClosed: "目前暂停注册。",
   awaitsApproval: "账户已创建，矿池运营方审核通过后即可登录。",
   keepPassword: "请妥善保管密码。在您验证地址所有权或邮箱之前，只有矿池运营方能重置密码。",
+  keepPasswordWithoutMail: "请妥善保管密码。在您验证地址所有权之前，只有矿池运营方能重置密码。",
   create: "创建账户",
   nameHint: "3 至 32 个英文字母、数字、点、连字符或下划线。",
   passwordHint: (least) => `至少 ${least} 个字符。几个互不相关的单词就是不错的密码。`,
@@ -65,8 +66,9 @@ export const entry = {
     "验证未满 48 小时的邮箱不会收到链接，除非您是在注册后立即验证且未再次登录。多次请求后，每 20 分钟只发送一次链接。",
   mailSent: "如果此账户有可用于重置密码的邮箱，链接已发送至该邮箱。链接可在任意设备上使用一次。",
   reset: "设置新密码",
-  resetEnds:
-    "重置密码会结束所有会话，并撤销账户的 API 令牌。PayPal 和 Stripe 支付将暂停，直到您的钱包重新签名。若 7 天内未签名，余额将支付到该钱包；如果钱包已丢失，请先联系矿池运营方。",
+  resetEnds: "重置密码会结束所有会话，并撤销账户的 API 令牌。",
+  gatewaysStop: (providers) =>
+    `${providers} 支付将暂停，直到您的钱包重新签名。若 7 天内未签名，余额将支付到该钱包；如果钱包已丢失，请先联系矿池运营方。`,
   resetSubmit: "设置密码",
   resetDone: "密码已重置。",
   noToken: "链接不完整。请从邮件中复制完整链接，或重新获取。",

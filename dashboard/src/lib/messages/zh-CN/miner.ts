@@ -22,7 +22,7 @@ export const miner = {
   },
   onHold: "矿池运营方已暂停向此地址支付，收益仍照常累计。",
   walletWait: (address, time) =>
-    `${address} 的 PayPal 和 Stripe 支付已停止。若钱包未重新签名，余额将从 ${time} 起支付到该钱包。如果钱包已丢失，请在此之前联系矿池运营方。`,
+    `${address} 的法币支付已停止。若钱包未重新签名，余额将从 ${time} 起支付到该钱包。如果钱包已丢失，请在此之前联系矿池运营方。`,
   alerts: {
     offline: (name, duration) => `${name} 已离线 ${duration}。`,
     neverOnline: (name) => `${name} 尚无被接受的份额。`,

@@ -2,7 +2,7 @@ import type { Translation } from "../../translation";
 import type * as english from "../overview";
 
 export const overview = {
-  earningsNote: "每日（UTC）入账的挖矿收益、费用返还和奖金。",
+  earningsNote: "每日（UTC）入账的挖矿收益。",
   payouts: "最近支付",
   otherCoins: "此账户还有以下币种的地址：",
   noPayouts: "暂无支付记录",
