@@ -67,9 +67,10 @@ installation() {
   [[ $second != *wrote* ]] || fail "install.sh wrote something again: $second"
   tail -1 "$root/etc/raftpool/raftpool.toml" | grep -q edited || fail "install.sh undid an edit"
   [ "$(stat -c %a "$root/etc/raftpool/raftpool.toml")" = 640 ] || fail "everybody may still read the configuration"
-  "$raftpool" config check "$root/etc/raftpool/raftpool.toml" >/dev/null
+  [[ $("$raftpool" config check "$root/etc/raftpool/raftpool.toml" 2>&1) == *"raftpool config init"* ]] ||
+    fail "the installed example does not refer to config init"
   credentials "$root/etc/raftpool/raftpool.toml"
-  passed "install.sh installs once, keeps what was edited, and its configuration is valid"
+  passed "install.sh installs once, keeps what was edited, and its example starts no pool"
 }
 
 # Runs the script $1 as root in a disposable copy of this machine; the other arguments are files to
@@ -107,7 +108,7 @@ package() {
     rm -rf /etc/raftpool /var/lib/raftpool
     install_it() { dpkg --force-depends --install /raftpool_*.deb </dev/null >/dev/null; }
     install_it
-    raftpool config check /etc/raftpool/raftpool.toml >/dev/null
+    raftpool config check /etc/raftpool/raftpool.toml 2>&1 | grep -q "raftpool config init"
     [ "$(stat -c "%a %G" /etc/raftpool/raftpool.toml)" = "640 raftpool" ]
     [ -s /usr/share/man/man1/raftpool-run.1.gz ]
     for library in librocksdb-sys LICENSE.leveldb tevador openraft react-dom lucide-react uplot tailwindcss; do

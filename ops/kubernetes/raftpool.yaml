@@ -45,7 +45,8 @@ data:
     # Per-node settings come from environment variables in the StatefulSet.
     [pool]
     network = "mainnet"
-    address = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz"
+    # The address of your pool's wallet.
+    address = ""
     [node]
     data_directory = "/var/lib/raftpool/data"
     [cluster]

@@ -24,4 +24,6 @@ pub mod command;
 mod confirmation;
 mod doctor;
 mod own_address;
+#[cfg(test)]
+mod testing;
 mod wording;

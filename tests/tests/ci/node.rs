@@ -2,6 +2,7 @@
 
 mod bad_input;
 mod binary;
+mod example_address;
 mod https;
 mod process;
 mod test_modes;

@@ -6,8 +6,8 @@ use std::process::ExitCode;
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand, ValueEnum};
 use raftpool_server::config::{
-    CERTIFICATES_DIRECTORY, Config, EXAMPLE, Membership, NewNode, NewWallet, environment, example,
-    reference,
+    CERTIFICATES_DIRECTORY, Config, Membership, NewNode, NewWallet, environment, example,
+    has_example_address, reference,
 };
 use raftpool_server::host::service;
 use raftpool_server::host::unix_user::NodeUser;
@@ -186,7 +186,7 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         print!("{text}");
         return Ok(());
     };
-    if is_service && is_installed_example(file) {
+    if is_service && Config::read_text(file).is_ok_and(|text| has_example_address(&text)) {
         service::create_directory(&data_directory)?;
         NodeUser::of(&data_directory)?.replace_config(file, &text)?;
     } else {
@@ -197,12 +197,6 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
     }
     print_next_steps(arguments, file, is_service);
     Ok(())
-}
-
-/// Returns whether the file still has the example's pool address, which no pool uses.
-fn is_installed_example(file: &Path) -> bool {
-    let address = EXAMPLE.lines().find(|line| line.starts_with("address = "));
-    Config::read_text(file).is_ok_and(|text| text.lines().any(|line| Some(line) == address))
 }
 
 fn print_next_steps(arguments: &InitArgs, file: &Path, is_service: bool) {

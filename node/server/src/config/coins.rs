@@ -278,6 +278,13 @@ fn normalize_pool(
     *network = kind
         .network(&forms::name(network))
         .map_err(|problem| ConfigError::value("pool.network", problem))?;
+    require(
+        !trimmed(address).is_empty(),
+        "pool.address",
+        "not set; enter the address of the pool's wallet, or create a new pool's configuration \
+         with `raftpool config init`"
+            .into(),
+    )?;
     *address = kind
         .pool_address(network, trimmed(address))
         .map_err(|problem| ConfigError::value("pool.address", problem))?;

@@ -23,12 +23,18 @@ use super::{Config, ConfigError, EXAMPLE, example, reference};
 const MINIMAL: &str = r#"
 [pool]
 network = "mainnet"
-address = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz"
+address = "xel:2samc3f3ghrzsts6ql2gn3uxgher9w92rcmcmtlywtnjngjtudvsqaawa6l"
 [node]
 data_directory = "data"
 [daemon]
 urls = ["http://127.0.0.1:8080"]
 "#;
+
+/// The one value that the example lacks.
+const OWN_ADDRESS: [(&str, &str); 1] = [(
+    "RAFTPOOL__POOL__ADDRESS",
+    "xel:2samc3f3ghrzsts6ql2gn3uxgher9w92rcmcmtlywtnjngjtudvsqaawa6l",
+)];
 
 fn parse(text: &str, environment: &[(&str, &str)]) -> Result<Config, ConfigError> {
     let environment = environment.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned()));
@@ -46,8 +52,9 @@ fn check_error(text: &str, environment: &[(&str, &str)], expected: &str) {
 }
 
 #[test]
-fn example_is_valid_and_paths_are_relative_to_the_file() {
-    let config = parse(EXAMPLE, &[]).unwrap();
+fn example_needs_only_an_address_and_paths_are_relative_to_the_file() {
+    check_error(EXAMPLE, &[], "`raftpool config init`");
+    let config = parse(EXAMPLE, &OWN_ADDRESS).unwrap();
     assert_eq!(config.raw.node.data_directory, Path::new("/etc/raftpool/data"));
     assert_eq!(config.raw.stratum.grace_heights, 3);
 }
@@ -64,7 +71,8 @@ fn example_names_every_key_with_its_default() {
         })
         .collect::<Vec<_>>()
         .join("\n");
-    let (plain, mut explicit) = (parse(&example, &[]).unwrap(), parse(&uncommented, &[]).unwrap());
+    let plain = parse(&example, &OWN_ADDRESS).unwrap();
+    let mut explicit = parse(&uncommented, &OWN_ADDRESS).unwrap();
     // This lists the keys that the file sets, whatever their values.
     explicit.raw.written_settings.clear();
     assert!(uncommented.contains("\ngrace_heights = 3"));

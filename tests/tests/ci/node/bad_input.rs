@@ -33,7 +33,9 @@ fn invalid_config_exits_with_64_and_reports_the_location() -> Result<()> {
     assert_fails(&run(&["pow", "hash", "00"])?, 1, "expected 112 bytes, got 1");
     let example = run(&["config", "example"])?;
     std::fs::write(&file, &example.stdout)?;
-    ensure!(run(&["config", "check", &path])?.status.success());
+    assert_fails(&run(&["config", "check", &path])?, 64, "`raftpool config init`");
+    assert_fails(&run(&["run", &path])?, 64, "`raftpool config init`");
+    ensure!(!directory.path().join("data").exists(), "the example created a ledger");
     Ok(())
 }
 

@@ -113,13 +113,14 @@ fn headline(change: &ChangeByHand, now_ms: u64, coin: &PoolCoin) -> String {
 mod tests {
     use std::path::Path;
 
-    use raftpool_server::config::{Config, EXAMPLE};
+    use raftpool_server::config::Config;
 
     use super::*;
+    use crate::testing::config_text;
 
     #[test]
     fn settings_change_is_shown_as_diff_from_previous_settings() {
-        let config = Config::parse(Path::new("raftpool.toml"), EXAMPLE, []).unwrap();
+        let config = Config::parse(Path::new("raftpool.toml"), &config_text(), []).unwrap();
         let settings = config.raw.ledger_settings().unwrap();
         let first = AdminSettings::from(settings);
         let mut second = first.clone();

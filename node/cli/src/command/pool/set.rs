@@ -96,12 +96,13 @@ async fn read_settings(client: &AdminClient) -> anyhow::Result<AdminSettings> {
 #[cfg(test)]
 mod tests {
     use raftpool_ledger::testing::sample_settings;
-    use raftpool_server::config::{Config, EXAMPLE};
+    use raftpool_server::config::Config;
     use serde_json::{Value, json};
     use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
     use tokio::net::UnixListener;
 
     use super::*;
+    use crate::testing::config_text;
 
     /// Responds to one request, and returns its body.
     async fn respond(listener: &UnixListener, status: u16, body: Value) -> Value {
@@ -124,7 +125,7 @@ mod tests {
     async fn concurrent_change_is_kept_and_one_of_the_same_setting_stops_the_command() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("raftpool.toml");
-        let mut config = Config::parse(&file, EXAMPLE, []).unwrap();
+        let mut config = Config::parse(&file, &config_text(), []).unwrap();
         config.raw.node.data_directory = directory.path().into();
         let listener = UnixListener::bind(config.admin_socket()).unwrap();
         let client = AdminClient::new(&config, &file).unwrap();

@@ -230,12 +230,13 @@ mod tests {
     use std::path::Path;
 
     use raftpool_ledger::testing::sample_gateway;
-    use raftpool_server::config::{Config, EXAMPLE};
+    use raftpool_server::config::Config;
 
     use super::*;
+    use crate::testing::{MINER, config_text};
 
     fn example(change: impl FnOnce(&mut Settings)) -> AdminSettings {
-        let config = Config::parse(Path::new("raftpool.toml"), EXAMPLE, []).unwrap();
+        let config = Config::parse(Path::new("raftpool.toml"), &config_text(), []).unwrap();
         let mut settings = config.raw.ledger_settings().unwrap();
         change(&mut settings);
         settings.into()
@@ -318,7 +319,7 @@ mod tests {
     fn listing_round_trips_through_config_parser() {
         let manual = raftpool_testkit::repository_file("docs/features/incentives.md");
         let rules = manual.split("```").find_map(|part| part.strip_prefix("toml"));
-        let text = format!("{EXAMPLE}{}", rules.unwrap());
+        let text = config_text() + &rules.unwrap().replace("MINER_ADDRESS", MINER);
         let config = Config::parse(Path::new("raftpool.toml"), &text, []).unwrap();
         let settings = example(|settings| {
             settings.incentives = config.raw.ledger_settings().unwrap().incentives;

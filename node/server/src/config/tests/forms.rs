@@ -171,7 +171,7 @@ fn names_ignore_case_and_surrounding_whitespace() {
     assert_eq!(config.raw.health.listen, None);
     let settings = config.raw.ledger_settings().unwrap();
     assert_eq!(settings.network, "mainnet");
-    check_error(&MINIMAL.replace("xel:vs", "xel:v\u{200b}s"), &[], "U+200B");
+    check_error(&MINIMAL.replace("xel:", "xel:\u{200b}"), &[], "U+200B");
 }
 
 #[test]

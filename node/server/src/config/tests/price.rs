@@ -1,6 +1,6 @@
 //! Tests for the `[price]` section.
 
-use super::{EXAMPLE, MINIMAL, check_error, parse};
+use super::{EXAMPLE, MINIMAL, OWN_ADDRESS, check_error, parse};
 
 fn with(keys: &str, sources: &[(&str, &str)]) -> String {
     let mut text = format!("{MINIMAL}[price]\n{keys}\n");
@@ -12,7 +12,7 @@ fn with(keys: &str, sources: &[(&str, &str)]) -> String {
 
 #[test]
 fn price_feed_is_optional_and_validated() {
-    assert!(parse(EXAMPLE, &[]).unwrap().raw.price.is_none());
+    assert!(parse(EXAMPLE, &OWN_ADDRESS).unwrap().raw.price.is_none());
     let (a, b) = (("https://a.example/x", "/p"), (" https://b.example/x", "/p"));
     let config = parse(&with("currency = \" eur\"", &[a, b]), &[]).unwrap();
     assert_eq!(config.raw.price.unwrap().currency, "EUR");
