@@ -230,10 +230,10 @@ impl Config {
         };
         let api_url = self.raw.public.api_url.as_deref();
         let [certificate, key] = tls.files(&self.raw.node.data_directory);
-        if tls.acme.is_some() && !certificate.exists() {
-            return Vec::new();
+        let mut faults = Vec::from_iter(self.raw.api.acme_on_loopback());
+        if tls.acme.is_none() || certificate.exists() {
+            faults.extend(certificate_check::check(&certificate, &key, api_url, now_ms()));
         }
-        let faults = certificate_check::check(&certificate, &key, api_url, now_ms());
         let describe =
             |fault: CertificateProblem| format!("api.tls: {}; {}", fault.description, fault.advice);
         faults.into_iter().map(describe).collect()

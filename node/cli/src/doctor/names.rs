@@ -34,6 +34,9 @@ pub(super) async fn examine(config: &Config, client: &AdminClient) -> Vec<Findin
         let expires = found.map(|found| found.expires_at_ms());
         findings.push(check_expiry("stratum.tls", expires.map_err(error_chain)));
     }
+    if let Some(fault) = config.raw.api.acme_on_loopback() {
+        findings.push(Finding::warning("api.listen", fault.description, fault.advice));
+    }
     findings.extend(check_api_certificate(config));
     findings
 }

@@ -11,6 +11,7 @@ use serde::Deserialize;
 
 use super::ConfigError;
 use super::acme::AcmeSection;
+use super::certificate_check::CertificateProblem;
 
 /// The file in the data directory that holds the ACME certificate, with its chain and key.
 pub(crate) const CERTIFICATE_FILE: &str = "api-certificate.pem";
@@ -159,6 +160,24 @@ impl ApiSection {
             connections_per_ip_max: defaults.connections_per_ip_max + self.event_streams_per_ip_max,
             ..defaults
         }
+    }
+
+    /// Returns the problem if the node orders a certificate for a site that nobody can reach.
+    pub fn acme_on_loopback(&self) -> Option<CertificateProblem> {
+        self.tls.as_ref()?.acme.as_ref()?;
+        let is_loopback = self
+            .additional_listen
+            .iter()
+            .chain([&self.listen])
+            .all(|address| address.ip().is_loopback());
+        (is_loopback && self.proxied_from.is_empty()).then(|| CertificateProblem {
+            description: format!(
+                "ACME is configured, but the site listens only on loopback ({}), where neither \
+                 the certificate authority nor a browser can reach it",
+                self.listen
+            ),
+            advice: "in [api], set listen = \"0.0.0.0:443\" and additional_listen = [\"0.0.0.0:80\"]",
+        })
     }
 
     /// `zone` is the zone of the node's own name server, if it has one.

@@ -344,7 +344,14 @@ fn acme_requires_valid_names_and_accepted_terms() {
     let tls = config.raw.api.tls.as_ref().unwrap();
     let own = Path::new("/etc/raftpool/data/api-certificate.pem");
     assert_eq!(tls.files(&config.raw.node.data_directory), [own, own]);
-    assert_eq!(config.warnings(), [""; 0], "there is none yet");
+    assert!(config.warnings().concat().contains("listens only on loopback"));
+    for reachable in [
+        ("RAFTPOOL__API__LISTEN", "0.0.0.0:80"),
+        ("RAFTPOOL__API__ADDITIONAL_LISTEN", "0.0.0.0:80"),
+        ("RAFTPOOL__API__PROXIED_FROM", "127.0.0.1/32"),
+    ] {
+        assert_eq!(parse(&section(good), &[reachable]).unwrap().warnings(), [""; 0]);
+    }
     for (from, to, expected) in [
         ("true", "false", "api.tls.acme.agrees_to_terms: must be true"),
         ("pool.example", "https://pool.example", "expected a domain name such as"),
