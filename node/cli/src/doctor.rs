@@ -10,6 +10,7 @@ mod files;
 mod gateways;
 mod host;
 mod identity;
+mod members;
 mod names;
 mod node;
 mod price;
@@ -55,6 +56,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     findings.extend(identity::examine(config, &client, node.is_running).await);
     findings.extend(wallet_limit::examine(config, &client, node.is_running).await);
     if node.is_running {
+        findings.extend(members::examine(&client).await);
         findings.extend(regions::examine(&client).await);
     }
     drop_contradicted_probes(&mut findings);

@@ -133,7 +133,9 @@ impl Node {
         let coins = NodeCoin::all(&config, &raft, &registry)?;
         let live = LiveInfo::start(&raft, &coins, &state);
         let public = &config.raw.public;
-        let reporter = Reporter::start(raft.clone(), coins.clone(), state.clone(), public);
+        let channels = accounts.as_ref().map(NodeAccounts::channel_names);
+        let reporter =
+            Reporter::start(raft.clone(), coins.clone(), state.clone(), public, channels);
         let gauges = &reporter.observed.gauges;
         gauges.lock().stopped_at_ms = stopped_at_ms;
         let control = ClusterAdmin::start(&config, raft.clone(), reporter.clone(), coins.clone());

@@ -62,6 +62,11 @@ impl NodeAccounts {
             site_url: config.site_url(),
         }))
     }
+
+    /// Returns the types of channel through which this node can send.
+    pub(super) fn channel_names(&self) -> Vec<String> {
+        self.transports.offered().iter().map(|transport| transport.name().to_owned()).collect()
+    }
 }
 
 fn transaction_urls(config: &RawConfig) -> BTreeMap<String, String> {

@@ -15,7 +15,7 @@ use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_base::time::DAY_MS;
 use raftpool_health::{Fault, NodeHealth};
 use raftpool_ledger::coin::CoinId;
-use raftpool_proto::node::{DaemonReport, NodeReport, PublicInfo};
+use raftpool_proto::node::{DaemonReport, NodeReport, NotificationChannels, PublicInfo};
 use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
 use tokio::time::Instant;
 
@@ -55,6 +55,7 @@ pub(super) struct Reporter {
     pub(super) observed: Arc<Observations>,
     /// Public information, excluding the endpoints.
     public: PublicInfo,
+    channels: Option<NotificationChannels>,
 }
 
 /// A reading of the shares and work accepted since the process started.
@@ -72,6 +73,7 @@ impl Reporter {
         coins: NodeCoins,
         drain: DrainState,
         public: &PublicSection,
+        channels: Option<Vec<String>>,
     ) -> Arc<Self> {
         let reporter = Arc::new(Self {
             raft,
@@ -81,6 +83,7 @@ impl Reporter {
             api_address: OnceLock::new(),
             samples: Mutex::default(),
             observed: Arc::default(),
+            channels: channels.map(|names| NotificationChannels { names }),
             public: PublicInfo {
                 name: public.node_name.clone().unwrap_or_default(),
                 region: public.region.clone().unwrap_or_default(),
@@ -120,6 +123,7 @@ impl Reporter {
                 .drain
                 .get()
                 .map_or_else(String::new, |(phase, _)| phase.wire_name().to_owned()),
+            notification_channels: self.channels.clone(),
             ..NodeReport::default()
         };
         let alarms = self.node_alarms(status);

@@ -125,6 +125,10 @@ pub struct ClusterNode {
     /// Public information about the node; null if it does not respond.
     #[serde(default)]
     pub public: Option<PublicInfo>,
+    /// Types of channel through which the node can send notifications; null if it has no accounts,
+    /// does not respond or runs an older version.
+    #[serde(default)]
+    pub notification_channels: Option<Vec<String>>,
     /// Descriptions of the node's errors.
     pub errors: Vec<String>,
     /// State of the node's daemons, alarms, backups and certificates; null if it does not respond

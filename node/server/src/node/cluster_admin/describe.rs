@@ -90,6 +90,7 @@ pub(super) fn describe(
         started_at_ms: None,
         drain_phase: None,
         public: None,
+        notification_channels: None,
         vitals: None,
         errors: Vec::new(),
     };
@@ -147,6 +148,7 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     let drain_phase = Some(report.drain_phase).filter(|phase| !phase.is_empty());
     node.drain_phase = drain_phase.map(DrainPhaseName::from);
     node.public = report.public.map(public_info);
+    node.notification_channels = report.notification_channels.map(|channels| channels.names);
     // Older versions do not send this field.
     node.vitals = serde_json::from_str(&report.vitals_json).ok();
     let faults = node.vitals.iter_mut().flat_map(|vitals| &mut vitals.faults);

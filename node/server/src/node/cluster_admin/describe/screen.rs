@@ -42,6 +42,7 @@ const OWN_ALARMS: &[AlarmKind] = &[
 
 pub(super) fn screen(node: &mut ClusterNode) {
     node.payout_status = None;
+    node.notification_channels = None;
     node.drain_phase = node.drain_phase.take().filter(is_known);
     node.errors.truncate(ITEMS_MAX);
     let texts = [&mut node.version, &mut node.revision, &mut node.api].into_iter().flatten();
