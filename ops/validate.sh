@@ -31,6 +31,9 @@ units() {
   for unit in ops/systemd/*; do
     sed 's|/usr/local/bin/raftpool|/bin/true|' "$unit" >"$temporary/${unit##*/}"
   done
+  for unit in ops/examples/*.service; do
+    sed 's|^ExecStart=[^ ]*|ExecStart=/bin/true|' "$unit" >"$temporary/${unit##*/}"
+  done
   systemd-analyze verify "$temporary"/*.service "$temporary"/*.socket
   for unit in ops/systemd/*.service; do
     exposure=$(systemd-analyze security --offline=true --threshold=20 "$unit" | tail -1) ||

@@ -48,6 +48,7 @@ lay_out() {
   install -D "$temporary/host/usr/local/bin/raftpool" "$tree/usr/bin/raftpool"
   strip "$tree/usr/bin/raftpool"
   install -D -m 0644 "$temporary/host/etc/raftpool/raftpool.toml" "$share/raftpool/raftpool.toml"
+  cp -r "$temporary/host/usr/local/share/raftpool/examples" "$share/raftpool"
   mkdir -p "$tree/usr/lib/systemd/system"
   local unit
   for unit in ops/systemd/*; do

@@ -98,6 +98,9 @@ put 0755 "$binary" /usr/local/bin/raftpool
 for unit in "$here"/systemd/*; do
   put 0644 "$unit" "/etc/systemd/system/${unit##*/}"
 done
+for example in "$here"/examples/*; do
+  put 0644 "$example" "/usr/local/share/raftpool/examples/${example##*/}"
+done
 put_once 0640 "$temporary/raftpool.toml" /etc/raftpool/raftpool.toml
 protect_configuration
 # systemd requires the file, even on a node without a wallet.
