@@ -33,6 +33,7 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "demo-pool", "setup/demo.md", "a complete pool on one machine";
         "install", "setup/install.md", "install Raftpool";
         "one-node", "setup/single-node.md", "run a single-node pool";
+        "public-pool", "setup/public.md", "enable HTTPS, accounts, the panel and email";
         "three-nodes", "setup/three-nodes.md", "grow to three nodes";
         "rehearsal", "setup/rehearsal.md", "from a test network to a first real payout";
         "first-cluster", "setup/first-cluster.md", "run a cluster without systemd";

@@ -193,7 +193,7 @@ async fn restore_a_copy_and_purge(operator: &mut Operator) -> Result<()> {
     host.run(&format!("cp -r /backup/raftpool/{backup} /opt/private; apt purge --yes raftpool"))
         .await?;
     host.run("test -s /var/lib/raftpool/data/FORMAT").await?;
-    operator.follow("docs/setup/single-node.md", "2. Install Raftpool", 1).await?;
+    operator.follow("docs/setup/install.md", "Install the package", 1).await?;
     operator.configure(1, "node.data_directory = '/srv/pool/data'").await?;
     let host = operator.host(1);
     recover(host, RESTORE, &format!("/opt/private/{backup}")).await?;

@@ -82,7 +82,7 @@ impl Operator {
         let names =
             format!("127.0.0.1 localhost pool.example $(hostname)\n{first} node-1.pool.example");
         self.host(host).run(&format!("ldconfig; echo \"{names}\" >/etc/hosts")).await?;
-        self.follow("docs/setup/single-node.md", "2. Install Raftpool", host).await
+        self.follow("docs/setup/install.md", "Install the package", host).await
     }
 
     pub async fn reboot(&mut self, host: u64) -> Result<()> {
