@@ -1,6 +1,7 @@
 //! Documentation checks: every link and path resolves, and `raftpool help` shows every guide.
 
 mod alarms;
+mod examples;
 mod figures;
 
 use std::collections::BTreeSet;
@@ -118,6 +119,20 @@ fn every_page_is_two_links_from_the_readme() -> Result<()> {
         let is_linked = page == "README.md" || linked.contains(&page);
         ensure!(is_linked, "the index does not link {page}");
     }
+    Ok(())
+}
+
+#[test]
+fn path_to_a_public_pool_has_at_most_six_pages_and_4000_words() -> Result<()> {
+    let index = read("docs/README.md")?;
+    let table = index.split("\n\n").find(|part| part.starts_with('|')).context("no table")?;
+    let path = links(table);
+    ensure!(path.len() <= 6 && path[0] == "setup/install.md", "{path:?}");
+    let mut words = 0;
+    for page in path {
+        words += read(&format!("docs/{page}"))?.split_whitespace().count();
+    }
+    ensure!(words <= 4_000, "{words} words");
     Ok(())
 }
 
