@@ -2,6 +2,7 @@
 //!
 //! Commands and configuration come from the manual, with only its placeholders substituted.
 
+mod first_day;
 mod machine;
 mod manual;
 mod mistakes;
@@ -40,8 +41,10 @@ fn manual_leads_from_installation_through_total_loss_to_the_next_payout() -> Res
         let directory = tempfile::tempdir()?;
         // The namespace has its own ports.
         let storage = S3Server::start_at((hosts.own_ip(), 9_000).into()).await?;
-        let mut operator = Operator::start(hosts, directory.path(), &storage).await?;
-        build_packages(directory.path(), &previous).await?;
+        let mut operator = Operator::start(hosts, directory.path()).await?;
+        operator.use_remote_services(&storage);
+        operator.version = Release::Previous.version().to_owned();
+        build_packages(directory.path(), Some(&previous)).await?;
         let result = live(&mut operator).await;
         if result.is_err() {
             operator.print_journals().await;

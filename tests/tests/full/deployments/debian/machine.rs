@@ -43,10 +43,10 @@ pub async fn debian_root() -> Result<String> {
     stdout_of(&mut Command::new(repository().join("ops/setup/debian-root.sh"))).await
 }
 
-/// Packages the previous release and this version in `shared`.
-pub async fn build_packages(shared: &Path, previous: &Path) -> Result<()> {
+/// Packages this version in `shared`, and the previous release if its binary is given.
+pub async fn build_packages(shared: &Path, previous: Option<&Path>) -> Result<()> {
     let mut script = Command::new(repository().join("tests/testdata/host/packages.sh"));
-    stdout_of(script.args([shared, previous, &executable()?.with_file_name("raftpool")]))
+    stdout_of(script.args([shared, &executable()?.with_file_name("raftpool")]).args(previous))
         .await
         .map(drop)
 }

@@ -1,7 +1,7 @@
 //! Extracts commands and configuration from the manual.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::files::repository;
+use raftpool_tests::files::read;
 
 /// A fenced code block.
 pub struct Block {
@@ -12,15 +12,20 @@ pub struct Block {
 
 /// Returns the code blocks between a heading and the next one, except those that show output.
 pub fn blocks(page: &str, heading: &str) -> Result<Vec<Block>> {
-    let text = std::fs::read_to_string(repository().join(page))?.replace("\\\n", "");
+    let text = read(page)?;
     let (_, rest) = text.split_once(&format!("# {heading}\n")).context("no such heading")?;
-    let section = rest.split("\n#").next().unwrap_or_default();
-    let mut blocks = Vec::from_iter(section.split("```").skip(1).step_by(2).map(|block| {
+    blocks_in(rest.split("\n#").next().unwrap_or_default()).context(heading.to_owned())
+}
+
+/// Returns all code blocks of a text, except those that show output.
+pub fn blocks_in(text: &str) -> Result<Vec<Block>> {
+    let text = text.replace("\\\n", "");
+    let mut blocks = Vec::from_iter(text.split("```").skip(1).step_by(2).map(|block| {
         let mut lines = block.trim_end().lines().map(|line| line.trim().to_owned());
         Block { info: lines.next().unwrap_or_default(), lines: lines.collect() }
     }));
     blocks.retain(|block| block.info != "text");
-    ensure!(!blocks.is_empty(), "no code under `{heading}`");
+    ensure!(!blocks.is_empty(), "no code blocks");
     Ok(blocks)
 }
 

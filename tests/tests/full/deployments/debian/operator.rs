@@ -5,18 +5,19 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::devnet::SimulatedNetwork;
+use raftpool_tests::files::read;
 use raftpool_tests::hosts::Hosts;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{MINERS, PoolOptions};
 use raftpool_tests::s3::S3Server;
 use raftpool_tests::scenario::executed;
-use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 use toml::Table;
 
 use super::machine::Machine;
-use super::manual::blocks;
+use super::manual::{Block, blocks, blocks_in};
+use crate::fixtures::mail::RELAY_PASSWORD;
 
 pub const CONFIG: &str = "/etc/raftpool/raftpool.toml";
 /// The default minimum share difficulty, so that every share is a block.
@@ -27,6 +28,7 @@ pub struct Operator {
     directory: PathBuf,
     machines: BTreeMap<u64, Machine>,
     invitations: VecDeque<String>,
+    last_backup: String,
     /// The manual's placeholders and examples with their values here, in the order of replacement.
     values: Vec<(&'static str, String)>,
     pub network: SimulatedNetwork,
@@ -34,10 +36,14 @@ pub struct Operator {
     pub version: String,
     /// Number of the manual's commands that have been run.
     pub commands: usize,
+    /// What the last of them printed.
+    pub last_output: String,
+    /// The file on each host with the only certificate that requests to the site trust.
+    pub site_ca: &'static str,
 }
 
 impl Operator {
-    pub async fn start(hosts: Hosts, directory: &Path, storage: &S3Server) -> Result<Self> {
+    pub async fn start(hosts: Hosts, directory: &Path) -> Result<Self> {
         let options = PoolOptions {
             network_host: hosts.own_ip(),
             network_difficulty: DIFFICULTY,
@@ -46,18 +52,12 @@ impl Operator {
         let network = SimulatedNetwork::start(directory, &options).await?;
         network.produce_blocks(2).await?;
         network.control("auto_mine", json!({"every_ms": 5_000})).await?;
-        let addresses = &network.addresses;
-        let bucket = storage.bucket("");
         let values = vec![
             ("_amd64.deb", "_*.deb".to_owned()),
             ("RPC PASSWORD", "secret".to_owned()),
-            ("ADDRESS", addresses.pool_address.clone()),
-            ("--wallet", format!("--network devnet --daemon {} --wallet", addresses.daemon)),
-            ("http://127.0.0.1:8081", addresses.wallet.clone()),
-            ("https://s3.eu-central-1.amazonaws.com", bucket.url),
-            ("raftpool-backups", bucket.name),
-            ("ACCESS_KEY_ID", bucket.key_id),
-            ("SECRET KEY", bucket.secret_key),
+            ("MAIL PASSWORD", RELAY_PASSWORD.to_owned()),
+            ("ADDRESS", format!("{} --network devnet", network.addresses.pool_address)),
+            ("sudoedit", "sudo sed -i s/RPC_PASSWORD/secret/".to_owned()),
         ];
         Ok(Self {
             hosts,
@@ -66,9 +66,25 @@ impl Operator {
             invitations: VecDeque::new(),
             values,
             network,
-            version: Release::Previous.version().to_owned(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            site_ca: "/etc/raftpool/tls/fullchain.pem",
+            last_backup: String::new(),
+            last_output: String::new(),
             commands: 0,
         })
+    }
+
+    /// Replaces the manual's bucket, and its local daemon and wallet, with the test's addresses.
+    pub fn use_remote_services(&mut self, storage: &S3Server) {
+        let (addresses, bucket) = (&self.network.addresses, storage.bucket(""));
+        self.values.extend([
+            ("--wallet", format!("--daemon {} --wallet", addresses.daemon)),
+            ("http://127.0.0.1:8081", addresses.wallet.clone()),
+            ("https://s3.eu-central-1.amazonaws.com", bucket.url),
+            ("raftpool-backups", bucket.name),
+            ("ACCESS_KEY_ID", bucket.key_id),
+            ("SECRET KEY", bucket.secret_key),
+        ]);
     }
 
     pub fn host(&self, number: u64) -> &Machine {
@@ -100,18 +116,22 @@ impl Operator {
     /// no particular node applies to `any_host`.
     pub async fn follow(&mut self, page: &str, heading: &str, any_host: u64) -> Result<()> {
         for block in blocks(page, heading)? {
-            let host = block.info.strip_prefix("sh node-").map_or(Ok(any_host), str::parse)?;
-            let mut text =
-                block.lines.join("\n").replace("VERSION", &format!("{}-1", self.version));
-            for (placeholder, value) in &self.values {
-                text = text.replace(placeholder, value);
-            }
             if block.info == "toml" {
-                self.configure(host, &text).await?;
-                continue;
+                self.configure(any_host, &self.fill_in(&block)).await?;
+            } else {
+                self.enter_all(&block, any_host).await?;
             }
-            for command in text.lines() {
-                self.enter(host, command.to_owned()).await?;
+        }
+        Ok(())
+    }
+
+    /// Runs all commands of a page, and pastes its configuration exactly as printed.
+    pub async fn follow_page(&mut self, page: &str, any_host: u64) -> Result<()> {
+        for block in blocks_in(&read(page)?)? {
+            if block.info == "toml" {
+                self.paste(any_host, &block).await?;
+            } else {
+                self.enter_all(&block, any_host).await?;
             }
         }
         Ok(())
@@ -173,17 +193,46 @@ impl Operator {
         self.network.control("auto_mine", json!({"every_ms": 5_000})).await.map(drop)
     }
 
-    /// Requests a path on port 443, and trusts only the certificate that is installed on the host.
+    /// Requests a path on port 443.
     pub async fn site(&self, host: u64, path: &str) -> Result<Value> {
-        let curl = "curl --fail --silent --show-error --cacert /etc/raftpool/tls/fullchain.pem";
+        let curl = format!("curl --fail --silent --show-error --cacert {}", self.site_ca);
         let body = self.host(host).until(&format!("{curl} https://pool.example{path}")).await?;
         Ok(serde_json::from_str(&body)?)
     }
 
     pub async fn print_journals(&self) {
         for machine in self.machines.values() {
-            let _ = machine.run("journalctl --unit 'raftpool*' --lines 25 --output cat").await;
+            let _ = machine
+                .run("journalctl --unit 'raftpool*' --unit 'xelis*' --lines 25 --output cat")
+                .await;
         }
+    }
+
+    fn fill_in(&self, block: &Block) -> String {
+        let mut text = block.lines.join("\n").replace("VERSION", &format!("{}-1", self.version));
+        for (placeholder, value) in &self.values {
+            text = text.replace(placeholder, value);
+        }
+        text
+    }
+
+    /// Replaces the section with which a block begins by the whole block.
+    async fn paste(&self, host: u64, block: &Block) -> Result<()> {
+        let old = self.host(host).until(&format!("cat {CONFIG}")).await?;
+        let kept = Vec::from_iter(
+            old.split("\n\n").filter(|section| !section.starts_with(&block.lines[0])),
+        );
+        let text = format!("{}\n\n{}", kept.join("\n\n").trim_end(), block.lines.join("\n"));
+        self.host(host).run(&format!("cat >{CONFIG} <<'END'\n{text}\nEND")).await.map(drop)
+    }
+
+    async fn enter_all(&mut self, block: &Block, any_host: u64) -> Result<()> {
+        let host = block.info.strip_prefix("sh node-").map_or(Ok(any_host), str::parse)?;
+        for command in self.fill_in(block).lines() {
+            let command = command.replace("verify NAME", &format!("verify {}", self.last_backup));
+            self.enter(host, command).await?;
+        }
+        Ok(())
     }
 
     async fn enter(&mut self, host: u64, mut command: String) -> Result<()> {
@@ -202,6 +251,10 @@ impl Operator {
         let output = self.host(host).run(&command).await?;
         let invitations = output.lines().filter(|line| line.starts_with("raftpool1-"));
         self.invitations.extend(invitations.map(str::to_owned));
+        if command.ends_with("backup create") {
+            self.last_backup = output.split_once(':').context("no backup")?.0.to_owned();
+        }
+        self.last_output = output;
         self.commands += 1;
         Ok(())
     }
