@@ -234,6 +234,7 @@ pub struct Changed {
     /// The type of change.
     pub change: ChangeName,
     /// ID of the affected payout; null if the change does not concern a payout.
+    #[schema(required = true)]
     pub payout_id: Option<u64>,
     /// Present and true if this change from the panel makes the payouts of the next 24 hours count
     /// together towards the approval limit.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Map, Value, json};
 
 /// The only responses whose optional fields can be omitted, like those of requests.
-const SPARSE_RESPONSES: [&str; 2] = ["Problem", "ChangeByHand"];
+const SPARSE_RESPONSES: [&str; 3] = ["Problem", "ChangeByHand", "Changed"];
 
 /// A request body that must have at least one field.
 const CHANGE: &str = "ChangeSettings";
