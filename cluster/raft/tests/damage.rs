@@ -232,7 +232,7 @@ async fn node_without_a_state_votes_and_stores_entries_but_never_leads() {
         _ = &mut starting => panic!("the transfer has ended first"),
         () = async {
             propose_with_retry(&first, &batch(41)).await;
-            let _ = first.transfer(2).await;
+            assert_contains(first.transfer(2).await.unwrap_err(), "node 2 cannot lead");
             propose_with_retry(&first, &batch(42)).await;
             assert!(first.leadership().is_leader());
         } => {}

@@ -92,8 +92,10 @@ async fn draining_leader_gives_way_only_to_a_voter_that_is_not_draining() {
     sleep(LONG).await;
     assert_eq!((nodes.leader().await, nodes.get(3).leadership().term), (3, before.term + 1));
 
-    // Draining voters stand if nobody else does.
+    // Draining voters stand only after leaving time for anybody else.
     network.cut(3, &[1, 2]);
+    sleep(Duration::from_secs(2)).await;
+    assert_eq!([1, 2].map(|id| nodes.get(id).leadership().term), [before.term + 1; 2]);
     propose_with_retry(&nodes.get(2), &batch(1)).await;
     nodes.stop_all().await;
 }
