@@ -1,4 +1,4 @@
-//! A pool that was started from a released example keeps running, and is told whom it pays.
+//! A pool that was started from a released example keeps running, and `doctor` reports its address.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_testkit::free_address;
