@@ -19,7 +19,7 @@ fn commands(page: &str) -> Surface {
     let mut commands = Surface::new();
     // The current command's name and aliases.
     let (mut names, mut arguments) = (Vec::new(), 0);
-    for line in page.lines() {
+    for line in page.lines().flat_map(|line| expand_common_arguments(page, line)) {
         let heading = line.trim_start_matches('#').trim().strip_prefix("`raftpool ");
         let heading = heading.filter(|_| line.starts_with('#'));
         if heading.is_some() {
@@ -49,6 +49,17 @@ fn commands(page: &str) -> Surface {
         }
     }
     commands
+}
+
+/// Replaces a list of common arguments with their rows from the page's introduction.
+fn expand_common_arguments<'a>(page: &'a str, line: &'a str) -> Vec<&'a str> {
+    let Some(forms) = line.strip_prefix("Common arguments: ") else {
+        return vec![line];
+    };
+    forms
+        .split(", ")
+        .filter_map(|form| page.lines().find(|row| row.starts_with(&format!("| {form} | "))))
+        .collect()
 }
 
 /// Returns a flag or argument and its aliases, each alone and with every value listed in its

@@ -1,20 +1,51 @@
 //! Generates the command reference from the CLI definition.
 
-use std::fmt::Write;
+use std::fmt::{Display, Write};
 
 use clap::{Arg, Command};
 
 use crate::command::config_argument;
 
+const INTRODUCTION: &str = "\
+# Commands
+
+This page is generated from the command-line help; do not edit it.
+`raftpool COMMAND --help` prints the same text, and `raftpool man DIRECTORY` generates man pages.
+
+Most commands connect to the running node that the configuration file describes, through the admin socket (`admin.sock` in its data directory).
+Only the node's user and root have access.
+Commands about one coin also take [`--coin NAME`](../setup/coins.md#commands).
+These arguments are common to many commands:
+";
+
+/// The help of several commands has this note, which the introduction gives once.
+const SOCKET_NOTE: &str = "These commands connect to the running node that the configuration file \
+    describes, through the admin socket (`admin.sock` in its data directory). Only the node's \
+    user and root have access.";
+
+/// The form and description of each argument that only the introduction describes. An argument with
+/// another description keeps its row.
+const COMMON_ARGUMENTS: [(&str, &str); 3] = [
+    (
+        "[CONFIG]",
+        "Configuration file of the node; defaults to $RAFTPOOL_CONFIG, or to \
+         /etc/raftpool/raftpool.toml",
+    ),
+    ("--output OUTPUT", "Output format; `text`, `json`; default `text`"),
+    ("--reason TEXT", "Reason for the change: one line, stored permanently in the ledger"),
+];
+
+/// Other wordings of "Configuration file of the node;".
+const CONFIG_SYNONYMS: [&str; 3] = [
+    "Configuration file;",
+    "Configuration file of the node that receives the request;",
+    "Configuration file of the cluster member that receives the request;",
+];
+
 /// Returns the contents of `docs/reference/commands.md`.
 fn reference() -> String {
-    let mut text = String::from(
-        "# Commands\n\n\
-         This page is generated from the command-line help; do not edit it.\n\
-         `raftpool COMMAND --help` prints the same text, and `raftpool man DIRECTORY` \
-         generates man pages.\n\
-         Commands about one coin also take [`--coin NAME`](../setup/coins.md#commands).\n",
-    );
+    let mut text = INTRODUCTION.to_owned();
+    write_table(&mut text, &COMMON_ARGUMENTS);
     let mut root = config_argument::documented();
     root.build();
     for command in root.get_subcommands() {
@@ -36,29 +67,49 @@ fn write_command(text: &mut String, parents: &[String], command: &Command) {
     let name = &names[0];
     let about = command.get_long_about().or(command.get_about());
     let about = about.map(ToString::to_string).unwrap_or_default();
+    let about = about.replace(&format!("{SOCKET_NOTE} "), "").replace(SOCKET_NOTE, "");
     let depth = name.split(' ').count();
     let _ = writeln!(text, "\n{} `{name}`", "#".repeat(depth));
     for alias in &names[1..] {
         let _ = writeln!(text, "\nAlias: `{alias}`");
     }
     let _ = writeln!(text, "\n{}", about.trim());
-    let subcommands: Vec<_> = command.get_subcommands().collect();
-    let arguments: Vec<_> = command
-        .get_arguments()
-        .filter(|argument| !argument.is_global_set())
-        .filter(|argument| !argument.is_hide_set() && argument.get_id() != "help")
-        .collect();
-    if !arguments.is_empty() {
-        text.push_str("\n| Argument | Description |\n|---|---|\n");
-        for argument in arguments {
-            write_argument(text, argument);
-        }
-    }
+    write_arguments(text, command);
     if let Some(examples) = command.get_after_help() {
         write_examples(text, &examples.to_string());
     }
-    for subcommand in subcommands {
+    for subcommand in command.get_subcommands() {
         write_command(text, &names, subcommand);
+    }
+}
+
+fn write_arguments(text: &mut String, command: &Command) {
+    let (common, own): (Vec<_>, Vec<_>) = command
+        .get_arguments()
+        .filter(|argument| !argument.is_global_set())
+        .filter(|argument| !argument.is_hide_set() && argument.get_id() != "help")
+        .map(describe)
+        .partition(|(form, about)| is_common(form, about));
+    if !common.is_empty() {
+        let forms: Vec<_> = common.iter().map(|(form, _)| format!("`{form}`")).collect();
+        let _ = writeln!(text, "\nCommon arguments: {}", forms.join(", "));
+    }
+    if !own.is_empty() {
+        write_table(text, &own);
+    }
+}
+
+fn is_common(form: &str, about: &str) -> bool {
+    let about = CONFIG_SYNONYMS.into_iter().fold(about.to_owned(), |about, synonym| {
+        about.replace(synonym, "Configuration file of the node;")
+    });
+    COMMON_ARGUMENTS.contains(&(form, about.as_str()))
+}
+
+fn write_table<T: Display>(text: &mut String, arguments: &[(T, T)]) {
+    text.push_str("\n| Argument | Description |\n|---|---|\n");
+    for (form, about) in arguments {
+        let _ = writeln!(text, "| `{form}` | {about} |");
     }
 }
 
@@ -70,7 +121,8 @@ fn write_examples(text: &mut String, examples: &str) {
     text.push_str("```\n");
 }
 
-fn write_argument(text: &mut String, argument: &Arg) {
+/// Returns an argument's form, such as `--limit COUNT`, and its description.
+fn describe(argument: &Arg) -> (String, String) {
     let names = argument.get_value_names().unwrap_or_default();
     let values: Vec<_> = if argument.get_action().takes_values() {
         names.iter().map(ToString::to_string).collect()
@@ -109,7 +161,7 @@ fn write_argument(text: &mut String, argument: &Arg) {
     for alias in aliases {
         let _ = write!(about, " Alias: `--{alias}`.");
     }
-    let _ = writeln!(text, "| `{form}` | {about} |");
+    (form, about)
 }
 
 #[cfg(test)]
