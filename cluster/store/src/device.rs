@@ -21,6 +21,7 @@ const ALIGNMENT: usize = 4 << 10;
 const CHUNK_BYTES: usize = 1 << 20;
 /// A read error counts as damage once it has occurred this often in a row.
 const ATTEMPTS: u32 = 3;
+/// Pause before a failed read is repeated.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// Returns whether the disk or the file system has failed to deliver stored data.

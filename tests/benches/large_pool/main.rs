@@ -2,7 +2,8 @@
 //! a backup, all at once.
 //!
 //! Each size runs on `RAFTPOOL_BENCH_BASELINE`, if that names a binary, and then on the present
-//! binary. `docs/reference/benchmarks.md` describes the figures and the variables.
+//! binary. `RAFTPOOL_BENCH_ADDRESSES` lists the sizes, and `Plan::from_environment` reads the other
+//! variables. If shares are rejected, the reply times and the cost of a block are meaningless.
 
 mod miners;
 mod run;
@@ -39,6 +40,7 @@ struct Plan {
     quiet: Duration,
     /// How long the last block may take to be distributed.
     settlement_timeout: Duration,
+    /// Longer than a node's default, because all processes share the cores.
     election_timeout_ms: u64,
 }
 

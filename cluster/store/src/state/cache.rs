@@ -15,6 +15,7 @@ use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::{Changes, Direction, ScanVisitor};
 use raftpool_ledger::{StateError, StateRead};
 
+/// Number of cached records. The others are read from the database.
 const ENTRIES: usize = 16_384;
 /// Maximum combined size of key and value. Larger records are not cached.
 const RECORD_BYTES_MAX: usize = 1_024;

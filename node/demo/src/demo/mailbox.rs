@@ -16,6 +16,7 @@ use super::balancer::ACCEPT_PAUSE;
 /// Sessions are served one at a time, so this must be shorter than a node's timeout for the
 /// greeting.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
+/// A session that sends more is closed.
 const SESSION_BYTES_MAX: u64 = 64 * 1_024;
 /// A reader that falls further behind misses the oldest emails.
 const UNREAD_MAX: usize = 64;

@@ -34,6 +34,7 @@ use crate::config::Config;
 use crate::ledger_verifier::NodeVerifier;
 use crate::system::SystemClock;
 
+/// Timeout for a request to another node, after which a transfer tries the next source.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// An archiver's timeout, in check intervals.
 const TIMEOUT_CHECKS: u32 = 30;

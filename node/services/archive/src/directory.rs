@@ -23,7 +23,9 @@ use crate::checked::{CheckedFile, Digest};
 use crate::error::ArchiverError;
 use crate::format::{Footer, memory_bytes};
 
+/// Memory for the indexes of files. The least recently used are dropped.
 const FOOTER_CACHE_BYTES: usize = 16 << 20;
+/// Memory for decoded rows. The least recently used are dropped.
 const ROW_CACHE_BYTES: usize = 64 << 20;
 /// Name of the temporary file in a table's directory. Backups and the `*.parquet` glob both skip
 /// it.

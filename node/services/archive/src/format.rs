@@ -27,6 +27,7 @@ use raftpool_ledger::archive::{Column, ColumnKind, Row, Table, Value};
 pub(crate) use read::Footer;
 pub(crate) use write::{Layout, TableWriter};
 
+/// Decimal digits of work, scores and weights. A month with a larger value cannot be archived.
 const WIDE_DIGITS: u32 = 38;
 const WIDE_BYTES: i32 = 16;
 

@@ -27,6 +27,7 @@ use raftpool_secrets::Keyring;
 use crate::{Metrics, Provider, ProviderError};
 
 const TICK: Duration = Duration::from_secs(1);
+/// Time between two rounds of reservations for one coin and provider.
 const RESERVE_INTERVAL_MS: u64 = 10_000;
 /// Maximum number of due addresses read per step, across all providers. At most `RESERVATIONS_MAX`
 /// of them are reserved.

@@ -18,6 +18,7 @@ use crate::errors::unavailable;
 
 /// Timeout for calls that do not build a transaction.
 pub(crate) const READ_TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout for calls that build a transaction.
 const BUILD_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The transport to the [`WalletServer`](crate::WalletServer) of each other node.

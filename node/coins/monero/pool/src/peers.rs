@@ -31,8 +31,10 @@ const RESPONDED: u8 = 0;
 /// Followed by the reason.
 const OUTCOME_UNKNOWN: u8 = 1;
 
+/// Time between two listings of the other nodes' daemons.
 const LIST_INTERVAL: Duration = Duration::from_secs(2);
 const LIST_TIMEOUT: Duration = Duration::from_secs(2);
+/// Timeout for a call to another node's daemon.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// Every borrowed daemon is polled, so a large cluster must not borrow them all.
 const BORROWED_MAX: usize = 4;

@@ -17,6 +17,7 @@ use crate::{Algorithm, BLOB_BYTES_MAX, Mode, Seed};
 /// hasher for a node that is still running.
 pub(crate) const VERSION: u32 = 1;
 
+/// Time between status reports. A hasher whose report is late by the hash timeout is restarted.
 pub(crate) const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 const MESSAGE_BYTES_MAX: usize = BLOB_BYTES_MAX + 512;

@@ -17,6 +17,7 @@ use crate::http::reading::At;
 use crate::settings::admin::complete_settings;
 use crate::settings::types::incentives::{ForecastRequest, ForecastResponse};
 
+/// Limits the work of one request. The client sends another to continue the estimate.
 const STEPS_PER_REQUEST: usize = 16;
 /// Maximum number of forecasts kept between requests. The oldest is dropped and has to start over.
 const PENDING_MAX: usize = 16;

@@ -17,6 +17,7 @@ use crate::http::summary::Summary;
 use crate::pool::types::Active;
 use crate::workers::types::{OfflineAfter, WorkerCounts};
 
+/// Minimum time between two scans for the counts and rankings of miners.
 const CACHE_TTL: Duration = Duration::from_secs(10);
 
 /// Number of miners per read.

@@ -11,6 +11,7 @@ use crate::http::problem::Problem;
 use crate::http::reading::{At, Reader};
 use crate::http::summary::Summary;
 
+/// Minimum time between two counts of the miners that await a payout.
 const QUEUE_TTL: Duration = Duration::from_secs(1);
 const DELAYS_TTL: Duration = Duration::from_secs(10);
 

@@ -18,6 +18,7 @@ use super::{Transport, TransportError, digest::Challenge, endpoint::Endpoint};
 
 /// By default, `monerod` accepts 25 connections from one private address.
 const CONNECTIONS_MAX: usize = 8;
+/// Time within which a connection must be established, or the call fails.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Shorter than any server's idle timeout, so that no request is sent on a closing connection.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(4);

@@ -17,6 +17,7 @@ use crate::{Mode, Seed};
 /// Lower priority than hashing, but not the lowest: a saturated light mode must not starve the
 /// build that would relieve it.
 const DATASET_NICE: i32 = 10;
+/// Delay before a failed build is retried. The seed is hashed in light mode meanwhile.
 const DATASET_RETRY_DELAY: Duration = Duration::from_secs(600);
 
 /// The result of a background thread.

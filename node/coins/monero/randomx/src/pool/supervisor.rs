@@ -17,6 +17,7 @@ use crate::protocol::{
 };
 use crate::{Hash, Mode};
 
+/// The delay before a restart doubles from the first value to the second. Restarts never stop.
 const RESTART_DELAY_MIN: Duration = Duration::from_millis(250);
 const RESTART_DELAY_MAX: Duration = Duration::from_secs(30);
 /// A hasher that ran for this long resets the restart delay.

@@ -10,7 +10,9 @@ use raftpool_health::{Gauges, NodeHealth};
 use raftpool_ledger::text::sanitize;
 use reqwest::Url;
 
+/// Entries kept of each list in a mining-only node's report; the rest are dropped.
 const ITEMS_MAX: usize = 16;
+/// Characters kept of each text in such a report.
 const TEXT_CHARS_MAX: usize = 500;
 /// The longest share interval of any node decides when the pool's workers count as offline.
 const SHARE_INTERVAL_MS_MAX: u64 = 300_000;
