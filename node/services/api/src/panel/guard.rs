@@ -61,15 +61,16 @@ pub(super) async fn guard(
 async fn run_with_timeout(request: Request, next: Next) -> Result<Response, Problem> {
     let is_read = request.method().is_safe();
     let result = tokio::time::timeout(REQUEST_TIMEOUT, next.run(request)).await;
-    result.map_err(|_| if is_read {
-Problem::new(problem::TOO_SLOW, "try again, or use the command line")
-} else {
-Problem::new(
+    result.map_err(|_| {
+        if is_read {
+            return Problem::new(problem::TOO_SLOW, "try again, or use the command line");
+        }
+        Problem::new(
             problem::OUTCOME_UNKNOWN,
             "the request timed out and the change may or may not take effect; check the current \
              state before retrying",
         )
-})
+    })
 }
 
 impl Guard {
