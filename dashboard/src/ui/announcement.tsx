@@ -1,4 +1,7 @@
-/** Only web addresses, up to a blank or full-width punctuation, and without the sentence's own. */
+/**
+ * Matches an HTTP or HTTPS URL in running text. Chinese has no spaces, so full-width punctuation
+ * also ends a URL. A final full stop, comma or bracket belongs to the sentence, and is left out.
+ */
 const URL_PATTERN = /(https?:\/\/[^\s<>"“”«»\u3000-\u303f\uff00-\uffef]*[\p{L}\p{N}/=#_-])/u;
 
 /** The operator's announcement. It is plain text, in which URLs are links. */

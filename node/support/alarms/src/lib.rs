@@ -71,9 +71,9 @@ pub struct AlertRow {
 /// How soon an operator must act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Severity {
-    /// Now, because shares or funds are at risk. Prometheus pages.
+    /// Shares or funds are at risk, so an operator must act now. Prometheus pages.
     Critical,
-    /// Today.
+    /// The problem is not urgent, but an operator should deal with it on the same day.
     Warning,
     /// The state may be intentional, and does not degrade the cluster's health.
     Info,

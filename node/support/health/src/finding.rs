@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 pub enum Severity {
     /// Shares or funds are at risk, and an operator must act now.
     Critical,
-    /// Today.
+    /// The problem is not urgent, but an operator should deal with it on the same day.
     Warning,
     /// May be intentional.
     Info,

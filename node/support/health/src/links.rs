@@ -67,7 +67,8 @@ impl ClusterStatus {
     }
 
     /// Returns the pairs of running members between which pings, reports or log entries are lost.
-    /// Another mining-only node's word blames nobody.
+    /// A mining-only node is not trusted, and could get a healthy host blamed with a false report.
+    /// Its links therefore count only in the status that it computes itself.
     fn failing_links(&self) -> BTreeSet<[u64; 2]> {
         let members = || self.nodes.iter().filter(|it| !it.is_mining_only || it.id == self.node_id);
         let mut links = BTreeSet::new();

@@ -6,7 +6,8 @@ use raftpool_dto::number::Decimal;
 use crate::outcomes::{Loss, OrphanRun, Outcomes, RecentBlocks};
 use crate::{ClusterNode, ClusterStatus, HealthFinding};
 
-/// The part of the pool's hashrate that a loss must concern. On an idle node, anyone is a majority.
+/// The part of the pool's hashrate that a loss must concern to be reported. A node measures losses
+/// against its own work, so on a nearly idle node, one small miner could otherwise raise an alert.
 const POOL_PERCENT_MIN: u128 = 5;
 
 /// The figures of one audit.
