@@ -55,7 +55,7 @@ const EXIT_USAGE: u8 = 64;
 /// Returns the faults to inject into a starting node. Called after logging is initialized.
 pub type TestHooksLoader = fn() -> anyhow::Result<TestHooks>;
 
-/// A highly available mining pool for XELIS and other coins.
+/// A highly available mining pool for XELIS and Monero.
 #[derive(Debug, Parser)]
 #[command(name = "raftpool", version = embedded::full_version())]
 #[command(max_term_width = 100, disable_help_subcommand = true)]
