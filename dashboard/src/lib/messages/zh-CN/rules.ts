@@ -40,7 +40,7 @@ export const rules = {
   window: (size) =>
     `PPLNS 按最近的工作量分配每个区块的奖励，范围最多为 ${size} 个区块的期望工作量。窗口未满时，按其中已有的工作量分配。每位矿工的权重在爆块时即已确定，因此跳池没有好处。`,
   minimum: (amount, every) =>
-    `余额扣除网络手续费后达到 ${amount} ${coin.symbol} 时，将在下次支付时发放。最多每 ${every}支付一次。余额永不过期。`,
+    `余额扣除网络手续费后达到 ${amount} ${coin.symbol} 时进入支付队列，等待最久的优先支付。最多每 ${every}支付一次。余额永不过期。`,
   networkFee: {
     miners: "每笔支付的网络手续费由收款人分摊。",
     pool: "网络手续费由矿池承担。",
