@@ -84,6 +84,14 @@ pub fn shift_clock(shift: fn(u64) -> u64) {
     SHIFT.get_or_init(|| shift);
 }
 
+/// Trusts the shifted clock without confirmation, for tests in which the time has passed instead of
+/// the clock being set. The released binary never calls this.
+pub fn trust_shifted_clock() {
+    if let Some(guard) = GUARD.get() {
+        guard.set(wall_ms());
+    }
+}
+
 /// Returns the invoking user's name for the audit log. Under `sudo`, this is the original user.
 pub fn user_name() -> String {
     let named = ["SUDO_USER", "USER", "LOGNAME"]

@@ -135,6 +135,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "raftpool-adapter",
             "raftpool-coin-traits",
             "raftpool-config",
+            "raftpool-leader",
             "raftpool-ledger",
             "raftpool-payout",
             "raftpool-proto",

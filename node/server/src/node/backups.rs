@@ -12,6 +12,7 @@ use std::time::Duration;
 use anyhow::Context;
 use prometheus::{IntCounter, IntGauge, Registry};
 use raftpool_api::{BackupControl, CreatedBackup};
+use raftpool_leader::time::Timer;
 use raftpool_ledger::cluster::{BoxFuture, Cluster, read};
 use raftpool_ledger::view::LedgerView;
 use raftpool_payout::BackedUp;
@@ -170,8 +171,9 @@ impl Backups {
         let interval = Duration::from_millis(section.interval_ms);
         let mut failed_at: Option<Instant> = None;
         let mut final_count = Payouts::read(&*self.raft).map(|payouts| payouts.final_count);
+        let mut timer = Timer::default();
         loop {
-            tokio::time::sleep(POLL_INTERVAL.min(interval)).await;
+            timer.sleep(POLL_INTERVAL.min(interval)).await;
             let may_retry = |delay| failed_at.is_none_or(|at| at.elapsed() >= interval.min(delay));
             // Recompute the age each time, because the node's time catches up late after a long
             // downtime.

@@ -8,6 +8,7 @@ use futures_util::future::join_all;
 use prometheus::{IntGauge, Registry};
 use prost::Message;
 use raftpool_adapter::clock::{ChainClock, TOLERANCE_MS, agree};
+use raftpool_leader::time::Timer;
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::RewindTime;
 use raftpool_ledger::command::command::Body;
@@ -17,7 +18,7 @@ use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{ClockRequest, NodeRequest, NodeResponse};
 use raftpool_raft::{ChangeError, RaftNode};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::sampler::Observations;
 use crate::clock::{ClockGuard, confirmed_time, majority_time};
@@ -67,6 +68,7 @@ impl ClockMonitor {
     /// Never returns.
     pub(super) async fn run(self) {
         let (mut queried_at, mut agreed_at) = (None::<Instant>, Instant::now());
+        let mut timer = Timer::default();
         loop {
             let wall = wall_ms();
             let offset_ms = wall.cast_signed() - self.guard.now_ms(wall).cast_signed();
@@ -83,7 +85,7 @@ impl ClockMonitor {
                 self.confirm_time(offset_ms != 0).await;
                 queried_at = Some(Instant::now());
             }
-            sleep(TICK).await;
+            timer.sleep(TICK).await;
         }
     }
 

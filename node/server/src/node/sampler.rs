@@ -9,12 +9,13 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use prometheus::{IntGauge, Registry};
 use raftpool_api::DrainControl;
+use raftpool_leader::time::{self, Timer};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;
 use raftpool_raft::RaftNode;
 use raftpool_secrets::Keyring;
 use tokio::sync::watch;
-use tokio::time::{Instant, MissedTickBehavior};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::accounts::keys::KeyStatus;
@@ -102,9 +103,10 @@ impl HealthSampler {
     /// Runs until `stop` is cancelled. No ledger read is in progress when it returns.
     pub(super) async fn run(self, stop: CancellationToken) {
         let sampler = Arc::new(self);
-        let mut ticks = tokio::time::interval(INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        while stop.run_until_cancelled(ticks.tick()).await.is_some() {
+        let mut timer = Timer::default();
+        let mut due_at = time::now();
+        while stop.run_until_cancelled(timer.sleep_until(due_at)).await.is_some() {
+            due_at = time::now() + INTERVAL;
             let sampler = sampler.clone();
             // The panic hook has already printed any panic, and the next sample may succeed.
             let _ = tokio::task::spawn_blocking(move || sampler.sample()).await;

@@ -27,7 +27,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use raftpool_leader::{ControlLoop, leading_term};
+use raftpool_leader::{ControlLoop, leading_term, time};
 use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
 use raftpool_ledger::text::pluralize;
 use raftpool_ledger::view::{Payout, PayoutStatus};
@@ -376,13 +376,13 @@ impl PayoutDriver {
     }
 
     fn retry_later(&mut self, reason: String) {
-        let at = Instant::now() + self.ctx.config.retry_interval;
+        let at = time::now() + self.ctx.config.retry_interval;
         self.lane.retry = Some((at, reason));
     }
 
     fn check_retry(&mut self) -> Result<(), WaitReason> {
         match &self.lane.retry {
-            Some((at, reason)) if Instant::now() < *at => Err(WaitReason::Retrying(reason.clone())),
+            Some((at, reason)) if time::now() < *at => Err(WaitReason::Retrying(reason.clone())),
             _ => {
                 self.lane.retry = None;
                 Ok(())

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::hash::Hash;
 use std::time::Duration;
 
+use raftpool_leader::time;
 use tokio::time::Instant;
 
 /// Counts consecutive observations per key. Observations less than `gap` apart count once.
@@ -22,7 +23,7 @@ impl<K: Eq + Hash + Clone> ObservationCounter<K> {
 
     /// Records an observation and returns the consecutive count.
     pub(crate) fn add(&mut self, key: &K) -> u32 {
-        let now = Instant::now();
+        let now = time::now();
         match self.seen.get_mut(key) {
             Some((count, last)) => {
                 if now.duration_since(*last) >= self.gap {

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use futures_util::stream::{self, FusedStream, Stream, StreamExt};
 use raftpool_ledger::cluster::ClusterEvent;
-use tokio::time::{Instant, sleep_until};
+
+use crate::time::{Timer, now};
 
 /// A duty whose every step starts from the ledger, so that any leader can continue it.
 pub trait ControlLoop: Send {
@@ -40,10 +41,11 @@ pub async fn run_with_events<L: ControlLoop>(
     mut finish: impl FnMut(L::Step) -> Next,
 ) {
     let mut events = events.fuse();
+    let mut timer = Timer::default();
     loop {
-        let started = Instant::now();
+        let started = now();
         let next = finish(control_loop.step().await);
-        let ended = Instant::now();
+        let ended = now();
         let mut wake_at = match next {
             Next::Now => continue,
             Next::After(pause) => ended + pause,
@@ -51,7 +53,7 @@ pub async fn run_with_events<L: ControlLoop>(
         };
         loop {
             tokio::select! {
-                () = sleep_until(wake_at) => break,
+                () = timer.sleep_until(wake_at) => break,
                 event = events.next(), if !events.is_terminated() => match event {
                     Some(ClusterEvent::Applied { .. }) => wake_at = wake_at.min(ended + debounce),
                     Some(ClusterEvent::Leadership(_)) => break,
@@ -65,7 +67,7 @@ pub async fn run_with_events<L: ControlLoop>(
 #[cfg(test)]
 mod tests {
     use raftpool_ledger::cluster::Leadership;
-    use tokio::time::{sleep, timeout};
+    use tokio::time::{Instant, sleep, timeout};
 
     use super::*;
 

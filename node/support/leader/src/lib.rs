@@ -17,6 +17,7 @@
 
 mod control_loop;
 mod propose;
+pub mod time;
 
 use raftpool_ledger::Cluster;
 

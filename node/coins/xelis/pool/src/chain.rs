@@ -11,6 +11,7 @@ use raftpool_adapter::forks::{ForkSchedule, ForkWatch};
 use raftpool_adapter::{Chain, ChainDeps, CoinPeers, MiningDeps, PayoutStartDeps, network_alarms};
 use raftpool_alarms::Alarm;
 use raftpool_coin_traits::{Condition, DaemonState, TemplateInfo};
+use raftpool_leader::time::Timer;
 use raftpool_ledger::Clock;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::text::duration;
@@ -74,6 +75,7 @@ impl XelisChain {
         let health = HealthSettings {
             peers_needed: peers_needed(&config, network),
             now_ms: Some(now_ms),
+            sleep: |interval| Box::pin(async move { Timer::default().sleep(interval).await }),
             stall_timeout: section.stall_timeout_or(STALL_TIMEOUT),
             ..HealthSettings::default()
         };

@@ -8,6 +8,7 @@ use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health, MemberCha
 use raftpool_api::control::{Connections, ConnectionsQuery, ShareCap};
 use raftpool_api::{ClusterControl, MemberChangeError, MemberChangeStatus};
 use raftpool_health::{evaluate, mark_missing_channel, mark_recovery};
+use raftpool_leader::time;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
@@ -15,7 +16,6 @@ use raftpool_ledger::command::Settings;
 use raftpool_ledger::view::{self, ContactState, LedgerView};
 use raftpool_proto::node::NodeReport;
 use raftpool_raft::ChangeError;
-use tokio::time::Instant;
 
 use super::describe::{describe, discard_outdated_progress, name_leader};
 use super::{ClusterAdmin, STATUS_CACHE_TTL, ceil_ms, newest_common_checkpoint};
@@ -38,12 +38,12 @@ impl ClusterAdmin {
     pub(in crate::node) async fn statuses(&self) -> Statuses {
         let mut cached = self.cached.lock().await;
         if let Some((at, statuses)) = &*cached
-            && at.elapsed() < STATUS_CACHE_TTL
+            && time::now() - *at < STATUS_CACHE_TTL
         {
             return statuses.clone();
         }
         let statuses = self.survey().await;
-        *cached = Some((Instant::now(), statuses.clone()));
+        *cached = Some((time::now(), statuses.clone()));
         statuses
     }
 
@@ -51,7 +51,7 @@ impl ClusterAdmin {
     pub(in crate::node) async fn refresh_statuses(&self) -> Statuses {
         let mut cached = self.cached.lock().await;
         let statuses = self.survey().await;
-        *cached = Some((Instant::now(), statuses.clone()));
+        *cached = Some((time::now(), statuses.clone()));
         statuses
     }
 

@@ -1,7 +1,7 @@
 //! Opens a payout once it is due, a slot is free and the wallet covers it.
 
+use raftpool_leader::time;
 use raftpool_ledger::command::{Payee, ReservePayout, command::Body};
-use tokio::time::Instant;
 
 use super::PayoutDriver;
 use crate::CrashPoint;
@@ -36,14 +36,14 @@ impl PayoutDriver {
         }
         self.check_candidates(&PlanLimits::new(settings, snapshot, self.ctx.chain.coin.params()))?;
         match &self.state.plan_retry {
-            Some((at, reason)) if Instant::now() < *at => Err(reason.clone()),
+            Some((at, reason)) if time::now() < *at => Err(reason.clone()),
             _ => Ok(()),
         }
     }
 
     /// Spares the wallet and the daemons a plan at every step, during a wait that can last for days.
     pub(super) fn delay_next_plan(&mut self, reason: WaitReason) {
-        self.state.plan_retry = Some((Instant::now() + self.ctx.config.retry_interval, reason));
+        self.state.plan_retry = Some((time::now() + self.ctx.config.retry_interval, reason));
     }
 
     pub(super) async fn reserve(

@@ -6,10 +6,10 @@
 
 use std::time::Duration;
 
+use raftpool_leader::time;
 use raftpool_ledger::command::{DistributeBlock, DistributeBlocks, command::Body};
 use raftpool_ledger::distribution::PASS_BLOCKS_MAX;
 use raftpool_ledger::view::Block;
-use tokio::time::Instant;
 
 use super::BlockSettler;
 use crate::CrashPoint;
@@ -40,7 +40,7 @@ impl BlockSettler {
         if pass.blocks > 0 {
             let miners = self.ctx.read(|view| view.totals())?.miners;
             let pause = PAUSE_PER_MINER * u32::try_from(miners).unwrap_or(u32::MAX);
-            self.next_pass_at = Some(Instant::now() + pause.min(PAUSE_MAX));
+            self.next_pass_at = Some(time::now() + pause.min(PAUSE_MAX));
         }
         let hash = hex::encode(hash);
         tracing::debug!(block = hash, "distributed part of a block reward");
@@ -50,7 +50,7 @@ impl BlockSettler {
     /// Returns whether the stable blocks should wait for others to share their pass.
     pub(super) fn awaits_pass(&mut self, stable_blocks: usize) -> Result<bool, WaitReason> {
         let is_full = stable_blocks >= PASS_BLOCKS_MAX as usize;
-        self.next_pass_at.take_if(|at| is_full || *at <= Instant::now());
+        self.next_pass_at.take_if(|at| is_full || *at <= time::now());
         // A paused pool may need a reconciliation, which requires every stable block to be settled.
         Ok(self.next_pass_at.is_some() && self.ctx.read(|view| view.payouts_paused())?.is_none())
     }

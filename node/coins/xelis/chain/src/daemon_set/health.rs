@@ -9,6 +9,7 @@ use tracing::{info, warn};
 use super::peers::{PeerMonitor, PeersNeeded};
 use super::tip::{self, STALL_TIMEOUT, TIP_AGE_MAX, TipMonitor};
 use crate::{
+    BoxFuture,
     daemon::{ChainInfo, Daemon},
     error::ChainError,
     network::Network,
@@ -19,6 +20,8 @@ use crate::{
 pub struct HealthSettings {
     /// Time between two checks of a daemon.
     pub interval: Duration,
+    /// Waits for the next check.
+    pub sleep: fn(Duration) -> BoxFuture<'static, ()>,
     /// Timeout of one check.
     pub deadline: Duration,
     /// Maximum number of topoheights by which a daemon may lag the best daemon of the set, its own
@@ -39,6 +42,7 @@ impl Default for HealthSettings {
     fn default() -> Self {
         Self {
             interval: Duration::from_secs(2),
+            sleep: |interval| Box::pin(time::sleep(interval)),
             deadline: Duration::from_secs(5),
             // About half a minute of blocks: more than the usual delay between daemons, and much
             // less than the 24 heights until a block is stable.
@@ -288,7 +292,7 @@ pub(super) async fn watch(
             },
         };
         board.record(index, observation);
-        time::sleep(settings.interval).await;
+        (settings.sleep)(settings.interval).await;
     }
 }
 

@@ -20,6 +20,7 @@ const NEVER: Duration = Duration::from_secs(3600);
 
 const QUICK: HealthSettings = HealthSettings {
     interval: Duration::from_millis(10),
+    sleep: |interval| Box::pin(tokio::time::sleep(interval)),
     deadline: DEADLINE,
     behind_max: 8,
     peers_needed: PeersNeeded::Never,
