@@ -8,6 +8,7 @@ mod faults;
 mod in_process;
 mod link_faults;
 mod member;
+mod time_lapse;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -51,6 +52,12 @@ pub struct ClusterOptions {
     pub has_crash_file: bool,
     /// Enables [`ClusterPool::set_clock`].
     pub has_clock_file: bool,
+    /// Starts all clocks at this time, and enables [`ClusterPool::run_duties`] and
+    /// [mock blocks](crate::miner::ScriptedMiner::submit_mock). Requires `has_clock_file`.
+    pub time_lapse_from_ms: Option<u64>,
+    /// Whether the nodes start from the file that `config init` writes. Of these options' timers and
+    /// settings, only those of consensus then apply. Requires `is_plain`.
+    pub uses_defaults: bool,
     /// Whether every node gets the CA key, as the manual recommends.
     pub renews_certificates: bool,
     /// Runs each node on its own host. Requires `is_plain`.
@@ -79,6 +86,8 @@ impl Default for ClusterOptions {
             log_entries_kept: 100,
             has_crash_file: false,
             has_clock_file: false,
+            time_lapse_from_ms: None,
+            uses_defaults: false,
             renews_certificates: true,
             hosts: None,
             program: None,
@@ -115,6 +124,9 @@ impl ClusterPool {
         }
         let directory = tempfile::tempdir().context("make a directory")?;
         let root = directory.path().to_owned();
+        if let Some(time_ms) = options.time_lapse_from_ms {
+            time_lapse::write_time(&root, time_ms)?;
+        }
         let network = SimulatedNetwork::start(&root, &options.pool).await?;
         let pool = Arc::new(Self {
             members: Mutex::default(),

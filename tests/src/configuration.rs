@@ -3,9 +3,12 @@
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
+use anyhow::{Context, Result};
 use raftpool_server::process::DevnetAddresses;
+use toml::{Table, Value};
 
 use crate::account::KEY_FILE;
+use crate::command::run_cli;
 use crate::hosts::Hosts;
 use crate::processes::PoolOptions;
 
@@ -85,6 +88,44 @@ log_entries_kept = {kept}
         + &cluster
         + &dns(options, settings)
         + &extra_sections(options, password_file)
+}
+
+/// Returns the file that `config init` writes for a member, with this test's addresses, files and
+/// consensus timers. Its shares are not hashed.
+pub fn default_member(
+    options: &PoolOptions,
+    network: &DevnetAddresses,
+    password_file: &Path,
+    settings: &MemberSettings,
+) -> Result<String> {
+    let (daemon, wallet) = network.urls_for_node(settings.node_id);
+    let mut arguments = ["config", "init", "member", "--network=devnet"].map(String::from).to_vec();
+    arguments.extend([
+        format!("--pool-address={}", network.pool_address),
+        format!("--id={}", settings.node_id),
+        format!("--data-directory={}", settings.data_directory),
+        format!("--daemon={daemon}"),
+        format!("--wallet={wallet}"),
+        format!("--cluster-address={}", settings.address),
+    ]);
+    arguments.extend(settings.peers.iter().map(|peer| format!("--peer={peer}")));
+    let mut file: Table = run_cli(&arguments)?.parse()?;
+    let any_port = "127.0.0.1:0";
+    for (section, key, value) in [
+        ("cluster", "listen", Value::from(settings.listen.to_string())),
+        ("cluster", "heartbeat_ms", settings.heartbeat_ms.cast_signed().into()),
+        ("cluster", "election_timeout_ms", settings.election_timeout_ms.cast_signed().into()),
+        ("stratum", "listen", vec![any_port].into()),
+        ("stratum", "verification", "without-hashing".into()),
+        ("api", "listen", any_port.into()),
+        ("health", "listen", any_port.into()),
+        ("wallet", "password_file", password_file.display().to_string().into()),
+        ("public", "miner_host", format!("node-{}.localhost", settings.node_id).into()),
+    ] {
+        let keys = file.entry(section).or_insert_with(|| Table::new().into());
+        keys.as_table_mut().context(section)?.insert(key.into(), value);
+    }
+    Ok(file.to_string() + &extra_sections(options, password_file))
 }
 
 /// Returns the `[accounts]` and `[panel]` sections.

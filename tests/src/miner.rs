@@ -12,6 +12,8 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 
+use crate::switches::time_lapse;
+
 /// One stratum connection.
 pub struct ScriptedMiner {
     reader: tokio::io::Lines<BufReader<OwnedReadHalf>>,
@@ -155,6 +157,24 @@ impl ScriptedMiner {
 
     /// Hashes the latest job with a nonce that this connection has not used yet.
     pub fn hash_next_nonce(&mut self) -> Result<Attempt> {
+        let (algorithm, work) = self.next_work()?;
+        let proof = self.hasher.hash(algorithm, &work)?;
+        Ok(Attempt { nonce: self.next_nonce, block_hash: Hash::of(&work), proof })
+    }
+
+    /// Submits a share that a node in a time lapse takes for a block, or not, without waiting for
+    /// the response. Returns its block hash.
+    pub async fn submit_mock(&mut self, is_block: bool) -> Result<Hash> {
+        loop {
+            let hash = Hash::of(&self.next_work()?.1);
+            if time_lapse::is_block(hash.0[0]) == is_block {
+                self.submit(self.next_nonce).await?;
+                return Ok(hash);
+            }
+        }
+    }
+
+    fn next_work(&mut self) -> Result<(Algorithm, [u8; WORK_SIZE])> {
         let [_, timestamp, work_hash, algorithm] = self.job.as_ref().context("a job")?;
         let mut work = [0; WORK_SIZE];
         hex::decode_to_slice(work_hash, &mut work[..32]).context("work hash")?;
@@ -164,8 +184,7 @@ impl ScriptedMiner {
         let algorithm: Algorithm = algorithm.parse()?;
         self.next_nonce += 1;
         work[40..48].copy_from_slice(&self.next_nonce.to_be_bytes());
-        let proof = self.hasher.hash(algorithm, &work)?;
-        Ok(Attempt { nonce: self.next_nonce, block_hash: Hash::of(&work), proof })
+        Ok((algorithm, work))
     }
 
     /// Returns the number of shares that await a response.

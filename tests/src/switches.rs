@@ -8,8 +8,10 @@
 //! - The wall clock has an offset from a file, which is read on every access, so all processes that
 //!   share it jump at the same moment.
 //! - A second coin runs on another simulated network.
+//! - A time lapse skips the pauses between duties, and finds blocks without proof of work.
 
 mod simcoin;
+pub(crate) mod time_lapse;
 
 use std::env::VarError;
 use std::io::ErrorKind;
@@ -39,10 +41,15 @@ const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
 pub fn read() -> anyhow::Result<TestHooks> {
     let (crash, crash_file) = (variable(CRASH_VARIABLE)?, variable(CRASH_FILE_VARIABLE)?);
     let corruption = |file: String| -> Arc<dyn Fault> { Arc::new(Corruption::new(file.into())) };
-    Ok(TestHooks {
+    let mut hooks = TestHooks {
         fault: variable(FAULT_FILE_VARIABLE)?.map(corruption),
         step_hook: crash_hook(crash.as_deref(), crash_file.as_deref())?,
-    })
+        configure_mining: None,
+    };
+    if let Some(socket) = variable(time_lapse::SOCKET_VARIABLE)? {
+        time_lapse::install(&socket, &mut hooks).context(time_lapse::SOCKET_VARIABLE)?;
+    }
+    Ok(hooks)
 }
 
 fn variable(name: &str) -> anyhow::Result<Option<String>> {

@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::{ClusterPool, Member};
 use crate::command::ensure_contains;
 use crate::processes::{executable, strings};
+use crate::switches::CLOCK_FILE_VARIABLE;
 use crate::wait;
 
 /// Timeout of one command. Membership changes wait for the cluster, but only for a bounded time.
@@ -42,7 +43,7 @@ impl Health {
 impl ClusterPool {
     pub(super) async fn create_ca(&self) -> Result<()> {
         let directory = self.root().join("authority").display().to_string();
-        run_checked(&["cluster", "ca", "init", &directory]).await
+        self.run_checked(&["cluster", "ca", "init", &directory]).await
     }
 
     pub(super) async fn issue_certificate(&self, member: &Member) -> Result<()> {
@@ -51,7 +52,7 @@ impl ClusterPool {
         let out = out.display().to_string();
         let mut arguments = vec!["cluster", "issue", &id, "--ca", &authority, "--out", &out];
         arguments.extend(self.options.renews_certificates.then_some("--with-authority"));
-        run_checked(&arguments).await
+        self.run_checked(&arguments).await
     }
 
     /// Bootstraps the cluster on one node. Never retried on another node, which would create a
@@ -93,7 +94,7 @@ impl ClusterPool {
         all.extend(command);
         all.push(&config);
         all.extend(arguments);
-        run(&all).await
+        self.run(&all).await
     }
 
     /// Returns the cluster's health as reported by the first member that responds.
@@ -176,26 +177,32 @@ impl ClusterPool {
         }
         Ok(())
     }
-}
 
-async fn run_checked(arguments: &[&str]) -> Result<()> {
-    let output = run(arguments).await?;
-    ensure!(
-        output.status.success(),
-        "raftpool {arguments:?}: {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    Ok(())
-}
+    async fn run_checked(&self, arguments: &[&str]) -> Result<()> {
+        let output = self.run(arguments).await?;
+        ensure!(
+            output.status.success(),
+            "raftpool {arguments:?}: {}",
+            String::from_utf8_lossy(&output.stderr)
+        );
+        Ok(())
+    }
 
-async fn run(arguments: &[&str]) -> Result<Output> {
-    let command = tokio::process::Command::new(executable()?)
-        .args(strings(arguments))
-        .stdin(Stdio::null())
-        .kill_on_drop(true)
-        .output();
-    tokio::time::timeout(COMMAND_TIMEOUT, command)
-        .await
-        .with_context(|| format!("raftpool {arguments:?}: not within {COMMAND_TIMEOUT:?}"))?
-        .with_context(|| format!("run raftpool {arguments:?}"))
+    /// Runs `raftpool`, on the nodes' clock in a time lapse. Does not check the exit status.
+    pub async fn run(&self, arguments: &[&str]) -> Result<Output> {
+        let clock = self
+            .options
+            .time_lapse_from_ms
+            .map(|_| (CLOCK_FILE_VARIABLE, self.network.clock_file()));
+        let command = tokio::process::Command::new(executable()?)
+            .args(strings(arguments))
+            .envs(clock)
+            .stdin(Stdio::null())
+            .kill_on_drop(true)
+            .output();
+        tokio::time::timeout(COMMAND_TIMEOUT, command)
+            .await
+            .with_context(|| format!("raftpool {arguments:?}: not within {COMMAND_TIMEOUT:?}"))?
+            .with_context(|| format!("run raftpool {arguments:?}"))
+    }
 }

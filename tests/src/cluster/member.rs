@@ -14,7 +14,7 @@ use crate::devnet::SimulatedNetwork;
 use crate::disk::LimitedDisk;
 use crate::node::NodeProcess;
 use crate::proxy::{Links, NodeProxy, source_address};
-use crate::switches::CLOCK_FILE_VARIABLE;
+use crate::switches::{CLOCK_FILE_VARIABLE, time_lapse};
 
 /// Environment variable with the path of the file that corrupts the ledger.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
@@ -63,6 +63,10 @@ impl Member {
             let [shared, own] = [root, &directory].map(super::faults::clock_file);
             let files = format!("{}:{}", shared.display(), own.display());
             environment.push((CLOCK_FILE_VARIABLE.to_owned(), files));
+        }
+        if options.time_lapse_from_ms.is_some() {
+            let socket = super::time_lapse::socket(&directory).display().to_string();
+            environment.push((time_lapse::SOCKET_VARIABLE.to_owned(), socket));
         }
         let mut process = NodeProcess::new(&format!("node-{id}"), &directory, environment)?;
         let host = options.hosts.as_ref().map(|hosts| hosts.host(id));
@@ -123,7 +127,11 @@ impl Member {
             log_entries_kept: options.log_entries_kept,
         };
         let (addresses, password_file) = (&network.addresses, network.password_file());
-        let text = configuration::member(&options.pool, addresses, password_file, &settings);
+        let text = if options.uses_defaults {
+            configuration::default_member(&options.pool, addresses, password_file, &settings)?
+        } else {
+            configuration::member(&options.pool, addresses, password_file, &settings)
+        };
         std::fs::write(self.process.config_file(), text).context("write a node's configuration")
     }
 

@@ -264,7 +264,10 @@ impl Launcher {
         registry: Registry,
     ) -> anyhow::Result<Mining> {
         let (cluster, availability) = (self.cluster_for(coin), Availability::new());
-        let own = stratum_config(config)?;
+        let mut own = stratum_config(config)?;
+        if let Some(configure) = self.hooks.configure_mining {
+            configure(&mut own);
+        }
         let certificate = own.certificate.clone();
         let deps = MiningDeps {
             availability: availability.clone(),

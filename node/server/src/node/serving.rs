@@ -131,6 +131,7 @@ pub fn stratum_config(config: &CoinConfig) -> anyhow::Result<StratumConfig> {
         },
         limits: ServerLimits::default(),
         is_simulated: false,
+        mock_hash: None,
     })
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use raftpool_payout::StepHook;
 use raftpool_store::Fault;
+use raftpool_stratum::StratumConfig;
 
 /// Fault injection hooks. The default has none.
 #[derive(Clone, Default)]
@@ -14,6 +15,8 @@ pub struct TestHooks {
     pub fault: Option<Arc<dyn Fault>>,
     /// Called at each step of a payout.
     pub step_hook: Option<StepHook>,
+    /// Changes what no key of a mining server can.
+    pub configure_mining: Option<fn(&mut StratumConfig)>,
 }
 
 impl TestHooks {

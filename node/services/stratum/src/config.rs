@@ -28,6 +28,9 @@ pub struct StratumConfig {
     /// Miners then arrive through [`StratumServer::accept`](crate::StratumServer::accept), and
     /// their shares are hashed on the connection's task.
     pub is_simulated: bool,
+    /// With [`Verification::WithoutHashing`], derives a share's hash from its fingerprint, so that a
+    /// test can find blocks at any difficulty.
+    pub mock_hash: Option<fn(u128) -> [u8; 32]>,
 }
 
 impl StratumConfig {
@@ -39,6 +42,7 @@ impl StratumConfig {
             limits: ServerLimits::default(),
             certificate: None,
             is_simulated: false,
+            mock_hash: None,
         }
     }
 }

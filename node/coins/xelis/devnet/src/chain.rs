@@ -76,6 +76,8 @@ pub struct Rules {
     pub first_topoheight: u64,
     /// Whether transactions undone by a reorganization return to the mempool, as they usually do.
     pub returns_to_mempool: bool,
+    /// Whether a submitted block must meet the difficulty.
+    pub requires_proof: bool,
     /// Minimum base fee per KiB.
     pub fee_per_kib_atomic: u64,
     pub clock: Clock,
@@ -96,6 +98,7 @@ impl Rules {
             merge_depth: config.merge_depth.min(stable_depth - 1),
             first_topoheight: config.topoheight_gap.into(),
             returns_to_mempool: true,
+            requires_proof: true,
             fee_per_kib_atomic: FEE_PER_KIB_ATOMIC,
             clock: Arc::clone(&config.clock),
         }

@@ -131,6 +131,9 @@ impl Daemon {
 
     /// Hashes a block on a blocking thread and adds it to the chain.
     async fn submit_header(&self, header: BlockHeader) -> Result<Hash, RpcError> {
+        if !self.with_chain(|chain| chain.rules.requires_proof) {
+            return Ok(self.with_chain(|chain| chain.add_block(header, Proof::Waived))?);
+        }
         let algorithm = self.with_chain(|chain| chain.rules.algorithm);
         let hasher = Arc::clone(&self.hasher);
         let work = header.miner_work().to_bytes();

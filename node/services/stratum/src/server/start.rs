@@ -310,7 +310,8 @@ fn build_validator<C: Coin>(
         blocks,
         coin: coin.clone(),
         load: Arc::default(),
-        checks_difficulty: config.section.verification != Verification::CostOnly,
+        checks_difficulty: config.section.verification == Verification::Full,
+        mock_hash: config.mock_hash,
         hashes_inline: config.is_simulated
             && config.section.verification != Verification::WithoutHashing,
     });

@@ -125,7 +125,7 @@ impl<C: Coin> Context<C> {
             None if self.validator.hashes_inline => {
                 self.validator.verify(&mut self.coin.new_hasher(), task);
             }
-            None => self.validator.credit_if_fresh(task.share, &task.job),
+            None => self.validator.accept_unhashed(task),
             Some(verifier) => verifier.push(task),
         }
     }

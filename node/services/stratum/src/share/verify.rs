@@ -50,6 +50,8 @@ pub(crate) struct Validator<C> {
     pub(crate) checks_difficulty: bool,
     /// `true` only in simulations, which have no verifier threads.
     pub(crate) hashes_inline: bool,
+    /// See [`StratumConfig::mock_hash`](crate::StratumConfig::mock_hash).
+    pub(crate) mock_hash: Option<fn(u128) -> [u8; 32]>,
 }
 
 impl<C: Mining> Validator<C> {
@@ -84,6 +86,15 @@ impl<C: Mining> Validator<C> {
             }
         };
         is_wasted.then_some(took)
+    }
+
+    /// Passes a share to the next stage without checking its proof of work.
+    pub(crate) fn accept_unhashed(&self, task: Task<C>) {
+        let Some(mock_hash) = self.mock_hash else {
+            return self.credit_if_fresh(task.share, &task.job);
+        };
+        let hash = mock_hash(C::fingerprint(&task.work));
+        self.validate(task, &hash);
     }
 
     /// Checks first for a block, regardless of other problems, then the difficulty, then the age.

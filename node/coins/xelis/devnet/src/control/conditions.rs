@@ -40,6 +40,11 @@ impl Control {
         self.network.shared.lose_events(changes);
     }
 
+    /// Sets whether submitted blocks need a proof of work, which is the default.
+    pub(super) fn require_proof(&self, is_required: bool) {
+        self.chain(|chain| chain.rules.requires_proof = is_required);
+    }
+
     /// Fills blocks with third-party traffic, which moves the base fee.
     ///
     /// The next block gets `once_bytes`, and every block gets a random number of bytes up to

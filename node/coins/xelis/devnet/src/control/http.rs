@@ -11,7 +11,7 @@
 //! | `foreign_spend` | `amount_atomic` |
 //! | `sync`, `daemon` | `daemon` (from 0), `on` (or `synced`, `running`) |
 //! | `wallet`, `wallet_online` | `wallet` (from 0), `on` (or `running`, `online`) |
-//! | `stall_execution`, `return_to_mempool` | `on` (or `stalled`) |
+//! | `stall_execution`, `return_to_mempool`, `require_proof` | `on` (or `stalled`) |
 //! | `drop_mempool`, `clear_faults` | none |
 //! | `fault` | the fields of [`Fault`] |
 //! | `auto_mine` | `every_ms` (`null` stops), `ahead_ms` of its miner's clock, `difficulty` |
@@ -251,6 +251,7 @@ async fn dispatch_condition(
         "blocks_ask" => {
             control.set_min_base_fee(parse_params::<BaseFeeParams>(body)?.per_kib_atomic)
         }
+        "require_proof" => control.require_proof(parse_params::<SwitchParams>(body)?.on),
         "lose_events" => control.lose_events(parse_params::<LoseEventsParams>(body)?.changes),
         _ => return dispatch_switch(control, call, body).await,
     }
