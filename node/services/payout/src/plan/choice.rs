@@ -52,7 +52,7 @@ pub(super) struct Constraints<'a> {
     /// Whether the latest choice left out or reduced a large balance.
     has_large: bool,
     /// The address of the large balance that it pays in part.
-    large_payee: Option<String>,
+    pub(super) large_payee: Option<String>,
     /// The addresses that were passed over because of the fee.
     pub(super) unaffordable: BTreeSet<String>,
     /// The latest estimate that a candidate could not afford.

@@ -73,7 +73,8 @@ impl Planner<'_> {
         let now_ms = self.ctx.now_ms();
         let since_ms = self.ctx.read(|view| view.due_since_ms(&address))?.unwrap_or(now_ms);
         let is_routine = constraints.large.as_ref().is_some_and(|large| {
-            large.is_routine_wait(balance_atomic, now_ms.saturating_sub(since_ms))
+            let is_turn_taken = large.has_recent_part() || constraints.large_payee.is_some();
+            is_turn_taken && large.is_routine_wait(balance_atomic, now_ms.saturating_sub(since_ms))
         });
         self.isolation.deferrals.record(address, Deferral::Large { is_routine }, now_ms);
         Ok(())

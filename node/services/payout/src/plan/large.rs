@@ -71,10 +71,13 @@ impl LargeBalances {
         }
     }
 
-    /// Returns whether a large balance only waits for its turn, which needs no operator.
-    pub(super) fn is_routine_wait(&self, balance_atomic: u64, waited_ms: u64) -> bool {
+    /// Returns whether a large balance has had a part in the last 24 hours.
+    pub(super) fn has_recent_part(&self) -> bool {
         self.left_atomic < self.half_atomic
-            && waited_ms < WEEK_MS
-            && balance_atomic <= self.half_atomic.saturating_mul(ROUTINE_PARTS_MAX)
+    }
+
+    /// Returns whether a large balance can wait for its turn without an operator.
+    pub(super) fn is_routine_wait(&self, balance_atomic: u64, waited_ms: u64) -> bool {
+        waited_ms < WEEK_MS && balance_atomic <= self.half_atomic.saturating_mul(ROUTINE_PARTS_MAX)
     }
 }

@@ -86,6 +86,7 @@ async fn balances_above_the_daily_limit_take_turns_and_delay_no_other() {
             pay(&fixture, &mut driver).await,
             Vec::from_iter(payees.iter().copied().map(miner))
         );
+        assert_eq!(driver.alarms(), []);
     }
 }
 
