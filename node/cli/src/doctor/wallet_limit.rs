@@ -20,6 +20,8 @@ const RESERVE_PARTS: u128 = 10;
 struct Funds {
     reserve_atomic: u128,
     threshold_atomic: u64,
+    /// The ledger's daily limit, or 0. Below it, the wallet's limit raises alarms for routine payouts.
+    ledger_limit_atomic: u64,
     /// The time and the total of the recent confirmed payouts.
     payouts: Vec<(u64, u128)>,
     /// Whether the pool has had no other payouts.
@@ -57,9 +59,11 @@ async fn funds_of_node(client: &AdminClient, coin: &CoinConfig) -> Option<Funds>
     let history = client.get(paths::PAYOUTS.with("limit", PAYOUTS_MAX)).await.ok()?;
     let payouts = history.value.payouts.items;
     let confirmed = payouts.iter().map(|it| &it.summary).filter(|it| it.tx_hash.is_some());
+    let settings = client.settings().await.ok()?;
     Some(Funds {
         reserve_atomic: reserve.map_or(0, |reserve| reserve.held_atomic.0),
-        threshold_atomic: client.settings().await.ok()?.payout_threshold_atomic,
+        threshold_atomic: settings.payout_threshold_atomic,
+        ledger_limit_atomic: settings.payout_daily_limit_atomic,
         payouts: confirmed.map(|it| (it.reserved_at_ms, it.debit_atomic.0)).collect(),
         is_complete: payouts.len() < PAYOUTS_MAX,
     })
@@ -73,13 +77,15 @@ fn funds_on_disk(config: &Config, coin: &CoinConfig) -> Option<Funds> {
         })
     });
     let (accounts, settings, payouts) = found.ok()?;
+    let settings = settings?;
     let confirmed = payouts.iter().filter(|it| matches!(it.status, PayoutStatus::Confirmed { .. }));
     let totals = confirmed.map(|payout| {
         (payout.reserved_at_ms, payout.payees.iter().map(|it| u128::from(it.debit_atomic)).sum())
     });
     Some(Funds {
         reserve_atomic: accounts.reserve_atomic,
-        threshold_atomic: settings?.payout_threshold_atomic,
+        threshold_atomic: settings.payout_threshold_atomic,
+        ledger_limit_atomic: settings.payout_daily_limit_atomic,
         payouts: totals.collect(),
         is_complete: payouts.len() < PAYOUTS_MAX,
     })
@@ -99,8 +105,8 @@ impl Funds {
                 "not set, so whoever controls the ledger can have this wallet pay out the reserve of {}",
                 currency.amount(self.reserve_atomic)
             ),
-            Some(limit_atomic) if limit_atomic < self.threshold_atomic => format!(
-                "{} is below the payout threshold, so this wallet pays nobody",
+            Some(limit_atomic) if limit_atomic <= self.threshold_atomic => format!(
+                "{} does not cover the payout threshold and its fee, so this wallet pays nobody",
                 currency.amount(limit_atomic)
             ),
             Some(limit_atomic) => {
@@ -124,7 +130,8 @@ impl Funds {
         let paid_atomic: u128 = self.payouts.iter().map(|(_, total_atomic)| total_atomic).sum();
         let daily_atomic = paid_atomic * u128::from(DAY_MS) / u128::from(span_ms);
         let busy_atomic = daily_atomic.max(self.threshold_atomic.into()) * DAYS_COVERED;
-        round_up(busy_atomic.max(self.reserve_atomic / RESERVE_PARTS).max(1))
+        let routine_atomic = busy_atomic.max(self.ledger_limit_atomic.into());
+        round_up(routine_atomic.max(self.reserve_atomic / RESERVE_PARTS).max(1))
     }
 }
 
@@ -144,7 +151,13 @@ mod tests {
     const NOW_MS: u64 = 100 * DAY_MS;
 
     fn funds(reserve_atomic: u128, payouts: &[(u64, u128)], is_complete: bool) -> Funds {
-        Funds { reserve_atomic, threshold_atomic: 1_000, payouts: payouts.to_vec(), is_complete }
+        Funds {
+            reserve_atomic,
+            threshold_atomic: 1_000,
+            ledger_limit_atomic: 0,
+            payouts: payouts.to_vec(),
+            is_complete,
+        }
     }
 
     #[test]
@@ -159,6 +172,12 @@ mod tests {
     }
 
     #[test]
+    fn suggested_limit_of_a_new_pool_is_not_below_the_ledgers() {
+        let funds = Funds { ledger_limit_atomic: 9_950_000_000, ..funds(230 * XEL, &[], true) };
+        assert_eq!(funds.suggested_atomic(NOW_MS), 100 * XEL);
+    }
+
+    #[test]
     fn wallet_limit_is_a_warning_only_if_a_reserve_lacks_it_or_nobody_can_be_paid() {
         let severity = |reserve_atomic, limit_atomic| {
             let funds = funds(reserve_atomic, &[], true);
@@ -167,7 +186,7 @@ mod tests {
         };
         assert_eq!(severity(0, None), None);
         assert_eq!(severity(XEL, None), Some(Severity::Warning));
-        assert_eq!(severity(0, Some(999)), Some(Severity::Warning));
-        assert_eq!(severity(XEL, Some(1_000)), Some(Severity::Fine));
+        assert_eq!(severity(0, Some(1_000)), Some(Severity::Warning));
+        assert_eq!(severity(XEL, Some(2_000)), Some(Severity::Fine));
     }
 }
