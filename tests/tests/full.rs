@@ -9,6 +9,7 @@ mod deployments;
 mod health;
 mod mining;
 mod monero;
+mod month;
 mod notifications;
 mod payouts;
 mod soak;

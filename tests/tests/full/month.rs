@@ -1,0 +1,111 @@
+//! Two pools live through 31 days across a new year, on the defaults and the manual's advice
+//! (guarantee P18).
+//!
+//! Time passes by the hour, and by the minute while anything is wrong, so that alarms have their
+//! real delays. It never passes while the pool has work to do, so the machine's speed does not matter.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `setup` | What the manual advises before inviting miners |
+//! | `miners` | The miners, and the habits of their rigs |
+//! | `tasks` | The operator's routine work, the stopped farms and the outage |
+//! | `stage` | The cluster and the chain, and the passing of time |
+//! | `verdict`, `inboxes` | The checks of the chain and the exported files, and of the mails |
+
+mod inboxes;
+mod miners;
+mod setup;
+mod stage;
+mod tasks;
+mod verdict;
+
+use std::time::Instant;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_base::time::DAY_MS;
+use raftpool_testkit::{Random, seed, setting};
+
+use self::inboxes::Inboxes;
+use self::miners::Miner;
+use self::stage::Stage;
+use self::verdict::Verdict;
+
+const XEL: u64 = 100_000_000;
+const NETWORK_DIFFICULTY: u64 = 81_300_000;
+/// The miner's part of a block of the simulated chain, rounded.
+const REWARD_ATOMIC: u64 = 44_000_000;
+const NEW_YEAR: u64 = 2030;
+const NEW_YEAR_MS: u64 = 1_893_456_000_000;
+/// The exported files grow, so reading them daily would take most of the test's time.
+const DAYS_PER_VERDICT: u64 = 5;
+
+#[tokio::test]
+async fn a_small_pool_needs_no_rescue() -> Result<()> {
+    let weights = vec![50, 12, 9, 7, 6, 5, 4, 3, 2, 2];
+    run(Profile { weights, blocks_per_day: 4, is_busy: false }).await
+}
+
+#[tokio::test]
+async fn a_busy_pool_needs_no_rescue() -> Result<()> {
+    let weights = (1..=20).map(|rank| 1_000 / rank).collect();
+    run(Profile { weights, blocks_per_day: 60, is_busy: true }).await
+}
+
+struct Profile {
+    /// Each miner's part of the hashrate, largest first.
+    weights: Vec<u64>,
+    /// While every rig is on.
+    blocks_per_day: u64,
+    /// Whether the pool has PPS, exchange addresses and orphans.
+    is_busy: bool,
+}
+
+struct Month {
+    profile: Profile,
+    random: Random,
+    stage: Stage,
+    miners: Vec<Miner>,
+    inboxes: Inboxes,
+    verdict: Verdict,
+}
+
+async fn run(profile: Profile) -> Result<()> {
+    let random = Random::new(seed(1));
+    let days = setting("RAFTPOOL_TEST_DAYS", 31);
+    let inboxes = Inboxes::start().await?;
+    let stage = Stage::start(NEW_YEAR_MS - days / 2 * DAY_MS, &inboxes.server).await?;
+    let miners = miners::create(&profile)?;
+    let verdict = Verdict::new(&miners);
+    let mut month = Month { profile, random, stage, miners, inboxes, verdict };
+    month.live(days).await.inspect_err(|_| month.stage.pool.keep_files())
+}
+
+impl Month {
+    async fn live(&mut self, days: u64) -> Result<()> {
+        self.prepare().await?;
+        let mut plan = tasks::draw(&mut self.random, &self.profile, days);
+        let started = Instant::now();
+        for hour in 1..=days * 24 {
+            self.live_hour(hour).await.with_context(|| format!("in hour {hour}"))?;
+            if hour % (DAYS_PER_VERDICT * 24) == 0 || hour == days * 24 {
+                println!("day {} has ended after {:.0?}", hour / 24, started.elapsed());
+                self.stage.await_settlement().await?;
+                self.verdict.check(&self.stage).await?;
+                self.inboxes.check_miners(hour / 24)?;
+            }
+            self.do_next_task(hour, &mut plan)
+                .await
+                .with_context(|| format!("after hour {hour}"))?;
+        }
+        // A shorter run may find too few blocks for a leaver's balance, or for any fees.
+        ensure!(plan.is_empty() || days < 31, "these tasks were never possible: {plan:?}");
+        Ok(())
+    }
+
+    async fn live_hour(&mut self, hour: u64) -> Result<()> {
+        let skipped_ms = self.stage.begin_hour().await?;
+        self.mine(hour).await?;
+        self.stage.finish_hour(skipped_ms).await?;
+        self.inboxes.check_hour().await
+    }
+}

@@ -1,0 +1,199 @@
+//! The miners, whose rigs submit each hour's work as a few large shares.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use futures_util::future::try_join_all;
+use raftpool_testkit::Random;
+use raftpool_tests::cluster::ClusterPool;
+use raftpool_tests::miner::ScriptedMiner;
+use raftpool_tests::processes::DEADLINE;
+use raftpool_tests::wait;
+use raftpool_xelis_chain::{Address, Hash, Network};
+use raftpool_xelis_devnet::wallet_key;
+use serde_json::json;
+
+use super::{Month, NETWORK_DIFFICULTY, Profile};
+
+/// This many of the largest miners have an account with alerts.
+pub const WITH_ALERTS: usize = 3;
+/// Enough shares an hour that bad luck cannot explain an hour without any.
+const WATCHED_SHARES: u64 = 32;
+const OTHER_SHARES: u64 = 3;
+const ORPHANS_PER_MILLE: u64 = 5;
+/// A job can be stale, and a connection may have been closed.
+const ATTEMPTS_MAX: u32 = 5;
+
+pub struct Miner {
+    pub address: String,
+    /// The first hour in which its rigs may be on.
+    pub mines_from: u64,
+    rigs: Vec<Rig>,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Habit {
+    Steady,
+    SleepsAtNight,
+    Flaky,
+    ComesAndGoes,
+}
+
+struct Rig {
+    address: String,
+    habit: Habit,
+    node_id: u64,
+    scheme: &'static str,
+    difficulty: u64,
+    shares_per_hour: u64,
+    is_on: bool,
+    connection: Option<ScriptedMiner>,
+}
+
+pub fn create(profile: &Profile) -> Result<Vec<Miner>> {
+    let hourly_work = NETWORK_DIFFICULTY * profile.blocks_per_day / 24;
+    let total: u64 = profile.weights.iter().sum();
+    let mut miners = Vec::new();
+    for (index, weight) in profile.weights.iter().enumerate() {
+        let address = if profile.is_busy && index % 3 == 2 {
+            let account = json!(format!("customer {index}"));
+            address_of("exchange").with_json(&account, Network::Devnet).context("no address")?
+        } else {
+            address_of(&format!("miner {index}"))
+        };
+        let habits: &[Habit] = match (index, index % 3) {
+            (1, _) => &[Habit::Steady, Habit::SleepsAtNight],
+            (2, _) => &[Habit::Steady, Habit::Flaky],
+            (_, 0) => &[Habit::Steady],
+            (_, 1) => &[Habit::SleepsAtNight],
+            _ => &[Habit::ComesAndGoes],
+        };
+        let shares_per_hour = if index < WITH_ALERTS { WATCHED_SHARES } else { OTHER_SHARES };
+        let rig = |habit: &Habit| Rig {
+            address: address.to_string(),
+            habit: *habit,
+            node_id: (index + index / 3) as u64 % 3 + 1,
+            scheme: if profile.is_busy && index % 2 == 1 { "pps" } else { "pplns" },
+            difficulty: hourly_work * weight / total / habits.len() as u64 / shares_per_hour,
+            shares_per_hour,
+            is_on: false,
+            connection: None,
+        };
+        let rigs = habits.iter().map(rig).collect();
+        miners.push(Miner { address: address.to_string(), mines_from: 0, rigs });
+    }
+    Ok(miners)
+}
+
+/// Returns the address to which the operator withdraws fees.
+pub fn operator() -> String {
+    address_of("operator").to_string()
+}
+
+/// Returns the address of the large withdrawal.
+pub fn treasury() -> String {
+    address_of("treasury").to_string()
+}
+
+fn address_of(seed: &str) -> Address {
+    Address::from_key(wallet_key(seed), Network::Devnet).expect("a wallet's key is valid")
+}
+
+impl Month {
+    /// Submits the work of the hour that has just passed.
+    pub async fn mine(&mut self, hour: u64) -> Result<()> {
+        let pool = &*self.stage.pool;
+        let mut working = Vec::new();
+        for miner in &mut self.miners {
+            for rig in &mut miner.rigs {
+                // Drawn for every rig, so that a postponed task changes nobody else's luck.
+                let blocks = rig.draw_hour(hour, &mut self.random);
+                if rig.is_on && hour >= miner.mines_from {
+                    working.push((rig, blocks));
+                } else {
+                    rig.connection = None;
+                }
+            }
+        }
+        let shares = working.iter_mut().map(|(rig, blocks)| rig.submit_shares(pool, *blocks));
+        try_join_all(shares).await?;
+        let mut solved = Vec::new();
+        let mut newest = None;
+        for (rig, blocks) in working {
+            for _ in 0..blocks {
+                newest = Some(rig.find_block(pool, &mut solved).await?);
+            }
+        }
+        // Orphaning an earlier block would take the later ones with it.
+        if self.profile.is_busy && self.random.chance(ORPHANS_PER_MILLE * solved.len() as u64) {
+            println!("hour {hour}: a block is orphaned");
+            pool.network.control("orphan", json!({"hash": newest})).await?;
+        }
+        Ok(())
+    }
+}
+
+impl Rig {
+    /// Turns the rig on or off, and returns how many of its shares would be blocks.
+    fn draw_hour(&mut self, hour: u64, random: &mut Random) -> u64 {
+        self.is_on = match self.habit {
+            Habit::Steady => true,
+            Habit::SleepsAtNight => hour % 24 >= 7,
+            Habit::Flaky => random.chance(750),
+            Habit::ComesAndGoes => self.is_on != random.chance(15),
+        };
+        (0..self.shares_per_hour)
+            .map(|_| u64::from(random.below(NETWORK_DIFFICULTY) < self.difficulty))
+            .sum()
+    }
+
+    async fn submit_shares(&mut self, pool: &ClusterPool, blocks: u64) -> Result<()> {
+        let mut result = Ok(());
+        for _ in 0..ATTEMPTS_MAX {
+            result = self.submit_once(pool, self.shares_per_hour - blocks).await;
+            if result.is_ok() {
+                break;
+            }
+        }
+        result
+    }
+
+    /// Closes the connection if it fails.
+    async fn submit_once(&mut self, pool: &ClusterPool, shares: u64) -> Result<()> {
+        let mut connection = match self.connection.take() {
+            Some(connection) => connection,
+            None => self.connect(pool).await?,
+        };
+        while connection.read_within(Duration::ZERO).await?.is_some() {}
+        ensure!(connection.difficulty == self.difficulty, "difficulty {}", connection.difficulty);
+        for _ in 0..shares {
+            connection.submit_mock(false).await?;
+        }
+        connection.read_responses().await?;
+        ensure!(connection.rejected.is_empty(), "rejected: {:?}", connection.rejected);
+        self.connection = Some(connection);
+        Ok(())
+    }
+
+    async fn connect(&self, pool: &ClusterPool) -> Result<ScriptedMiner> {
+        let member = pool.member(self.node_id)?;
+        let name = format!("{:?}", self.habit).to_lowercase();
+        let password = format!("d={},scheme={}", self.difficulty, self.scheme);
+        let connect = || member.process.connect_miner(&self.address, &name, &password);
+        wait::until_ok("the rig connects", connect).await
+    }
+
+    /// Solves a job whose work is not among the `solved`, and adds it to them.
+    async fn find_block(&mut self, pool: &ClusterPool, solved: &mut Vec<String>) -> Result<Hash> {
+        let connection = self.connection.as_mut().context("the rig is off")?;
+        while connection.job.as_ref().is_some_and(|[_, _, work, _]| solved.contains(work)) {
+            connection.read_one(DEADLINE).await?;
+        }
+        solved.extend(connection.job.clone().map(|[_, _, work, _]| work));
+        let hash = connection.submit_mock(true).await?;
+        connection.read_responses().await?;
+        let text = hash.to_string();
+        wait::until_true("the chain has the block", || pool.network.has_block(&text)).await?;
+        Ok(hash)
+    }
+}

@@ -1,0 +1,272 @@
+//! The cluster and its chain, and the passing of time.
+//!
+//! What this module reads from the nodes only decides when time may pass, and what the operator does.
+
+use std::cell::Cell;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_base::time::{HOUR_MS, MINUTE_MS};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
+use raftpool_tests::processes::{DEADLINE, PoolOptions};
+use raftpool_tests::wait;
+use raftpool_xelis_chain::{BLOCK_TIME_MS, STABLE_HEIGHTS};
+use reqwest::Client;
+use serde_json::{Value, json};
+use tokio::time::sleep;
+
+use super::NETWORK_DIFFICULTY;
+use super::miners::treasury;
+use crate::fixtures::mail::MailServer;
+
+/// The interval of the payout service, and of the nodes' samples for their reports.
+const STEP_MS: u64 = 5_000;
+const BACKUP_POLL_MS: u64 = 1_000;
+const DAEMON_CHECK_MS: u64 = 2_000;
+/// The real time for which a finding may be due to what no skip hastens, such as an election.
+const RECOVERY: Duration = Duration::from_secs(20);
+
+pub struct Stage {
+    pub pool: Arc<ClusterPool>,
+    pub http: Client,
+    /// A client for each node's admin socket.
+    admins: Vec<Client>,
+    leader_id: u64,
+    /// When the duties of this hour began.
+    began_ms: u64,
+    /// How far the leader's duties have since been advanced without the clocks.
+    hurried_ms: Cell<u64>,
+    /// An hour after that or after the latest reservation, so that no payout is missed by seconds.
+    next_hour_ms: u64,
+}
+
+impl Stage {
+    pub async fn start(time_ms: u64, mail: &MailServer) -> Result<Self> {
+        let pool = ClusterPool::start(ClusterOptions {
+            pool: PoolOptions {
+                network_difficulty: NETWORK_DIFFICULTY,
+                backends: 3,
+                has_accounts: true,
+                sections: mail.sections(),
+                ..PoolOptions::default()
+            },
+            // With the defaults, a busy machine causes elections, which the pool rightly reports.
+            heartbeat_ms: 500,
+            election_timeout_ms: 2_500,
+            has_clock_file: true,
+            time_lapse_from_ms: Some(time_ms),
+            uses_defaults: true,
+            ..ClusterOptions::plain()
+        })
+        .await?;
+        pool.network.control("require_proof", json!({"on": false})).await?;
+        let mut admins = Vec::new();
+        for member in pool.members() {
+            let socket = member.data_directory().join("admin.sock");
+            admins.push(Client::builder().unix_socket(socket).timeout(DEADLINE).build()?);
+        }
+        Ok(Self {
+            leader_id: pool.leader().await?,
+            pool,
+            http: Client::builder().no_proxy().timeout(DEADLINE).build()?,
+            admins,
+            began_ms: time_ms,
+            hurried_ms: Cell::default(),
+            next_hour_ms: time_ms + HOUR_MS,
+        })
+    }
+
+    /// Advances the clocks to the next hour, and returns by how much.
+    pub async fn begin_hour(&mut self) -> Result<u64> {
+        let skipped_ms = self.next_hour_ms.saturating_sub(self.pool.now_ms()?);
+        self.pool.advance_clocks(skipped_ms).await?;
+        Ok(skipped_ms)
+    }
+
+    /// Runs the hour's duties, and lets the chain make its blocks and its payout final.
+    pub async fn finish_hour(&mut self, skipped_ms: u64) -> Result<()> {
+        self.began_ms = self.pool.now_ms()?;
+        self.hurried_ms.set(0);
+        self.pool.run_duties(skipped_ms).await?;
+        self.next_hour_ms = self.pool.now_ms()? + HOUR_MS;
+        self.send_payout().await?;
+        self.grow_chain().await?;
+        self.outlast_findings().await?;
+        if self.send_payout().await? {
+            self.grow_chain().await?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether the notifier has polled only once in this hour. After minutes, it takes the
+    /// jump to the next hour for a suspension of its host, and excuses the workers.
+    pub fn was_hour_brief(&self) -> Result<bool> {
+        Ok(self.pool.now_ms()? + self.hurried_ms.get() < self.began_ms + MINUTE_MS * 3 / 4)
+    }
+
+    pub async fn grow_chain(&self) -> Result<()> {
+        self.pool.network.produce_blocks(STABLE_HEIGHTS + 1).await?;
+        self.pool.pass(DAEMON_CHECK_MS).await?;
+        self.hurry_leader(STEP_MS - DAEMON_CHECK_MS).await
+    }
+
+    /// Spares the followers' duties, which no payout waits for.
+    async fn hurry_leader(&self, duration_ms: u64) -> Result<()> {
+        self.hurried_ms.set(self.hurried_ms.get() + duration_ms);
+        self.pool.member(self.leader_id)?.run_duties(duration_ms).await
+    }
+
+    /// Lets a leader that was elected in this hour record what the chain has made final.
+    pub async fn await_settlement(&self) -> Result<()> {
+        self.pool.leader().await?;
+        self.pool.pass(STEP_MS).await
+    }
+
+    /// Waits until the open payout is in the mempool. Returns `false` if none is open.
+    async fn send_payout(&mut self) -> Result<bool> {
+        let Some(payout) = self.open_payout().await? else {
+            return Ok(false);
+        };
+        self.next_hour_ms = self.next_hour_ms.max(number(&payout["reserved_at_ms"])? + HOUR_MS);
+        if payout["awaits_approval"] == true {
+            let payout = self.admin("payouts?limit=1&payees=1").await?;
+            let is_withdrawal = payout.to_string().contains(&treasury());
+            ensure!(is_withdrawal, "an ordinary payout needs approval: {payout}");
+            self.change("payout approve", &[]).await?;
+        }
+        self.hurry_leader(BACKUP_POLL_MS).await?;
+        let stage = &*self;
+        wait::until_true("the payout is sent", || async move {
+            stage.hurry_leader(STEP_MS).await?;
+            let is_sent = stage.daemon("get_info", Value::Null).await?["mempool_size"] != 0;
+            Ok(is_sent || stage.open_payout().await?.is_none())
+        })
+        .await?;
+        Ok(true)
+    }
+
+    async fn open_payout(&self) -> Result<Option<Value>> {
+        let newest = self.site("payouts?limit=1").await?["items"].get(0).cloned();
+        Ok(newest.filter(|payout| payout["status"] == "reserved" || payout["status"] == "signed"))
+    }
+
+    /// Lives through the minutes of this hour for as long as the pool reports a problem.
+    pub async fn outlast_findings(&mut self) -> Result<()> {
+        if self.findings().await?.is_empty() {
+            return Ok(());
+        }
+        // A report may still have a sample from the middle of a duty.
+        self.pool.pass(STEP_MS).await?;
+        for _ in 0..RECOVERY.as_secs() {
+            if self.findings().await?.is_empty() {
+                return Ok(());
+            }
+            sleep(Duration::from_secs(1)).await;
+        }
+        println!("the pool reports {:?}", self.findings().await?);
+        while self.pool.now_ms()? < self.next_hour_ms && !self.findings().await?.is_empty() {
+            self.pass_minutes(1).await?;
+        }
+        Ok(())
+    }
+
+    async fn findings(&mut self) -> Result<Vec<Value>> {
+        let mut status = self.admin("cluster").await?;
+        self.leader_id = status["leader_id"].as_u64().unwrap_or(self.leader_id);
+        Ok(serde_json::from_value(status["findings"].take())?)
+    }
+
+    pub async fn pass_minutes(&self, minutes: u64) -> Result<()> {
+        for _ in 0..minutes * 2 {
+            self.pool.network.produce_blocks(MINUTE_MS / 2 / BLOCK_TIME_MS).await?;
+            self.pool.pass(MINUTE_MS / 2).await?;
+            // Paces the minutes, so that an election or the delivery of a mail takes few of them.
+            sleep(Duration::from_millis(500)).await;
+        }
+        Ok(())
+    }
+
+    /// Starts or stops the `"daemon"` or the `"wallet"` of a node.
+    pub async fn switch(&self, program: &str, node_id: u64, is_on: bool) -> Result<()> {
+        let body = json!({program: node_id - 1, "on": is_on});
+        self.pool.network.control(program, body).await.map(drop)
+    }
+
+    /// Waits for the connections, which are restored in real time.
+    pub async fn await_recovery(&self) -> Result<()> {
+        for member in self.pool.members() {
+            member.process.wait_for_probe("/readyz", 200).await?;
+            let (_, wallet) = self.pool.network.addresses.urls_for_node(member.id);
+            wait::until_true("the wallet is online", || async {
+                Ok(self.call(wallet, "is_online", Value::Null).await? == true)
+            })
+            .await?;
+        }
+        self.await_serving(true).await
+    }
+
+    /// Waits until every node serves miners, or none. Jobs expire in real time.
+    pub async fn await_serving(&self, is_serving: bool) -> Result<()> {
+        wait::until_ok("the nodes admit or release their miners", || async {
+            let status = self.admin("cluster").await?;
+            let nodes = status["nodes"].as_array().context("no nodes")?;
+            ensure!(nodes.iter().all(|node| node["serving"] == is_serving), "{status}");
+            Ok(())
+        })
+        .await
+    }
+
+    /// Runs a command that changes the ledger.
+    pub async fn change(&self, command: &str, arguments: &[&str]) -> Result<()> {
+        let arguments = [arguments, &["--reason", "routine"]].concat();
+        let (is_done, text) = self.run(self.leader_id, command, &arguments).await?;
+        ensure!(is_done, "{command} {arguments:?}: {text}");
+        Ok(())
+    }
+
+    /// Runs a command on a node, and returns whether it succeeded, with its output.
+    pub async fn run(&self, id: u64, command: &str, arguments: &[&str]) -> Result<(bool, String)> {
+        let file = self.pool.member(id)?.process.config_file().display().to_string();
+        let mut all: Vec<&str> = command.split(' ').collect();
+        all.push(&file);
+        all.extend(arguments);
+        let output = self.pool.run(&all).await?;
+        Ok((output.status.success(), String::from_utf8([output.stdout, output.stderr].concat())?))
+    }
+
+    /// Queries the leader's public API. Returns null for what it does not find.
+    pub async fn site(&self, path: &str) -> Result<Value> {
+        let leader = self.pool.member(self.leader_id)?;
+        let path = format!("/api/v1/{path}");
+        Ok(wait::until_ok(&path, || leader.process.api_if_found(&path)).await?.unwrap_or_default())
+    }
+
+    /// Queries an endpoint of the panel through the leader's admin socket.
+    pub async fn admin(&self, path: &str) -> Result<Value> {
+        let client = &self.admins[usize::try_from(self.leader_id)? - 1];
+        wait::until_ok(path, || async {
+            let response = client.get(format!("http://localhost/admin/v1/{path}")).send().await?;
+            Ok(response.error_for_status()?.json().await?)
+        })
+        .await
+    }
+
+    pub async fn daemon(&self, method: &str, params: Value) -> Result<Value> {
+        self.call(&self.pool.network.addresses.daemon, method, params).await
+    }
+
+    async fn call(&self, url: &str, method: &str, params: Value) -> Result<Value> {
+        let call = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
+        let request = self.http.post(format!("{url}/json_rpc")).basic_auth("pool", Some("secret"));
+        let mut response: Value = request.json(&call).send().await?.json().await?;
+        ensure!(response["error"].is_null(), "{method}: {response}");
+        Ok(response["result"].take())
+    }
+}
+
+/// Reads a number, which may be written as a string.
+pub fn number(value: &Value) -> Result<u64> {
+    let parsed = value.as_u64().or_else(|| value.as_str()?.parse().ok());
+    parsed.with_context(|| format!("{value} is no number"))
+}

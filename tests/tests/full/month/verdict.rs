@@ -1,0 +1,293 @@
+//! Compares the chain with the exported files, and with what the operator has asked for.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, ensure};
+use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
+use raftpool_tests::wait;
+use raftpool_xelis_devnet::NetworkState;
+use reqwest::StatusCode;
+use serde_json::json;
+
+use super::miners::{Miner, treasury};
+use super::stage::{Stage, number};
+use super::{NEW_YEAR, NEW_YEAR_MS, XEL};
+use crate::fixtures::accounts::{api, text};
+
+pub const DEFAULT_MINIMUM_ATOMIC: u64 = XEL / 10;
+/// Twice the chain's fee for one transfer to a new account, which is the most that a payee lacks.
+const FEE_BUDGET_ATOMIC: u64 = 250_000;
+const TWO_INTERVALS_MS: u64 = 2 * HOUR_MS;
+
+#[derive(Default)]
+pub struct Verdict {
+    /// Every address that may be paid, with the times of the operator's changes to it.
+    pub changes: BTreeMap<String, Vec<(u64, Change)>>,
+    pub deposit_atomic: u64,
+    pub withdrawn_atomic: u64,
+    /// The times of the chain's transactions, in their order.
+    executed_at_ms: Vec<u64>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub enum Change {
+    Minimum(u64),
+    Hold,
+    Release,
+    /// `miner pay`.
+    Request,
+}
+
+#[derive(Debug)]
+struct Transfer {
+    hash: String,
+    time_ms: u64,
+    amount_atomic: u64,
+}
+
+/// A row of a miner's statement, with the changes of its accounts.
+struct Entry {
+    time_ms: u64,
+    is_reservation: bool,
+    balance_atomic: i64,
+    in_flight_atomic: i64,
+    paid_atomic: i64,
+    network_fee_atomic: i64,
+}
+
+enum Event<'a> {
+    Change(Change),
+    Entry(&'a Entry),
+}
+
+impl Verdict {
+    pub fn new(miners: &[Miner]) -> Self {
+        let changes = miners.iter().map(|miner| (miner.address.clone(), Vec::new())).collect();
+        Self { changes, ..Self::default() }
+    }
+
+    /// Judges all days so far, and reports every address that fails.
+    pub async fn check(&mut self, stage: &Stage) -> Result<()> {
+        let chain: NetworkState = serde_json::from_value(stage.pool.network.state().await?)?;
+        let mut received = self.read_transfers(stage, &chain).await?;
+        let count: usize = received.values().map(Vec::len).sum();
+        println!("the chain has {} payouts with {count} transfers", chain.executed.len());
+        let index = number(&stage.admin("fees").await?["index"])?;
+        let now_ms = stage.pool.now_ms()?;
+        let mut results = Vec::new();
+        let mut entries = Vec::new();
+        for (address, changes) in &self.changes {
+            let transfers = received.remove(address).unwrap_or_default();
+            let files = Files { stage, address, index };
+            let statement = files.statement().await?;
+            // The daily limit allows the large withdrawal one part a day.
+            let wait_ms = TWO_INTERVALS_MS + if *address == treasury() { DAY_MS } else { 0 };
+            let checks = [
+                check_payments(&statement, changes, &transfers, wait_ms, now_ms),
+                check_paid_total(&statement, &transfers),
+                files.check_tax_reports(&transfers).await,
+            ];
+            results.extend(checks.map(|result| result.context(address.clone())));
+            entries.extend(statement);
+        }
+        ensure!(received.is_empty(), "strangers were paid: {received:?}");
+        results.push(self.check_income(stage, &chain, &entries).await);
+        let failures: Vec<_> =
+            results.into_iter().filter_map(Result::err).map(|it| format!("{it:#}")).collect();
+        ensure!(failures.is_empty(), "{}", failures.join("\n"));
+        Ok(())
+    }
+
+    async fn read_transfers(
+        &mut self,
+        stage: &Stage,
+        chain: &NetworkState,
+    ) -> Result<BTreeMap<String, Vec<Transfer>>> {
+        for transaction in &chain.executed[self.executed_at_ms.len()..] {
+            let block = stage.daemon("get_block_by_hash", json!({"hash": transaction.block_hash}));
+            self.executed_at_ms.push(number(&block.await?["timestamp"])?);
+        }
+        let mut received = BTreeMap::<_, Vec<_>>::new();
+        for (transaction, &time_ms) in chain.executed.iter().zip(&self.executed_at_ms) {
+            for (address, amount_atomic) in transaction.payments.iter().cloned() {
+                let hash = transaction.hash.to_string();
+                received.entry(address).or_default().push(Transfer {
+                    hash,
+                    time_ms,
+                    amount_atomic,
+                });
+            }
+        }
+        Ok(received)
+    }
+
+    /// Checks the operator's statement: its rewards are the chain's, and its net income is what the
+    /// wallet has gained beyond the miners' balances.
+    async fn check_income(&self, stage: &Stage, chain: &NetworkState, all: &[Entry]) -> Result<()> {
+        let address = &stage.pool.network.addresses.pool_address;
+        let wallet = chain.accounts.iter().find(|account| account.address == *address);
+        let gain = wallet.map_or(0, |it| it.balance_atomic).cast_signed()
+            - self.deposit_atomic.cast_signed();
+        let fees: u64 = chain.executed.iter().map(|it| it.fee_atomic).sum();
+        let sent: u64 = chain.executed.iter().flat_map(|it| &it.payments).map(|it| it.1).sum();
+        let charged: i64 = all.iter().map(|entry| entry.network_fee_atomic).sum();
+        ensure!(charged == fees.cast_signed(), "network fees of {fees} are stated as {charged}");
+
+        let owed: i64 = all.iter().map(|it| it.balance_atomic + it.in_flight_atomic).sum();
+        let expected =
+            [gain + (sent + fees).cast_signed(), gain - owed + self.withdrawn_atomic.cast_signed()];
+        let mut stated = [0; 2];
+        for year in [0..NEW_YEAR_MS, NEW_YEAR_MS..u64::MAX] {
+            let mut next_index = Some(0);
+            while let Some(index) = next_index {
+                let path = format!("income?since_ms={}&from_index={index}", year.start);
+                let page = stage.admin(&path).await?;
+                for day in page["days"].as_array().context("no days")? {
+                    if number(&day["day"])? * DAY_MS < year.end {
+                        stated[0] += text(&day["blocks_atomic"])?.parse::<i64>()?;
+                        stated[1] += text(&day["net_atomic"])?.parse::<i64>()?;
+                    }
+                }
+                next_index = page["next_from_index"].as_u64();
+            }
+        }
+        ensure!(stated == expected, "rewards and net income are {expected:?}, not {stated:?}");
+        Ok(())
+    }
+}
+
+/// Checks that one address is paid within `wait_ms` of becoming due, never less than its minimum,
+/// and never during a hold.
+fn check_payments(
+    statement: &[Entry],
+    changes: &[(u64, Change)],
+    transfers: &[Transfer],
+    wait_ms: u64,
+    now_ms: u64,
+) -> Result<()> {
+    let mut events: Vec<_> = changes
+        .iter()
+        .map(|(time_ms, change)| (*time_ms, Event::Change(*change)))
+        .chain(statement.iter().map(|entry| (entry.time_ms, Event::Entry(entry))))
+        .collect();
+    events.sort_by_key(|(time_ms, _)| *time_ms);
+    let check_wait = |since_ms: Option<u64>, until_ms: u64| {
+        let waited_ms = since_ms.map_or(0, |since_ms| until_ms.saturating_sub(since_ms));
+        ensure!(waited_ms <= wait_ms, "due for {} minutes at {until_ms}", waited_ms / MINUTE_MS);
+        Ok(())
+    };
+    let mut transfers = transfers.iter();
+    let mut minimum_atomic = DEFAULT_MINIMUM_ATOMIC;
+    let mut balance_atomic = 0;
+    let mut is_held = false;
+    let mut is_requested = false;
+    let mut due_since_ms = None;
+    for (time_ms, event) in events {
+        match event {
+            Event::Change(Change::Minimum(amount_atomic)) => minimum_atomic = amount_atomic,
+            Event::Change(Change::Hold) => is_held = true,
+            Event::Change(Change::Release) => is_held = false,
+            Event::Change(Change::Request) => is_requested = true,
+            Event::Entry(entry) if entry.is_reservation => {
+                ensure!(!is_held, "paid at {time_ms} despite a hold");
+                let Some(transfer) = transfers.next() else {
+                    return check_wait(due_since_ms.or(Some(time_ms)), now_ms);
+                };
+                check_wait(due_since_ms.take(), transfer.time_ms)?;
+                let is_enough = is_requested || transfer.amount_atomic >= minimum_atomic;
+                ensure!(is_enough, "{transfer:?} is below the minimum of {minimum_atomic}");
+                is_requested = false;
+                balance_atomic += entry.balance_atomic;
+            }
+            Event::Entry(entry) => balance_atomic += entry.balance_atomic,
+        }
+        let is_payable = balance_atomic >= (minimum_atomic + FEE_BUDGET_ATOMIC).cast_signed();
+        if !is_held && (is_payable || is_requested) {
+            due_since_ms.get_or_insert(time_ms);
+        } else {
+            check_wait(due_since_ms.take(), time_ms)?;
+        }
+    }
+    check_wait(due_since_ms, now_ms)
+}
+
+fn check_paid_total(statement: &[Entry], transfers: &[Transfer]) -> Result<()> {
+    let stated: i64 = statement.iter().map(|entry| entry.paid_atomic).sum();
+    let received: u64 = transfers.iter().map(|transfer| transfer.amount_atomic).sum();
+    ensure!(stated == received.cast_signed(), "received {received}, but {stated} is stated");
+    Ok(())
+}
+
+/// The downloads on a miner's page, as of a log index or later.
+struct Files<'a> {
+    stage: &'a Stage,
+    address: &'a str,
+    index: u64,
+}
+
+impl Files<'_> {
+    async fn statement(&self) -> Result<Vec<Entry>> {
+        let columns = ["time_ms", "kind", "mature", "in_flight", "paid", "network_fees"];
+        let amount = |cell: String| if cell.is_empty() { Ok(0) } else { cell.parse::<i64>() };
+        let rows = self.download("statement.csv?", columns).await?;
+        rows.into_iter()
+            .map(|[time_ms, kind, balance, in_flight, paid, network_fee]| {
+                Ok(Entry {
+                    time_ms: time_ms.parse()?,
+                    is_reservation: kind == "payout_reserved",
+                    balance_atomic: amount(balance)?,
+                    in_flight_atomic: amount(in_flight)?,
+                    paid_atomic: amount(paid)?,
+                    network_fee_atomic: amount(network_fee)?,
+                })
+            })
+            .collect()
+    }
+
+    /// Checks that each transfer is listed once, in the year in which it became final.
+    async fn check_tax_reports(&self, transfers: &[Transfer]) -> Result<()> {
+        let mut transfers = transfers.iter();
+        for (year, executed_ms) in
+            [(NEW_YEAR - 1, 0..NEW_YEAR_MS), (NEW_YEAR, NEW_YEAR_MS - HOUR_MS..u64::MAX)]
+        {
+            let file = format!("tax.csv?year={year}&");
+            for [hash, amount] in self.download(&file, ["transaction", "amount"]).await? {
+                let transfer =
+                    transfers.next().with_context(|| format!("{hash} was never sent"))?;
+                let is_same = hash == transfer.hash
+                    && amount.replace('.', "").parse::<u64>()? == transfer.amount_atomic
+                    && executed_ms.contains(&transfer.time_ms);
+                ensure!(is_same, "{year} lists {amount} in {hash} for {transfer:?}");
+            }
+        }
+        ensure!(transfers.as_slice().is_empty(), "no year lists {transfers:?}");
+        Ok(())
+    }
+
+    /// Returns the named columns, oldest row first. A miner who has not come yet has no rows.
+    async fn download<const N: usize>(
+        &self,
+        file: &str,
+        columns: [&str; N],
+    ) -> Result<Vec<[String; N]>> {
+        let site = api(&self.stage.pool.member(1)?.process)?;
+        let Self { address, index, .. } = self;
+        let url = format!("http://{site}/api/v1/miners/{address}/{file}min_index={index}");
+        let csv = wait::until_ok(&url, || async {
+            let response = self.stage.http.get(&url).send().await?;
+            if response.status() == StatusCode::NOT_FOUND {
+                return Ok(columns.join(","));
+            }
+            Ok(response.error_for_status()?.text().await?)
+        })
+        .await?;
+        let mut rows = csv.lines().map(|line| line.split(',').collect::<Vec<_>>());
+        let header = rows.next().context("no header")?;
+        let mut positions = [0; N];
+        for (position, column) in positions.iter_mut().zip(columns) {
+            let found = header.iter().position(|name| *name == column);
+            *position = found.with_context(|| format!("{header:?} lacks {column}"))?;
+        }
+        Ok(rows.rev().map(|cells| positions.map(|at| cells[at].to_owned())).collect())
+    }
+}
