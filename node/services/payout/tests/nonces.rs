@@ -14,6 +14,7 @@ mod isolation;
 mod kills;
 mod payees;
 mod preconditions;
+mod pruned;
 mod queue;
 mod recovery;
 mod repair;

@@ -179,7 +179,7 @@ impl PayoutDaemon for FakeDaemon {
     fn execution(&self, tx: Hash) -> BoxFuture<'_, Result<Option<Execution>, ChainError>> {
         self.call("execution", move |chain| {
             let (block_hash, topoheight) = chain.execution(tx)?;
-            Some(Execution { block_hash, topoheight })
+            chain.visible(topoheight).map(|_| Execution { block_hash, topoheight })
         })
     }
 

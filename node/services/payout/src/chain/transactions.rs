@@ -6,7 +6,7 @@ use raftpool_base::error;
 use raftpool_coin_traits::payout::{Daemon, Execution, SubmitStatus};
 use raftpool_ledger::view::Payout;
 
-use super::Chain;
+use super::{Chain, Tip};
 use crate::wait_reason::WaitReason;
 
 /// Maximum number of daemons queried before a payout is confirmed.
@@ -94,6 +94,31 @@ impl Chain {
             }
         }
         Ok(())
+    }
+
+    /// Fails if the payout may have executed in a block that no daemon has. It would then look like
+    /// a foreign spend, and abandoning it would pay its miners twice (guarantee P3).
+    ///
+    /// Call this after querying the executions, because a daemon may prune in between.
+    pub(crate) async fn check_history_covers(&self, payout: &Payout) -> Result<(), WaitReason> {
+        // A transaction cannot execute before the block that it refers to.
+        let earliest = payout.variants.iter().map(|it| it.reference_topoheight).min().unwrap_or(0);
+        let mut tips = Vec::new();
+        for daemon in self.individual_daemons() {
+            tips.push(daemon.info().await.map_err(WaitReason::daemon("chain info"))?.tip);
+        }
+        let pruned = tips.iter().filter_map(|tip| tip.pruned_topoheight).max().unwrap_or(0);
+        let has_pruned_blocks =
+            |tip: &Tip| tip.pruned_topoheight.unwrap_or(0) <= earliest && tip.topoheight >= pruned;
+        if tips.iter().any(has_pruned_blocks) {
+            return Ok(());
+        }
+        let detail = format!(
+            "payout {} may have executed in one of them, so abandoning it could pay twice; put a \
+             daemon that has all blocks from topoheight {earliest} first in the leader's daemon.urls",
+            payout.id
+        );
+        Err(WaitReason::Pruned { pruned, detail })
     }
 
     /// Fails unless every trusted daemon agrees that a transaction is executed and stable.

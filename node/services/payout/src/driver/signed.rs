@@ -105,6 +105,7 @@ impl PayoutDriver {
             }
             Decision::ForeignSpend => {
                 self.ctx.chain.check_not_executed(payout).await?;
+                self.ctx.chain.check_history_covers(payout).await?;
                 let step = self.handle_taken_slot(snapshot, payout).await;
                 self.update_foreign_use(PayoutSlot::of(payout));
                 step
