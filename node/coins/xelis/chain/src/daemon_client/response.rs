@@ -131,7 +131,9 @@ impl BlockResponse {
                 Some(OrderedBlock { topoheight, miner_reward_atomic, total_fees_atomic })
             }
             (None, None, None) => None,
-            _ => return Err("some fields of an ordered block are missing".to_owned()),
+            (None, _, _) => return Err("missing field `topoheight`".to_owned()),
+            (_, None, _) => return Err("missing field `miner_reward`".to_owned()),
+            (_, _, None) => return Err("missing field `total_fees`".to_owned()),
         };
         if ordered.is_some() && self.block_type == "Orphaned" {
             return Err("the block is both orphaned and ordered".to_owned());

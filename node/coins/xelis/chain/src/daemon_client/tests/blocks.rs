@@ -86,12 +86,17 @@ async fn only_the_unknown_block_is_none() -> anyhow::Result<()> {
 async fn inconsistent_blocks_are_rejected() {
     let recorded = exchange("daemon", "get_block_by_hash", "").response["result"].clone();
     let requested = hash(recorded["hash"].as_str().unwrap_or_default());
-    let mut half = recorded.clone();
-    half["topoheight"] = Value::Null;
+    let without = |field: &str| {
+        let mut block = recorded.clone();
+        block[field] = Value::Null;
+        block
+    };
     let mut orphaned = recorded.clone();
     orphaned["block_type"] = json!("Orphaned");
     for (response, requested, problem) in [
-        (half, requested, "some fields of an ordered block are missing"),
+        (without("topoheight"), requested, "missing field `topoheight`"),
+        (without("miner_reward"), requested, "missing field `miner_reward`"),
+        (without("total_fees"), requested, "missing field `total_fees`"),
         (orphaned, requested, "both orphaned and ordered"),
         (recorded, Hash([1; 32]), "received block"),
     ] {
