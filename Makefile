@@ -8,7 +8,7 @@ export PATH := $(RAFTPOOL_CACHE)/monero-current/launchers:$(PATH):$(RAFTPOOL_CAC
 # The environment depends on which RocksDB a target selects, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs monero test-tools previous-release check test test-ci test-full test-crate test-dashboard test-examples test-oldest-monero browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs monero test-tools previous-release check test test-ci test-full test-crate test-dashboard test-examples test-oldest-monero xelis-programs test-xelis browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -98,6 +98,14 @@ test-rust-%: test-programs
 test-oldest-monero: test-programs ## test the clients and payouts with the oldest supported Monero release
 	@ops/setup/monero.sh oldest
 	RAFTPOOL_MONERO=oldest ops/bin/test-suite.sh oldest-monero
+
+xelis-programs:
+	@command -v xelis_daemon && command -v xelis_wallet || { \
+	  echo "this test needs xelis_daemon and xelis_wallet on the PATH: see https://github.com/xelis-project/xelis-blockchain/releases" >&2; \
+	  exit 1; }
+
+test-xelis: xelis-programs setup dashboard ## test a pool with the xelis_daemon and xelis_wallet on the PATH, on a private chain
+	$(cargo) test --locked --workspace --test system -- xelis::pool_ --ignored --nocapture
 
 browser: packages-browser build ## test the dashboard in Chromium against three nodes; saves screenshots in dashboard/e2e/shots
 	$(cargo) build --locked --workspace --bin raftpool-under-test

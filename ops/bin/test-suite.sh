@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the Rust tests of a suite, and lists the slow ones. Further arguments go to nextest.
 # usage: ops/bin/test-suite.sh quick|ci|full|oldest-monero [--print-filter | ARGUMENT...]
-# `ci` is what `make test-ci` adds to `quick`, and `full` is every test.
+# `ci` is what `make test-ci` adds to `quick`, and `full` is every test but `make test-xelis`.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/env.sh

@@ -7,3 +7,4 @@ mod ci;
 mod fixtures;
 mod full;
 mod quick;
+mod xelis;
