@@ -56,15 +56,42 @@ passes! {
     ledger_equals_the_wallet_after_disasters: "--scenario=disasters --seeds=6 --jobs=1",
     side_blocks_raise_no_alarm_and_start_no_rescan: "--scenario=side-blocks",
     killing_the_leader_delays_shares_by_less_than_a_second: "--scenario=election",
-    leader_with_a_closed_port_gives_way: "--scenario=host-link --seed=0",
-    leader_that_loses_large_packets_gives_way: "--scenario=host-link --seed=10",
-    guarantees_hold_for_dropped_host_links: "--scenario=host-link --seed=1 --seeds=9 --jobs=1",
     overload_of_all_nodes_causes_no_election: "--scenario=overload",
     node_without_a_quorum_accepts_nothing_and_releases_its_miners: "--scenario=lost-majority",
     drained_leader_gives_up_its_miners_and_its_leadership: "--scenario=drain",
     add_through_a_partitioned_leader_is_completed_by_its_successor: "--scenario=interrupted-add",
     miners_are_paid_once_whenever_the_leader_fails: "--scenario=payout-crashes",
     pool_mines_credits_and_pays_for_400_days: "--scenario=calendar",
+}
+
+/// All 108 cases. The seeds of one test differ in the host, the direction and the size of packets.
+mod host_links {
+    use super::run;
+
+    passes! {
+        guarantees_hold_if_all_are_dropped: "--scenario=host-link --seed=0 --seeds=12 --jobs=1",
+        guarantees_hold_if_all_are_rejected: "--scenario=host-link --seed=12 --seeds=12 --jobs=1",
+        guarantees_hold_if_all_are_delayed: "--scenario=host-link --seed=24 --seeds=12 --jobs=1",
+        guarantees_hold_if_new_ones_are_dropped: "--scenario=host-link --seed=36 --seeds=12 --jobs=1",
+        guarantees_hold_if_new_ones_are_rejected: "--scenario=host-link --seed=48 --seeds=12 --jobs=1",
+        guarantees_hold_if_new_ones_are_delayed: "--scenario=host-link --seed=60 --seeds=12 --jobs=1",
+        guarantees_hold_if_old_ones_are_dropped: "--scenario=host-link --seed=72 --seeds=12 --jobs=1",
+        guarantees_hold_if_old_ones_are_rejected: "--scenario=host-link --seed=84 --seeds=12 --jobs=1",
+        guarantees_hold_if_old_ones_are_delayed: "--scenario=host-link --seed=96 --seeds=12 --jobs=1",
+    }
+}
+
+#[test]
+fn guarantees_hold_for_every_value_of_each_property_of_a_link_fault() {
+    // Even seeds strike the leader, and odd ones a follower.
+    for (seed, fault) in [
+        (10, "Both, connections: All, is_only_large: true, effect: Drop"),
+        (65, "Outbound, connections: New, is_only_large: false, effect: Delay"),
+        (84, "Inbound, connections: Existing, is_only_large: false, effect: Reject"),
+    ] {
+        let (has_passed, log) = run(&format!("--scenario=host-link --seed={seed}"));
+        assert!(has_passed && log.contains(fault), "{log}");
+    }
 }
 
 #[test]
