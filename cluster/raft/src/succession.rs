@@ -10,14 +10,20 @@
 use std::sync::Weak;
 use std::time::Duration;
 
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use openraft::raft::TransferLeaderRequest;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 use tokio::time::{sleep, timeout};
 
+use crate::network::Channels;
 use crate::node::RaftNode;
 
 /// Number of turns per voter before the election timer takes over.
 const ROUNDS: usize = 2;
+/// When the leader's port is tried after a connection has closed. A dying process closes its sockets
+/// one by one, so its listener may accept for a little longer.
+const ATTEMPTS_AT_MS: &[u64] = &[0, 2, 5, 10, 20, 40, 80];
 
 /// Monitors the leader until the node is dropped.
 pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
@@ -44,10 +50,11 @@ impl RaftNode {
             return overdue.saturating_sub(since_contact);
         }
         let term = self.leadership.borrow().term;
+        let attempts_at_ms = if is_broken { ATTEMPTS_AT_MS } else { &[0] };
         if let (Some(channels), Some((leader, address))) = (&self.channels, self.remote_leader())
             && term > *ended_term
             && since_contact < timing.leader_loss_timeout()
-            && channels.is_connection_refused(&address).await
+            && is_any_refused(channels, &address, attempts_at_ms).await
             && (is_broken || self.time_since_leader_contact() >= since_contact)
         {
             tracing::info!(leader, "connection refused by the leader's address");
@@ -88,4 +95,16 @@ impl RaftNode {
             }
         }
     }
+}
+
+/// The attempts overlap, so that one without a response delays no other.
+async fn is_any_refused(channels: &Channels, address: &str, attempts_at_ms: &[u64]) -> bool {
+    let attempts = FuturesUnordered::new();
+    for &at_ms in attempts_at_ms {
+        attempts.push(async move {
+            sleep(Duration::from_millis(at_ms)).await;
+            channels.is_connection_refused(address).await
+        });
+    }
+    attempts.any(std::future::ready).await
 }

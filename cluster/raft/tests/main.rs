@@ -21,5 +21,6 @@ mod outcomes;
 mod pings;
 mod reverted;
 mod stalls;
+mod succession;
 mod traffic;
 mod versions;

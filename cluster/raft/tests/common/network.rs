@@ -34,6 +34,8 @@ pub struct Network {
     narrow: watch::Sender<Option<u64>>,
     /// Callers and targets between which new connections are rejected.
     rejected: Mutex<BTreeSet<(u64, u64)>>,
+    /// Until then, the ports of stopped nodes accept connections.
+    lingers_until: Mutex<Option<Instant>>,
     delivered_bytes: AtomicUsize,
 }
 
@@ -47,6 +49,7 @@ impl Network {
             cut: watch::Sender::default(),
             narrow: watch::Sender::default(),
             rejected: Mutex::default(),
+            lingers_until: Mutex::default(),
             delivered_bytes: AtomicUsize::new(0),
         })
     }
@@ -83,6 +86,11 @@ impl Network {
     /// Holds each connection from `node` at its first write that needs a full packet.
     pub fn hold_large_writes(&self, node: u64) {
         self.narrow.send_replace(Some(node));
+    }
+
+    /// Keeps the ports of stopped nodes open for `duration`, as a dying process does.
+    pub fn linger(&self, duration: Duration) {
+        *self.lingers_until.lock().unwrap() = Some(Instant::now() + duration);
     }
 
     pub fn heal(&self) {
@@ -162,7 +170,9 @@ impl Transport for Host {
             let (own, near) = duplex(BUFFER_BYTES);
             let (far, theirs) = duplex(BUFFER_BYTES);
             let accepted = listener().unwrap().1.send(Box::new(theirs));
-            accepted.map_err(|_| io::ErrorKind::ConnectionRefused)?;
+            if accepted.is_err() && Some(Instant::now()) > *network.lingers_until.lock().unwrap() {
+                return Err(io::ErrorKind::ConnectionRefused.into());
+            }
             let near = split(near);
             let far = split(far);
             tokio::spawn(network.clone().deliver((self.id, target), near.0, far.1));

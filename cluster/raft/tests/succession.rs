@@ -1,0 +1,42 @@
+//! A leader that exits is replaced in the first turn, in simulated time.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep};
+
+use crate::common::batch;
+use crate::common::cluster::{Nodes, default_timing, propose_with_retry, wait_linearized};
+use crate::common::network::Network;
+
+/// With the default timing, a follower misses a heartbeat only after 125 ms.
+const PAUSE_MAX: Duration = Duration::from_millis(100);
+/// Long enough for a ping on every channel.
+const SETTLING: Duration = Duration::from_millis(1_500);
+
+fn local_network() -> Arc<Network> {
+    Network::new(Duration::from_millis(2))
+}
+
+/// Stops node 1 just after a heartbeat, and returns the time until all others have committed.
+async fn pause_after_exit(mut nodes: Nodes) -> Duration {
+    assert_eq!(nodes.leader().await, 1);
+    wait_linearized(&nodes.get(1)).await;
+    let (started, batch) = (Instant::now(), batch(1));
+    nodes.stop(1).await;
+    join_all(nodes.all().map(|node| propose_with_retry(node, &batch))).await;
+    let pause = started.elapsed();
+    nodes.stop_all().await;
+    pause
+}
+
+#[tokio::test(start_paused = true)]
+async fn exit_is_noticed_although_the_port_closes_last() {
+    let network = local_network();
+    let nodes = Nodes::form_on(&network, &[1, 2, 3], default_timing).await;
+    sleep(SETTLING).await;
+    network.linger(Duration::from_millis(20));
+    let pause = pause_after_exit(nodes).await;
+    assert!(pause < PAUSE_MAX, "{pause:?}");
+}
