@@ -40,3 +40,18 @@ async fn exit_is_noticed_although_the_port_closes_last() {
     let pause = pause_after_exit(nodes).await;
     assert!(pause < PAUSE_MAX, "{pause:?}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn voter_takes_its_turn_before_its_pings_have_found_a_restarted_node() {
+    // Pings are a second apart, so in one of these runs the next comes after the turn.
+    for downtime in [SETTLING, SETTLING + Duration::from_millis(500)] {
+        // With this timing, a voter assesses its links again before the first turn.
+        let mut nodes = Nodes::form_on(&local_network(), &[1, 2, 3], |_| {}).await;
+        let turn = Duration::from_millis(nodes.config(1).timing.election_timeout_ms / 8);
+        nodes.stop(2).await;
+        sleep(downtime).await;
+        nodes.start(2).await;
+        let pause = pause_after_exit(nodes).await;
+        assert!(pause < 2 * turn, "{pause:?} after {downtime:?}");
+    }
+}
