@@ -24,7 +24,7 @@ const SEEDS_TIMEOUT: Duration = Duration::from_millis(1_500);
 #[derive(Debug)]
 pub(crate) struct LeaderContact {
     last: Mutex<(Option<u64>, Instant)>,
-    /// Notified when a connection on which a leader streams entries breaks.
+    /// Notified when a connection from the leader closes.
     pub(crate) broken: Arc<Notify>,
 }
 

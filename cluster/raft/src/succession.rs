@@ -1,8 +1,8 @@
 //! Replaces a leader whose process has exited, without waiting for its lease to expire.
 //!
 //! Missed heartbeats cannot distinguish a dead leader from a slow one, but a refused connection
-//! can: the host is up and nothing is listening. A follower that misses a heartbeat, or whose stream
-//! of entries breaks, therefore connects to the leader.
+//! can: the host is up and nothing is listening. A follower that misses a heartbeat, or loses a
+//! connection from the leader, therefore connects to it.
 //! If the connection is refused, it ends the lease and requests pre-votes.
 //! These succeed only once a majority has ended the lease, so one follower's broken route causes no
 //! disruption. Safety does not depend on leases, because reads are confirmed by a majority.
@@ -35,6 +35,25 @@ pub(crate) async fn watch_leader(node: Weak<RaftNode>) {
         let broken = node.leader_contact.broken.clone();
         drop(node);
         is_broken = timeout(pause, broken.notified()).await.is_ok();
+    }
+}
+
+/// Is dropped with a peer's connection, and then starts a check if that peer is the leader.
+///
+/// The stream of entries cannot tell: an idle leader may have none open, and openraft stops reading
+/// one as soon as its responses cannot be sent.
+pub(crate) struct CloseSignal {
+    pub(crate) node: Weak<RaftNode>,
+    pub(crate) peer_id: u64,
+}
+
+impl Drop for CloseSignal {
+    fn drop(&mut self) {
+        if let Some(node) = self.node.upgrade()
+            && node.leadership.borrow().leader_id == Some(self.peer_id)
+        {
+            node.leader_contact.broken.notify_one();
+        }
     }
 }
 

@@ -55,3 +55,14 @@ async fn voter_takes_its_turn_before_its_pings_have_found_a_restarted_node() {
         assert!(pause < 2 * turn, "{pause:?} after {downtime:?}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn exit_is_noticed_without_a_stream_of_entries() {
+    let mut nodes = Nodes::form_on(&local_network(), &[1, 2, 3], default_timing).await;
+    // The restart ends the stream, and the leader has no entry for which to open another.
+    nodes.stop(3).await;
+    nodes.start(3).await;
+    sleep(SETTLING).await;
+    let pause = pause_after_exit(nodes).await;
+    assert!(pause < PAUSE_MAX, "{pause:?}");
+}

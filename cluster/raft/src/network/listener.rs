@@ -25,6 +25,7 @@ use crate::Identity;
 use crate::certificates::{CertificateStore, PeerCertificate, extra_names};
 use crate::enrollment::{self, Accepted};
 use crate::node::RaftNode;
+use crate::succession::CloseSignal;
 
 /// A connection that does not complete the TLS handshake within this time is closed.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -223,8 +224,10 @@ impl Acceptor {
                 return;
             }
         };
+        let signal =
+            CloseSignal { node: self.node.clone(), peer_id: peer_certificate.name.node_id };
         let stream = PeerStream::new(stream, peer_info, async move {
-            let _capacity = capacity;
+            let _held_while_open = (capacity, signal);
             closing.run_until_cancelled(distrusted).await;
         });
         let _ = self.accepted.send(stream).await;

@@ -339,9 +339,8 @@ async fn next_append_request(
     call: &Request<()>,
     messages: &mut Streaming<peer::AppendEntriesRequest>,
 ) -> Option<AppendEntriesRequest<TypeConfig>> {
-    let message = messages.message().await.transpose()?;
-    let (node, caller) = gate.authorize_consensus(call).ok()?;
-    let message = message.inspect_err(|_| node.leader_contact.broken.notify_one()).ok()?;
+    let message = messages.message().await.ok()??;
+    let (_, caller) = gate.authorize_consensus(call).ok()?;
     let request = convert::append_request(message).ok()?;
     check_vote_owner(&request.vote, caller).ok()?;
     Some(request)
