@@ -17,7 +17,8 @@
 //! | `commit_check` | Checks that this node can commit and is current |
 //! | `peer_rpc` | Carries other crates' requests as opaque bytes |
 //! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
-//! | `fitness`, `resignation` | Compare the voters, and replace a running leader through which a majority cannot commit |
+//! | `failover` | Decides whether this node gives way or stands for election; `failover::rules` has the rules |
+//! | `peers` | One record for each other member: the results of pings, and its report |
 //! | `peer_contact` | Keeps connections open, tests them, and logs when a peer goes and returns |
 //! | `links` | Reports which members reach each other, and checks that before a promotion |
 //! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
@@ -76,9 +77,9 @@ mod leader_contact;
 
 mod succession;
 
-mod fitness;
+mod failover;
 
-mod resignation;
+mod peers;
 
 mod peer_contact;
 

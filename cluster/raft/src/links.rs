@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::leader::{ChangeError, rejected};
 use crate::membership::Member;
+use crate::network::Purpose;
 use crate::network::peer::{Links, StatusResponse};
 use crate::node::RaftNode;
 
@@ -53,8 +54,11 @@ impl RaftNode {
     pub(crate) fn links(&self) -> Links {
         let mut links = Links::default();
         for id in self.other_members() {
-            match self.channels.as_ref().and_then(|channels| channels.latest_ping(id)) {
-                Some(true) if !self.fitness.has_failed_probe(id) => links.reachable_ids.push(id),
+            let peer = self.peers.get(id);
+            // Unlike a suspect channel, a failed probe is certain enough to show to operators.
+            let has_failed_probe = peer.pings.get(&Purpose::Probe) == Some(&false);
+            match peer.is_reachable() {
+                Some(true) if !has_failed_probe => links.reachable_ids.push(id),
                 Some(_) => links.unreachable_ids.push(id),
                 None => {}
             }

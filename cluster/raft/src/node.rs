@@ -26,17 +26,16 @@ use crate::divergence::{self, DivergenceStatus};
 use crate::dry_run::FailedDryRun;
 use crate::duplicate_node::DuplicateDetector;
 use crate::error::RaftNodeError;
-use crate::fitness::Fitness;
+use crate::failover::run_failover;
 use crate::leader_contact::LeaderContact;
 use crate::member_registry::MemberRegistry;
 use crate::monitor::{self, leadership_of};
 use crate::network::{Channels, Dialer, Incoming, Listener, Network, bind};
-use crate::peer_contact::keep_in_contact;
 use crate::peer_rpc::PeerService;
+use crate::peers::Peers;
 use crate::renewal::{Renewal, run_renewal};
 use crate::repair::{Repairs, open_store, stop_for_repair, watch_damage};
 use crate::replicas::{Replicas, watch_replication};
-use crate::resignation::watch_fitness;
 use crate::scrub::scrub;
 use crate::stall::watch_disk;
 use crate::status::PeerStatus;
@@ -68,7 +67,7 @@ pub struct RaftNode {
     pub(crate) leader_contact: LeaderContact,
     pub(crate) replicas: Arc<Replicas>,
     pub(crate) vote_floor: Arc<VoteFloor>,
-    pub(crate) fitness: Arc<Fitness>,
+    pub(crate) peers: Arc<Peers>,
     /// Tracks whether another process has this node's identity.
     pub(crate) duplicate_detector: DuplicateDetector,
     /// The result of reporting this node's address to the cluster.
@@ -183,9 +182,8 @@ impl RaftNode {
             monitors.push(tokio::spawn(run_discovery(node())));
             monitors.push(tokio::spawn(run_renewal(node())));
             monitors.push(tokio::spawn(watch_leader(node())));
-            monitors.push(tokio::spawn(keep_in_contact(node(), channels)));
+            monitors.push(tokio::spawn(run_failover(node(), channels)));
             monitors.push(tokio::spawn(watch_replication(node())));
-            monitors.push(tokio::spawn(watch_fitness(node())));
         }
         if self.state.is_stateless() {
             return;
@@ -241,7 +239,7 @@ impl RaftNode {
             registry: network.registry,
             replicas: network.replicas,
             vote_floor: network.vote_floor,
-            fitness: Arc::default(),
+            peers: network.channels.map(|it| it.peers.clone()).unwrap_or_default(),
             leader_contact: LeaderContact::new(),
             duplicate_detector: DuplicateDetector::default(),
             address_report: AddressReport::default(),

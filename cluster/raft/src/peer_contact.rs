@@ -6,75 +6,49 @@
 //! Pings are small, so that an idle cluster sends little. While a channel to a running voter fails,
 //! padded pings show which links lose large packets or accept no new connections.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
-use std::sync::{Arc, Weak};
-use std::time::Duration;
+use std::sync::Arc;
 
 use bytes::Bytes;
-use parking_lot::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};
 
-use crate::fitness::Fitness;
+use crate::failover::rules::PING_INTERVAL;
 use crate::member_registry::MemberRegistry;
-use crate::monitor::every;
 use crate::network::peer::{PingRequest, PingResponse};
-use crate::network::{Channels, PeerClient, PeerRpcError, Purpose};
+use crate::network::{Channels, PeerClient, Purpose};
 use crate::node::RaftNode;
 
-const PING_INTERVAL: Duration = Duration::from_secs(1);
-/// A ping counts as failed from this age until its response arrives.
-const OVERDUE_AFTER: Duration = Duration::from_secs(1);
 /// Fills at least two packets of the usual size.
 const PADDING: &[u8] = &[0; 4 << 10];
-/// How soon a new member, a new voter or a failing link is noticed.
-const MEMBERS_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Runs the tasks for each other member until the node is dropped.
-pub(crate) async fn keep_in_contact(node: Weak<RaftNode>, channels: Arc<Channels>) {
-    let mut interval = every(MEMBERS_INTERVAL);
-    let mut tasks = BTreeMap::new();
-    loop {
-        interval.tick().await;
-        let Some(node) = node.upgrade() else {
-            return;
-        };
-        node.refresh_members();
-        let voters: Vec<_> = node.raft.voter_ids().collect();
-        let own_id = node.config.identity.node_id;
-        let others = node.other_members();
-        let mut fellow_voters = others.clone();
-        fellow_voters.retain(|id| voters.contains(&own_id) && voters.contains(id));
-        for (node_id, purpose) in channels.take_broken() {
-            node.fitness.record_broken_channel(node_id, purpose);
-        }
-        node.fitness.assess_links(own_id, &fellow_voters);
-        let peers: Vec<_> = others.iter().map(|id| (*id, fellow_voters.contains(id))).collect();
-        tasks.retain(|peer, _| peers.contains(peer));
-        for (node_id, are_voters) in peers {
-            tasks.entry((node_id, are_voters)).or_insert_with(|| {
-                let contact = Contact {
-                    node_id,
-                    channels: channels.clone(),
-                    registry: node.registry.clone(),
-                    fitness: node.fitness.clone(),
-                    working: Mutex::default(),
-                };
-                Arc::new(contact).spawn(are_voters)
-            });
-        }
+/// Pings a member until the result is dropped. Between voters, it uses every channel that a leader
+/// change needs.
+pub(crate) fn keep_in_contact(
+    node_id: u64,
+    are_voters: bool,
+    channels: Arc<Channels>,
+    registry: Arc<MemberRegistry>,
+) -> JoinSet<()> {
+    let contact = Arc::new(Contact { node_id, channels, registry });
+    let mut tasks = JoinSet::new();
+    tasks.spawn(contact.clone().keep_open(Purpose::Forward));
+    if are_voters {
+        tasks.spawn(contact.clone().keep_open(Purpose::Replication));
+        tasks.spawn(contact.clone().exchange_reports());
+        tasks.spawn(contact.probe());
     }
+    tasks
 }
 
 impl RaftNode {
     pub(crate) fn respond_to_ping(&self, caller: u64, request: PingRequest) -> PingResponse {
         let mut response = PingResponse::default();
         if request.report.is_some() {
-            self.fitness.record_report(caller, request.report);
-            response.report = Some(self.fitness.own());
+            self.peers.record_report(caller, request.report);
+            response.report = Some(self.peers.decision().report);
         }
         if !request.padding.is_empty() {
             response.padding = Bytes::from_static(PADDING);
@@ -88,47 +62,28 @@ struct Contact {
     node_id: u64,
     channels: Arc<Channels>,
     registry: Arc<MemberRegistry>,
-    fitness: Arc<Fitness>,
-    /// The channels whose latest small ping has passed.
-    working: Mutex<BTreeSet<Purpose>>,
 }
 
 impl Contact {
-    /// Between voters, it uses every channel that a leader change needs.
-    fn spawn(self: Arc<Self>, are_voters: bool) -> JoinSet<()> {
-        let mut tasks = JoinSet::new();
-        tasks.spawn(self.clone().keep_open(Purpose::Forward));
-        if are_voters {
-            tasks.spawn(self.clone().keep_open(Purpose::Replication));
-            tasks.spawn(self.clone().exchange_reports());
-            tasks.spawn(self.probe());
-        }
-        tasks
-    }
-
     async fn keep_open(self: Arc<Self>, purpose: Purpose) {
         loop {
             // One channel is enough to notice that a member has returned.
             if purpose != Purpose::Forward {
-                self.channels.wait_reachable(self.node_id).await;
+                self.channels.peers.until_reachable(self.node_id).await;
             }
-            let pause = sleep(PING_INTERVAL);
-            let result = self.ping(purpose, PingRequest::default()).await;
-            self.record_reachability(purpose, result.as_ref().err());
-            pause.await;
+            tokio::join!(self.ping(purpose, PingRequest::default()), sleep(PING_INTERVAL));
         }
     }
 
     async fn exchange_reports(self: Arc<Self>) {
+        let peers = &self.channels.peers;
         loop {
-            self.channels.wait_reachable(self.node_id).await;
-            let own = self.fitness.own();
-            let pause = timeout(PING_INTERVAL, self.fitness.until_own_differs(&own));
+            peers.until_reachable(self.node_id).await;
+            let own = peers.decision().report;
+            let pause = timeout(PING_INTERVAL, peers.until_decided(|it| it.report != own));
             let request = PingRequest { report: Some(own.clone()), padding: Bytes::new() };
-            let result = self.ping(Purpose::Control, request).await;
-            self.record_reachability(Purpose::Control, result.as_ref().err());
-            if let Ok(response) = result {
-                self.fitness.record_report(self.node_id, response.report);
+            if let Some(response) = self.ping(Purpose::Control, request).await {
+                peers.record_report(self.node_id, response.report);
             }
             // A change and the timeout both call for the next ping.
             let _ = pause.await;
@@ -136,52 +91,43 @@ impl Contact {
     }
 
     async fn probe(self: Arc<Self>) {
+        let peers = &self.channels.peers;
         loop {
-            self.fitness.until_probe_is_needed(self.node_id).await;
+            peers.until_decided(|it| it.probed_ids.contains(&self.node_id)).await;
             let request = PingRequest { report: None, padding: Bytes::from_static(PADDING) };
-            let _ = tokio::join!(self.ping(Purpose::Probe, request), sleep(PING_INTERVAL));
-            if !self.fitness.needs_probe(self.node_id) {
+            tokio::join!(self.ping(Purpose::Probe, request), sleep(PING_INTERVAL));
+            if !peers.decision().probed_ids.contains(&self.node_id) {
                 self.channels.close(self.node_id, Purpose::Probe);
-                self.fitness.record_ping(self.node_id, Purpose::Probe, true);
+                peers.record(self.node_id, |peer| peer.pings.remove(&Purpose::Probe));
             }
         }
     }
 
     /// Tests a channel, connects it if necessary, and records the result.
-    async fn ping(
-        &self,
-        purpose: Purpose,
-        request: PingRequest,
-    ) -> Result<PingResponse, PeerRpcError> {
-        let address = self.registry.dial_address(self.node_id, "");
-        let peer = (self.node_id, address.as_str());
+    async fn ping(&self, purpose: Purpose, request: PingRequest) -> Option<PingResponse> {
+        let node = self.node_id;
+        let address = self.registry.dial_address(node, "");
+        let peer = (node, address.as_str());
         let deadline = self.channels.connect_timeout();
         let mut call = pin!(self.channels.call(peer, purpose, deadline, request, send_ping));
-        let result = match timeout(OVERDUE_AFTER, &mut call).await {
+        let result = match timeout(PING_INTERVAL, &mut call).await {
             Ok(result) => result,
             Err(_) => {
-                self.fitness.record_broken_channel(self.node_id, purpose);
+                self.channels.peers.record(node, |peer| peer.suspect.insert(purpose));
                 call.await
             }
         };
-        self.fitness.record_ping(self.node_id, purpose, result.is_ok());
-        result
-    }
-
-    fn record_reachability(&self, purpose: Purpose, error: Option<&PeerRpcError>) {
-        let node = self.node_id;
-        let mut working = self.working.lock();
-        if error.is_none() {
-            working.insert(purpose);
-        } else {
-            working.remove(&purpose);
-        }
-        if self.channels.set_reachable(node, !working.is_empty()) {
-            match error {
-                Some(error) => tracing::warn!(node, %error, "peer is unreachable"),
-                None => tracing::info!(node, "peer is reachable again"),
+        let has_changed = self.channels.peers.record(node, |peer| {
+            peer.suspect.remove(&purpose);
+            peer.pings.insert(purpose, result.is_ok());
+        });
+        if has_changed {
+            match &result {
+                Err(error) => tracing::warn!(node, %error, "peer is unreachable"),
+                Ok(_) => tracing::info!(node, "peer is reachable again"),
             }
         }
+        result.ok()
     }
 }
 

@@ -166,8 +166,8 @@ impl RaftNode {
             }
         }))
         .await;
-        let running =
-            running_ids(&members, &responses, |id| self.fitness.has_reported_since(id, started_at));
+        let is_heard = |id| self.peers.get(id).report.is_some_and(|(at, _)| at > started_at);
+        let running = running_ids(&members, &responses, is_heard);
         let statuses =
             responses.into_iter().map(|response| Ok(NodeStatus::new(&response?, &running)));
         members.into_iter().zip(statuses).collect()

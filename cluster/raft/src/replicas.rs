@@ -21,15 +21,14 @@ use parking_lot::Mutex;
 use raftpool_store::{LogId, TypeConfig, Vote};
 use tokio::time::Instant;
 
+use crate::failover::rules::ADVANCING_WITHIN;
 use crate::monitor::every;
 use crate::network::Sent;
 use crate::node::RaftNode;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
-/// A member that lacks entries and stores none for this long is stalled.
-const STALLED_AFTER: Duration = Duration::from_secs(5);
-/// A member that has stored an entry this recently is expected to store the others too.
-const ADVANCING_WITHIN: Duration = Duration::from_secs(1);
+/// A member that lacks entries and stores none for this long is reported as stalled.
+const NOT_REPLICATING_AFTER: Duration = Duration::from_secs(5);
 
 /// The followers of this node's latest leadership, by ID.
 #[derive(Debug, Default)]
@@ -107,7 +106,8 @@ impl Replicas {
     pub(crate) fn is_stalled(&self, node: u64, vote: Vote) -> bool {
         self.all.lock().get(&node).is_some_and(|replica| {
             replica.vote == vote
-                && (replica.reverted_at.is_some() || replica.advanced_at.elapsed() >= STALLED_AFTER)
+                && (replica.reverted_at.is_some()
+                    || replica.advanced_at.elapsed() >= NOT_REPLICATING_AFTER)
         })
     }
 

@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use raftpool_store::DiskOperation;
 
+use crate::failover::rules::TICK;
 use crate::monitor::every;
 use crate::node::RaftNode;
-
-pub(crate) const TICK: Duration = Duration::from_millis(250);
 
 /// Watches the disk until the node is dropped or stops.
 pub(crate) async fn watch_disk(node: Weak<RaftNode>) {

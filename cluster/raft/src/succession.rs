@@ -102,17 +102,13 @@ impl RaftNode {
             return;
         }
         let turn = Duration::from_millis(self.config.timing.election_timeout_ms / 8);
-        // If every remaining voter is needed, no other has better links.
-        let is_dispensable = 2 * voters.len().saturating_sub(1) > voters.len() + 1;
         for voter in voters.iter().rev().cycle().take(ROUNDS * voters.len()) {
             sleep(turn).await;
             if metrics.borrow_watched().vote != vote {
                 return;
             }
             let is_own_turn = *voter == self.config.identity.node_id;
-            let own = self.fitness.own();
-            let skips_turn = own.is_stalled || own.lacks_links && is_dispensable;
-            if is_own_turn && self.may_campaign() && !skips_turn {
+            if is_own_turn && self.may_campaign() && !self.peers.decision().skips_turn {
                 // Fails only if Raft has stopped, which is reported elsewhere.
                 let _ = self.raft.trigger().elect(true).await;
             }

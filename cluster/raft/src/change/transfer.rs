@@ -94,8 +94,8 @@ impl RaftNode {
                     "node {to} is {lag} entries behind, and the cluster would have no leader until \
                      it catches up: wait and try again"
                 )
-            } else if self.fitness.of(to).is_some_and(|report| report.is_faulty())
-                && !self.fitness.own().is_faulty()
+            } else if self.peers.report_of(to).is_some_and(|report| report.is_faulty())
+                && !self.peers.decision().report.is_faulty()
             {
                 format!("node {to} cannot lead: check its disk and its links to the other voters")
             } else {
@@ -117,7 +117,7 @@ impl RaftNode {
             .filter(|member| member.is_voter && member.node_id != own_id && member.is_responsive())
             .filter(|member| !member.is_stalled)
             .max_by_key(|member| {
-                let report = self.fitness.of(member.node_id).unwrap_or_default();
+                let report = self.peers.report_of(member.node_id).unwrap_or_default();
                 let is_ready = member.can_take_over() && !report.is_faulty();
                 (is_ready, !report.is_draining, !report.has_resigned, member.matched_index)
             })

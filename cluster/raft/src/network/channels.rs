@@ -1,6 +1,6 @@
 //! Maintains one gRPC channel per peer and purpose, and makes calls with deadlines over them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,6 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
-use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
@@ -28,6 +27,7 @@ use crate::certificates::{CertificateStore, PeerCertificate, PeerName, extra_nam
 use crate::error::chain;
 use crate::member_registry::MemberRegistry;
 use crate::mining_only::{denial, is_certified_for_mining};
+use crate::peers::Peers;
 
 /// Time allowed for a connection in addition to its TCP and TLS handshakes, mainly for DNS.
 const CONNECT_ALLOWANCE: Duration = Duration::from_millis(1_500);
@@ -119,9 +119,7 @@ pub(crate) struct Channels {
     entries: Mutex<BTreeMap<(u64, Purpose), Entry>>,
     /// Keeps a slow reconnection from replacing the channels of a later one.
     reconnecting: tokio::sync::Mutex<()>,
-    /// Whether each member responded to its latest ping.
-    pings: watch::Sender<BTreeMap<u64, bool>>,
-    broken: Mutex<BTreeSet<(u64, Purpose)>>,
+    pub(crate) peers: Arc<Peers>,
 }
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -177,8 +175,7 @@ impl Channels {
             dialer: Arc::new(dialer),
             entries: Mutex::default(),
             reconnecting: tokio::sync::Mutex::default(),
-            pings: watch::Sender::default(),
-            broken: Mutex::default(),
+            peers: Arc::default(),
         }
     }
 
@@ -218,29 +215,6 @@ impl Channels {
 
     pub(crate) fn is_mining_only(&self, node_id: u64) -> bool {
         self.registry.is_mining_only(node_id)
-    }
-
-    /// Returns the channels for commands whose connection has failed since the last call. Pings can
-    /// miss that, because the next connection works until it carries a large message.
-    pub(crate) fn take_broken(&self) -> BTreeSet<(u64, Purpose)> {
-        std::mem::take(&mut self.broken.lock())
-    }
-
-    /// Returns whether a member responded to its latest ping, or `None` before the first has ended.
-    pub(crate) fn latest_ping(&self, node_id: u64) -> Option<bool> {
-        self.pings.borrow().get(&node_id).copied()
-    }
-
-    /// Records the result of a ping, and returns whether it differs from the previous one.
-    pub(crate) fn set_reachable(&self, node_id: u64, is_reachable: bool) -> bool {
-        self.pings.send_if_modified(|pings| {
-            pings.insert(node_id, is_reachable).unwrap_or(true) != is_reachable
-        })
-    }
-
-    pub(crate) async fn wait_reachable(&self, node_id: u64) {
-        // The sender lives as long as `self`.
-        let _ = self.pings.subscribe().wait_for(|pings| pings.get(&node_id) != Some(&false)).await;
     }
 
     /// Returns the timeout for establishing a connection, including DNS, TCP and TLS.
@@ -431,7 +405,7 @@ impl Channels {
         let peer = (link.target, link.address.as_str());
         if let Some(source) = std::error::Error::source(status) {
             if matches!(link.purpose, Purpose::Replication | Purpose::Forward) {
-                self.broken.lock().insert((link.target, link.purpose));
+                self.peers.record(link.target, |peer| peer.broken.insert(link.purpose));
             }
             self.discard(link, Duration::ZERO);
             return PeerRpcError::unresponsive(peer, &chain(source));

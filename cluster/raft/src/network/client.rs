@@ -270,7 +270,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
             fail_stop: Some(self.network.fail_stop.clone()),
         };
         let sent = async {
-            let reachable = channels.wait_reachable(self.target);
+            let reachable = channels.peers.until_reachable(self.target);
             let _ = tokio::time::timeout(SNAPSHOT_WAIT_MAX, reachable).await;
             let address = self.address();
             let peer = (self.target, address.as_str());

@@ -1,7 +1,6 @@
 mod durability;
 pub(crate) mod fixture;
 mod mining_only;
-mod probes;
 mod revocation;
 mod rotation;
 mod unauthorized;

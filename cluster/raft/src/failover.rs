@@ -1,0 +1,145 @@
+//! Observes this node, and carries out what the [`rules`] decide.
+
+pub(crate) mod rules;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+
+use openraft::type_config::async_runtime::watch::WatchReceiver;
+use tokio::time::Instant;
+
+use self::rules::{Exit, Follower, Situation, TICK, decide};
+use crate::monitor::every;
+use crate::network::Channels;
+use crate::node::RaftNode;
+use crate::peer_contact::keep_in_contact;
+use crate::stall::{DiskTimers, Timer};
+
+/// Pings the other members and applies the rules, until the node is dropped.
+pub(crate) async fn run_failover(node: Weak<RaftNode>, channels: Arc<Channels>) {
+    let mut interval = every(TICK);
+    let mut observer = Observer::default();
+    let mut contacts = BTreeMap::new();
+    loop {
+        interval.tick().await;
+        let Some(node) = node.upgrade() else {
+            return;
+        };
+        node.refresh_members();
+        let situation = observer.tick(&node);
+        let voters: Vec<_> = node.raft.voter_ids().collect();
+        let is_fellow_voter = |id: u64| voters.contains(&situation.own_id) && voters.contains(&id);
+        let members: BTreeMap<_, _> =
+            node.other_members().into_iter().map(|id| (id, is_fellow_voter(id))).collect();
+        node.peers.update(|state| {
+            state.refresh(&members);
+            state.decision = decide(&state.records, &situation, &state.decision);
+        });
+        contacts.retain(|(id, are_voters), _| members.get(id) == Some(are_voters));
+        for (id, are_voters) in members {
+            let spawn = || keep_in_contact(id, are_voters, channels.clone(), node.registry.clone());
+            contacts.entry((id, are_voters)).or_insert_with(spawn);
+        }
+        node.carry_out_decision().await;
+    }
+}
+
+impl RaftNode {
+    /// Sets whether this node is being taken out of service. It then leads only while no other voter
+    /// can, and still votes.
+    pub fn set_draining(&self, is_draining: bool) {
+        self.peers.update(|state| state.decision.report.is_draining = is_draining);
+    }
+
+    async fn carry_out_decision(&self) {
+        let decision = self.peers.decision();
+        self.raft.runtime_config().elect(!decision.abstains && self.may_campaign());
+        let Some(exit) = decision.exit else {
+            return;
+        };
+        tracing::warn!(impediment = ?decision.report.impediment(), ?exit, "giving up leadership");
+        let target = match exit {
+            Exit::Transfer(node_id) => node_id,
+            // Any transfer stops the heartbeats, and ends the lease on all voters but its target.
+            Exit::Election => self.config.identity.node_id,
+        };
+        // Fails only if Raft has stopped, which is reported elsewhere.
+        let _ = self.raft.trigger().transfer_leader(target).await;
+    }
+}
+
+#[derive(Default)]
+struct Observer {
+    entries: Timer,
+    disk: DiskTimers,
+}
+
+impl Observer {
+    fn tick(&mut self, node: &RaftNode) -> Situation {
+        let (_, blocked_for) = self.disk.tick(node);
+        let members = if node.is_leader() { node.members_here() } else { Vec::new() };
+        let followers = members.iter().filter(|it| it.is_responsive()).map(|member| Follower {
+            node_id: member.node_id,
+            is_current: member.can_take_over() && node.replicas.is_advancing(member.node_id),
+        });
+        Situation {
+            now: Instant::now(),
+            own_id: node.config.identity.node_id,
+            timing: node.config.timing,
+            resign_after: node.config.resign_after,
+            may_campaign: node.may_campaign(),
+            waited: self.entries.tick(awaited_index(node)).max(blocked_for),
+            leader_id: node.known_leader(),
+            since_leader_contact: node.time_since_leader_contact(),
+            followers: followers.collect(),
+        }
+    }
+}
+
+/// Returns the next entry to apply, if it is this node's turn: a leader with a majority is responsible
+/// for all of its entries, and any other node for the committed ones.
+fn awaited_index(node: &RaftNode) -> Option<u64> {
+    let leads_majority = node.is_leader() && node.known_leader().is_some();
+    let next = node.reader.applied().borrow().map_or(0, |index| index + 1);
+    let metrics = node.raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let committed = metrics.local_committed.map(|log_id| log_id.index());
+    let last = if leads_majority { metrics.last_log_index } else { committed };
+    (Some(next) <= last).then_some(next)
+}
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::testing::{change_settings, sample_settings};
+    use raftpool_ledger::{Cluster, compose};
+    use raftpool_testkit::eventually_async;
+
+    use super::*;
+    use crate::network::tests::fixture::{SlowDisk, TestCluster};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn leader_with_an_idle_disk_waits_while_its_entry_is_not_committed() {
+        let mut cluster = TestCluster::single_node().await;
+        let disk = Arc::new(SlowDisk::default());
+        cluster.start_on(2, Vec::new(), Some(disk.clone())).await;
+        let leader = &cluster.nodes[&1];
+        leader.add_learner(2, &cluster.address(2)).await.unwrap();
+        eventually_async("both vote", async || leader.promote(&[2], true).await.is_ok()).await;
+        let is_waiting = || {
+            let mut observer = Observer::default();
+            observer.tick(leader);
+            // Otherwise a write that spans both ticks would count too.
+            observer.disk = DiskTimers::default();
+            observer.tick(leader).waited == TICK
+        };
+        let frozen = disk.0.lock().await;
+        let observe = async {
+            eventually_async("the leader waits", async || is_waiting()).await;
+            drop(frozen);
+        };
+        let command = compose("test", 1, change_settings(sample_settings()));
+        tokio::join!(leader.propose(command), observe).0.unwrap();
+        eventually_async("the leader is idle", async || !is_waiting()).await;
+        cluster.shutdown().await;
+    }
+}
