@@ -20,6 +20,7 @@ use crate::node::RaftNode;
 use crate::status::Role;
 use crate::version::effective_version;
 
+/// Timeout for another node's status.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause between the queries of a survey that waits for an election, and the timeout of each.
 const REQUERY_INTERVAL: Duration = Duration::from_millis(100);
