@@ -1,9 +1,12 @@
 //! Measures the longest time without an accepted share during a leader change, with the default
 //! timing.
 //!
-//! `RAFTPOOL_BENCH_KILLS` (default 50) sets the number of transfers and kills, and
+//! `RAFTPOOL_BENCH_KILLS` (default 60) sets the number of transfers and kills, and
 //! `RAFTPOOL_BENCH_LINK_FAULTS` (default 10) that of each fault of the network.
+//! `RAFTPOOL_BENCH_BASELINE` names a second binary for the nodes, which is measured in turns with the first.
 
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -12,21 +15,42 @@ use raftpool_tests::cluster::{ClusterPool, HEALING_DEADLINE, LinkFault, Member};
 use raftpool_tests::environment::{number, seeded};
 use raftpool_tests::hosts::Hosts;
 use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::{MINERS, PoolOptions};
+use raftpool_tests::processes::{MINERS, PoolOptions, executable};
 use raftpool_tests::wait;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-/// Long enough for the voters' pings to confirm their links to a restarted node. Until then, they do
-/// not stand for election early.
-const LINKS_CONFIRMED_AFTER: Duration = Duration::from_millis(2_500);
+/// Long enough for the voters' pings to confirm their links to a restarted node.
+const SETTLING: Duration = Duration::from_millis(2_500);
 
 pub async fn run() -> Result<()> {
-    let pool = crate::start_cluster(PoolOptions::default(), None).await?;
-    let count = number("RAFTPOOL_BENCH_KILLS", 50)?;
-    transfers(&pool, count).await?;
-    kills(&pool, count, LINKS_CONFIRMED_AFTER).await?;
-    kills(&pool, count, Duration::ZERO).await
+    let mut clusters = Vec::new();
+    for (label, program) in programs()? {
+        let pool = start_cluster(PoolOptions::default(), None, &program).await?;
+        clusters.push((label, pool, Instant::now()));
+    }
+    let count = number("RAFTPOOL_BENCH_KILLS", 60)?;
+    let mut pauses = Pauses::default();
+    for _ in 0..count {
+        for (label, pool, _) in &clusters {
+            pauses.add("leadership is transferred", label, transfer(pool).await?);
+        }
+    }
+    for round in 0..count {
+        for (label, pool, restarted_at) in &mut clusters {
+            tokio::time::sleep(SETTLING.saturating_sub(restarted_at.elapsed())).await;
+            pauses.add("the leader is killed", label, kill(pool).await?);
+            // Two nodes lead alternately. Kills in pairs let both rows have each of them equally often.
+            if round.is_multiple_of(2) {
+                for _ in 0..2 {
+                    pauses.add("the leader is killed after a restart", label, kill(pool).await?);
+                }
+            }
+            *restarted_at = Instant::now();
+        }
+    }
+    pauses.print();
+    Ok(())
 }
 
 /// Breaks the network of the leader's host. Each run has a new cluster, because a node that has
@@ -34,68 +58,92 @@ pub async fn run() -> Result<()> {
 pub async fn link_faults(hosts: Hosts) -> Result<()> {
     let (count, mut random) = (number("RAFTPOOL_BENCH_LINK_FAULTS", 10)?, seeded());
     for (fault, event) in [
-        (LinkFault::Vanished, "host vanishes"),
-        (LinkFault::LargePackets, "large packets are lost"),
-        (LinkFault::ClosedPeerPort, "peer port is closed"),
+        (LinkFault::Vanished, "the leader's host vanishes"),
+        (LinkFault::LargePackets, "the leader's large packets are lost"),
+        (LinkFault::ClosedPeerPort, "the leader's peer port is closed"),
     ] {
-        let mut gaps_us = Vec::new();
+        let mut pauses = Pauses::default();
         for _ in 0..count {
-            let options = PoolOptions { network_host: hosts.own_ip(), ..PoolOptions::default() };
-            let pool = crate::start_cluster(options, Some(hosts.clone())).await?;
-            let leader = pool.member(pool.leader().await?)?;
-            let watchers = watch_all(&pool, Some(leader.id)).await?;
-            pool.break_leader(&leader, fault, &mut random).await?;
-            gaps_us.extend(longest_gaps(watchers).await?);
-            pool.repair_link(&leader)?;
-            for member in pool.members() {
-                member.process.kill().await;
+            for (label, program) in programs()? {
+                let options =
+                    PoolOptions { network_host: hosts.own_ip(), ..PoolOptions::default() };
+                let pool = start_cluster(options, Some(hosts.clone()), &program).await?;
+                let leader = pool.member(pool.leader().await?)?;
+                let watchers = watch_all(&pool, Some(leader.id)).await?;
+                pool.break_leader(&leader, fault, &mut random).await?;
+                pauses.add(event, label, longest_gap(watchers).await?);
+                pool.repair_link(&leader)?;
+                for member in pool.members() {
+                    member.process.kill().await;
+                }
             }
         }
-        print(&format!("the leader's {event}, {count} times"), gaps_us);
+        pauses.print();
     }
     Ok(())
 }
 
-fn print(event: &str, mut gaps_us: Vec<u64>) {
-    gaps_us.sort_unstable();
-    let at = |percent: usize| gaps_us.get(gaps_us.len().saturating_sub(1) * percent / 100);
-    let [p50, p99, max] =
-        [50, 99, 100].map(|percent| at(percent).map_or(0, |gap_us| gap_us / 1_000));
-    let result = format!("p50 {p50} ms, p99 {p99} ms, longest {max} ms");
-    println!("| time without an accepted share when {event} | {result} |");
+/// Returns the nodes' binaries, each with the suffix of its rows.
+fn programs() -> Result<Vec<(&'static str, PathBuf)>> {
+    let mut programs = vec![("", executable()?)];
+    if let Some(baseline) = std::env::var_os("RAFTPOOL_BENCH_BASELINE") {
+        programs.push((" (baseline)", baseline.into()));
+    }
+    Ok(programs)
 }
 
-/// Transfers leadership `count` times.
-async fn transfers(pool: &Arc<ClusterPool>, count: u64) -> Result<()> {
-    let mut gaps_us = Vec::new();
-    for _ in 0..count {
-        let leader = pool.leader().await?;
-        let successor = pool.members().iter().map(|member| member.id).find(|id| *id != leader);
-        let successor = successor.context("another node")?;
-        let watchers = watch_all(pool, None).await?;
-        pool.retry_command(&["transfer"], &[&successor.to_string()]).await?;
-        gaps_us.extend(longest_gaps(watchers).await?);
+async fn start_cluster(
+    options: PoolOptions,
+    hosts: Option<Hosts>,
+    program: &Path,
+) -> Result<Arc<ClusterPool>> {
+    let pool = crate::start_cluster(options, hosts, Some(program.to_owned())).await?;
+    // Each node has a new copy of the binary. Writing it back later would delay the log's `fsync`.
+    for member in pool.members() {
+        std::fs::File::open(member.program())?.sync_all()?;
     }
-    print(&format!("leadership is transferred, {count} times"), gaps_us);
-    Ok(())
+    Ok(pool)
 }
 
-/// Kills the leader `count` times, each time `pause` after the previous one has returned.
-async fn kills(pool: &Arc<ClusterPool>, count: u64, pause: Duration) -> Result<()> {
-    let mut gaps_us = Vec::new();
-    for _ in 0..count {
-        tokio::time::sleep(pause).await;
-        let leader = pool.leader().await?;
-        let watchers = watch_all(pool, Some(leader)).await?;
-        let member = pool.member(leader)?;
-        member.process.kill().await;
-        gaps_us.extend(longest_gaps(watchers).await?);
-        member.process.start(&[]).await?;
-        pool.wait_healthy(HEALING_DEADLINE).await?;
+/// The pauses of each row.
+#[derive(Default)]
+struct Pauses(BTreeMap<String, Vec<Duration>>);
+
+impl Pauses {
+    fn add(&mut self, event: &str, label: &str, pause: Duration) {
+        self.0.entry(format!("{event}{label}")).or_default().push(pause);
     }
-    let event = format!("the leader's process is killed {pause:?} after a restart, {count} times");
-    print(&event, gaps_us);
-    Ok(())
+
+    fn print(self) {
+        for (event, mut pauses) in self.0 {
+            pauses.sort_unstable();
+            let count = pauses.len();
+            let [p50, p95, max] = [50, 95, 100]
+                .map(|percent| pauses[(count * percent).div_ceil(100) - 1].as_millis());
+            let result = format!("p50 {p50} ms, p95 {p95} ms, longest {max} ms");
+            println!("| time without an accepted share when {event}, {count} times | {result} |");
+        }
+    }
+}
+
+async fn transfer(pool: &Arc<ClusterPool>) -> Result<Duration> {
+    let leader = pool.leader().await?;
+    let successor = pool.members().iter().map(|member| member.id).find(|id| *id != leader);
+    let successor = successor.context("another node")?;
+    let watchers = watch_all(pool, None).await?;
+    pool.retry_command(&["transfer"], &[&successor.to_string()]).await?;
+    longest_gap(watchers).await
+}
+
+/// Kills the leader, and returns the pause once that node serves miners again.
+async fn kill(pool: &Arc<ClusterPool>) -> Result<Duration> {
+    let leader = pool.member(pool.leader().await?)?;
+    let watchers = watch_all(pool, Some(leader.id)).await?;
+    leader.process.kill().await;
+    let pause = longest_gap(watchers).await?;
+    leader.process.start(&[]).await?;
+    pool.wait_healthy(HEALING_DEADLINE).await?;
+    Ok(pause)
 }
 
 /// A miner that submits shares one at a time and records the longest gap between accepted ones.
@@ -144,12 +192,12 @@ async fn watch_gaps(mut miner: ScriptedMiner, stopped: watch::Receiver<bool>) ->
     }
 }
 
-async fn longest_gaps(watchers: Vec<Watcher>) -> Result<Vec<u64>> {
-    let mut gaps_us = Vec::new();
+/// Returns the longest gap on any node.
+async fn longest_gap(watchers: Vec<Watcher>) -> Result<Duration> {
+    let mut longest = Duration::ZERO;
     for watcher in watchers {
         watcher.stop.send_replace(true);
-        let gap = watcher.task.await.context("a watcher's task")??;
-        gaps_us.push(gap.as_micros() as u64);
+        longest = longest.max(watcher.task.await.context("a watcher's task")??);
     }
-    Ok(gaps_us)
+    Ok(longest)
 }

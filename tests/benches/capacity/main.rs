@@ -12,6 +12,7 @@ mod flood;
 mod leader_changes;
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -88,11 +89,16 @@ fn median(mut values: Vec<f64>) -> f64 {
 }
 
 /// Starts three nodes with production timing instead of test timing.
-async fn start_cluster(pool: PoolOptions, hosts: Option<Hosts>) -> Result<Arc<ClusterPool>> {
+async fn start_cluster(
+    pool: PoolOptions,
+    hosts: Option<Hosts>,
+    program: Option<PathBuf>,
+) -> Result<Arc<ClusterPool>> {
     let defaults = raftpool_raft::Timing::default();
     ClusterPool::start(ClusterOptions {
         pool,
         hosts,
+        program,
         heartbeat_ms: defaults.heartbeat_ms,
         election_timeout_ms: defaults.election_timeout_ms,
         snapshot_entries: 100_000,
@@ -235,7 +241,7 @@ async fn crowd(workers: usize, hashrate: u64, interval_max_ms: &str) -> Result<(
 
 async fn failover(workers: usize) -> Result<()> {
     const BEFORE_S: usize = 50;
-    let pool = start_cluster(options(workers, 1), None).await?;
+    let pool = start_cluster(options(workers, 1), None, None).await?;
     let mut nodes = Vec::new();
     for member in pool.members() {
         nodes.push(restart(&member.process, &[COST_ONLY]).await?);
