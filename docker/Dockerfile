@@ -17,7 +17,7 @@ ARG RAFTPOOL_REVISION
 ENV RAFTPOOL_CACHE=/cache/raftpool npm_config_cache=/cache/npm
 RUN --mount=type=cache,target=/cache \
     --mount=type=cache,target=/usr/local/cargo/registry \
-    make release && install -D "$RAFTPOOL_CACHE/target/release/raftpool" /out/raftpool
+    make release && install -D --strip "$RAFTPOOL_CACHE/target/release/raftpool" /out/raftpool
 
 FROM debian:trixie-slim
 # curl runs the health check. The binary links against libstdc++ for RocksDB and RandomX.

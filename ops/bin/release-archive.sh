@@ -31,6 +31,7 @@ tree=$temporary/$name
 # configuration or secrets, which belong to the host.
 ops/setup/install.sh --binary "$program" --destdir "$tree" >/dev/null
 rm -r "$tree/etc/raftpool"
+strip "$tree/usr/local/bin/raftpool"
 put_pages "$program" "$tree/usr/local/share" zsh/site-functions
 licenses=$name-third-party-licenses.txt
 ops/bin/third-party-licenses.sh >"$target/$licenses"
