@@ -13,9 +13,6 @@ use raftpool_tests::processes::MINERS;
 use raftpool_tests::tls;
 use toml::{Table, Value};
 
-/// The only page whose node runs in a terminal, with its secrets beside its configuration.
-const WITHOUT_SERVICE: &str = "docs/setup/rehearsal.md";
-
 #[test]
 fn no_shipped_file_has_a_mainnet_address() -> Result<()> {
     let is_address = |word: &&str| {
@@ -81,7 +78,7 @@ fn examples(page: &str) -> Result<Vec<Table>> {
 fn check(page: &str, example: Table, mut config: Table, root: &Path) -> Result<()> {
     for file in secret_files(&example) {
         let is_loaded = file.starts_with("/etc/raftpool/secrets/");
-        ensure!(is_loaded || page == WITHOUT_SERVICE, "{file} is not among the service's secrets");
+        ensure!(is_loaded, "{file} is not among the service's secrets");
     }
     for earlier in prerequisites(page) {
         merge(&mut config, examples(earlier)?.remove(0));
