@@ -42,7 +42,7 @@ docs: ## build the manual and the runbooks as a site with search
 screenshots: packages-browser build ## regenerate the manual's screenshots from the demo
 	RAFTPOOL_PROGRAM=$(CARGO_TARGET_DIR)/debug/raftpool node dashboard/e2e/pictures.mjs
 
-demo: build ## run a simulated XELIS network, three nodes and three miners in one terminal; COINS=xelis,monero adds Monero
+demo: build ## run a simulated XELIS network, three nodes and their miners in one terminal; COINS=xelis,monero adds Monero
 	@ops/setup/demo.sh "$(COINS)"
 	@$(CARGO_TARGET_DIR)/debug/raftpool demo $(if $(COINS),--coins "$(COINS)") $(DEMO_FLAGS)
 

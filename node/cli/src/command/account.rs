@@ -36,7 +36,7 @@ pub(crate) enum AccountCommand {
     /// Re-encrypt all accounts with the first key in the key file
     ///
     /// Afterwards, the other keys can be removed. Every node must already have the first key. See
-    /// `raftpool help backups`.
+    /// `raftpool help accounts`.
     #[command(alias = "reseal")]
     Reencrypt(ConfigArgs),
     /// Create an account, such as the first owner, even while registration is closed

@@ -78,7 +78,7 @@ pub(crate) enum ClusterCommand {
     ///
     /// Run this on a stopped node. The node becomes the only member of a cluster with a new ID,
     /// starting from the data it has stored. Data that only the lost nodes had is lost. Payouts
-    /// stay paused until `raftpool payout reconcile` has reconciled the ledger with the chain. The
+    /// stay paused until `raftpool payout recover` has reconciled the ledger with the chain. The
     /// node needs certificates for the new cluster, and you must confirm with the old cluster's ID.
     ForceNew(ForceNewArgs),
     /// Add a node to the cluster as a learner (non-voting member)

@@ -56,7 +56,7 @@ pub(crate) enum PoolCommand {
     ///
     /// Reads the `[settings]` section, or `[coins.NAME.settings]` for another coin (omitted keys take
     /// their default value), shows the changes
-    /// line by line, and applies them after confirmation. New fees apply to blocks found after the
+    /// line by line, and applies them after confirmation. New fees apply to jobs issued after the
     /// change. Only `raftpool pool move-wallet` changes the network and the wallet address. For new
     /// incentives, the command estimates what they would have cost over the last 30 days.
     #[command(after_help = examples::POOL_APPLY)]
