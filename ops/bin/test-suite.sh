@@ -11,7 +11,7 @@ only_full='
     binary(system) & test(/^full::/)
   | package(raftpool-api) & test(/^site::pools::/)
   | package(raftpool-monero-payout) & test(/^tests::(real|audit)::/)
-  | package(raftpool-sim) & test(/disk_and_clock|chain_faults|operator_actions|400_days|after_disasters|wallet_failover|excessive|host_links|overload|keeps_leading/)'
+  | package(raftpool-sim) & test(/disk_and_clock|chain_faults|operator_actions|400_days|after_disasters|wallet_failover|excessive|host_links|overload|keeps_leading|unnoticed_fork/)'
 # These need root or another program, so plain `cargo test` ignores them. No suite ignores a test.
 external='
     test(/(^|::)external::/)
