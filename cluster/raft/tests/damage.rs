@@ -9,7 +9,7 @@ use std::time::Duration;
 use raftpool_ledger::Cluster;
 use raftpool_raft::{RaftNodeConfig, RaftNodeError};
 use raftpool_store::{BackupRequest, Damage, StoreOptions};
-use raftpool_testkit::{Random, assert_contains, copy_all, eventually_async, seed, setting};
+use raftpool_testkit::{Random, assert_contains, cases, copy_all, eventually_async, seed, setting};
 use tokio::time::{Instant, sleep};
 
 use crate::bad_sectors::{self, Sector, UNREADABLE};
@@ -145,7 +145,7 @@ async fn cluster_returns_whenever_a_majority_of_logs_and_one_state_remain() {
     let mut random = Random::new(seed(1));
     let (mut nodes, _) = form(&[1, 2, 3], scrubbing).await;
     let mut last = 0;
-    for round in 0..setting("RAFTPOOL_TEST_ROUNDS", 6) {
+    for round in 0..setting("RAFTPOOL_TEST_ROUNDS", cases(6).max(3)) {
         let first = random.pick(&[1, 2, 3]);
         let (second, third) = (first % 3 + 1, (first + 1) % 3 + 1);
         for _ in 0..=random.below(15) {

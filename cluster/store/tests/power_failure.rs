@@ -13,7 +13,7 @@ use openraft::storage::{RaftLogReader, RaftLogStorage, RaftStateMachine};
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use raftpool_ledger::view::LedgerView;
 use raftpool_store::{Damage, Entry, SnapshotFiles, Store, StoreOptions, Vote};
-use raftpool_testkit::{Random, seed, setting};
+use raftpool_testkit::{Random, cases, seed, setting};
 use tempfile::TempDir;
 
 use crate::common::*;
@@ -25,7 +25,7 @@ async fn store_opens_with_everything_that_it_acknowledged() {
     let mut random = Random::new(seed(1));
     let mut image = disk::Image::default();
     let mut log = Log::default();
-    for round in 0..setting("RAFTPOOL_TEST_ROUNDS", 10) {
+    for round in 0..setting("RAFTPOOL_TEST_ROUNDS", cases(10).max(3)) {
         let root = directory_with(&image);
         disk::watch(root.path(), random.next_u64());
         let mut node = Node { store: start(root.path()).await, history: vec![log] };

@@ -102,7 +102,8 @@ pub(super) async fn check<N: Network>(also_expected: &[&str]) {
         "a lost sale",
         "an incomplete wallet",
     ];
-    check_seeds(&[&expected, also_expected].concat(), SEEDS, Pool::<N>::run).await;
+    let seeds = raftpool_testkit::cases(SEEDS).max(SEEDS / 2);
+    check_seeds(&[&expected, also_expected].concat(), seeds, Pool::<N>::run).await;
 }
 
 async fn check_seeds<N: Network>(expected: &[&str], seeds: u64, run: impl AsyncFn(&mut Pool<N>)) {

@@ -189,7 +189,7 @@ async fn smaller_payouts_respect_later_holds_and_thresholds() {
 #[tokio::test(start_paused = true)]
 async fn healthy_payees_are_paid_once_under_random_payee_faults() {
     let first = raftpool_testkit::seed(1);
-    for seed in first..first + 40 {
+    for seed in first..first + raftpool_testkit::cases(40).max(10) {
         let mut random = Random::new(seed);
         let all = miners(2 + random.below(20));
         let mut fixture = fixture_with_balances(&all, [1, 3, 8, 255][random.below(4) as usize]);

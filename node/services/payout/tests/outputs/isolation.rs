@@ -36,7 +36,7 @@ fn draw_fault(random: &mut u64) -> Fault {
 #[tokio::test(start_paused = true)]
 async fn healthy_payees_are_paid_once_despite_faulty_ones() {
     let first = raftpool_testkit::seed(1);
-    for seed in first..first + 40 {
+    for seed in first..first + raftpool_testkit::cases(40).max(10) {
         let random = &mut { seed };
         let count = 2 + draw(random, 9);
         let healthy = 1 + draw(random, count);
