@@ -31,6 +31,9 @@ impl ClusterPool {
     /// calls [`Self::run_duties`].
     pub async fn advance_clocks(&self, duration_ms: u64) -> Result<()> {
         write_time(self.root(), self.now_ms()? + duration_ms)?;
+        // A node that was just checking its clock can return to the time that its peers had reported.
+        // The first call waits for that check, and the second makes the node trust the clock again.
+        self.run_duties(0).await?;
         self.run_duties(0).await
     }
 
