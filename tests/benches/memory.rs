@@ -1,5 +1,6 @@
 //! Looks for a memory leak: workers with new names connect to one of three nodes, submit a share
-//! and leave. The nodes' buffers are filled first, so that they neither hide nor imitate a leak.
+//! and leave. The nodes' buffers are full or empty at each reading, so that they neither hide nor
+//! imitate a leak.
 //!
 //! The run fails if a node's anonymous memory grows by more than 3.5 MiB in its second half.
 //! `RAFTPOOL_BENCH_WORKERS` (default 200,000) sets the number of workers.
@@ -50,6 +51,7 @@ async fn main() -> Result<()> {
             .buffer_unordered(CONNECTIONS_AT_ONCE)
             .try_collect::<()>()
             .await?;
+        empty_compression_windows(&pool).await?;
         let mut memory_kib = Vec::new();
         for member in pool.members() {
             let process_id = member.process.id().await.context("a node has exited")?;
@@ -95,6 +97,13 @@ async fn fill_outcomes(pool: &ClusterPool, miners: &[Miner]) -> Result<()> {
     }
     println!("{commands} commands have filled the buffers");
     Ok(())
+}
+
+/// Replaces every connection between the nodes, which a rotation of the CA does without an election.
+/// Their windows of 4 MiB cannot be kept full instead, because a slow machine reconnects at any time.
+/// A leak that ends with such a connection is therefore not detected.
+async fn empty_compression_windows(pool: &ClusterPool) -> Result<()> {
+    pool.retry_command(&["ca", "rotate"], &[]).await
 }
 
 async fn start() -> Result<Arc<ClusterPool>> {
