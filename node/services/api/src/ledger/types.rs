@@ -21,7 +21,8 @@ use crate::dto::{Decimal, Hash, Page};
 #[schema(as = JournalEntry)]
 pub struct Entry {
     /// Log index of the command. For an entry that aggregates an hour of paid work, the index of
-    /// the first command.
+    /// the first command. A command that credits several blocks also uses the indexes just before
+    /// its own.
     pub index: u64,
     /// The type of entry.
     pub kind: EntryKindName,
