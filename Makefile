@@ -146,7 +146,7 @@ bench-parts: release ## run the component benchmarks (optimised build)
 	$(cargo) bench --locked --workspace --bench ledger_size
 	$(cargo) bench --locked --workspace --bench distance
 	$(cargo) bench --locked --workspace --bench connections
-	RAFTPOOL_BENCH_BINARY=$(CARGO_TARGET_DIR)/release/raftpool $(cargo) bench --locked --workspace --bench memory
+	$(cargo) bench --locked --workspace --bench memory
 	$(cargo) bench --locked --workspace --bench archive
 	$(cargo) bench --locked --workspace --bench large_pool
 	$(cargo) bench --locked --workspace --bench cluster

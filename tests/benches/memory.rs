@@ -1,12 +1,15 @@
 //! Looks for a memory leak: workers with new names connect to one of three nodes, submit a share
-//! and leave. The nodes' buffers are full or empty at each reading, so that they neither hide nor
-//! imitate a leak.
+//! and leave. The run fails if a node's allocated memory grows by more than 2 MiB in its second half.
 //!
-//! The run fails if a node's anonymous memory grows by more than 3.5 MiB in its second half.
+//! Resident memory is only printed. It also grows while a buffer's pages are first written and while
+//! the heap fragments, and the processor's speed affects both.
+//!
 //! `RAFTPOOL_BENCH_WORKERS` (default 200,000) sets the number of workers.
 
 use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
@@ -14,7 +17,9 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::environment::number;
 use raftpool_tests::miner::ScriptedMiner;
+use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::anonymous_kib;
+use raftpool_tests::switches::heap;
 use raftpool_xelis_chain::{Address, Network};
 use raftpool_xelis_devnet::wallet_key;
 use tokio::net::TcpSocket;
@@ -22,10 +27,11 @@ use tokio::net::TcpSocket;
 const BUFFER_BYTES: usize = 256 << 10;
 /// The number of commands whose outcomes a node keeps.
 const OUTCOMES_KEPT: u64 = 16_384;
-/// Not a percentage, because larger buffers must not excuse a larger leak.
-const GROWTH_KIB_MAX: u64 = 3_584;
-/// Writing a table raises a reading only briefly, so the lowest of this many counts.
-const READINGS_COMPARED: usize = 3;
+/// Losing glibc's smallest allocation, of 32 bytes, for each of 100,000 workers exceeds this.
+const GROWTH_KIB_MAX: u64 = 2_048;
+/// A node remembers departed workers for up to ten seconds, so most readings must come later.
+const READINGS: usize = 41;
+const READING_INTERVAL: Duration = Duration::from_secs(1);
 const WARM_UP_SHARES_PER_CONNECTION: u64 = 500;
 const ROUNDS: u64 = 20;
 const CONNECTIONS_AT_ONCE: usize = 64;
@@ -42,7 +48,8 @@ async fn main() -> Result<()> {
     let serving = pool.member(leader % 3 + 1)?;
     let stratum = serving.process.stratum().context("the node has no mining port")?;
     println!("node {leader} leads, and node {} serves the workers", serving.id);
-    let mut readings = Vec::new();
+    let members = pool.members();
+    let mut halves = Vec::new();
     for round in 0..ROUNDS {
         pool.network.produce_block_for(&[&serving.process]).await?;
         let workers = round * per_round..(round + 1) * per_round;
@@ -51,28 +58,21 @@ async fn main() -> Result<()> {
             .buffer_unordered(CONNECTIONS_AT_ONCE)
             .try_collect::<()>()
             .await?;
-        empty_compression_windows(&pool).await?;
-        let mut memory_kib = Vec::new();
-        for member in pool.members() {
+        let mut resident_kib = Vec::new();
+        for member in &members {
             let process_id = member.process.id().await.context("a node has exited")?;
-            memory_kib.push(anonymous_kib(process_id)?);
+            resident_kib.push(anonymous_kib(process_id)?);
         }
-        println!("{:>7} workers: {memory_kib:?} KiB of anonymous memory", workers.end);
-        readings.push(memory_kib);
+        println!("{:>7} workers: {resident_kib:?} KiB of anonymous memory", workers.end);
+        if [ROUNDS / 2, ROUNDS].contains(&(round + 1)) {
+            let nodes = members.iter().map(|member| allocated_kib_at_rest(&member.process));
+            let allocated_kib = try_join_all(nodes).await?;
+            println!("{:>7} workers: {allocated_kib:?} KiB allocated at rest", workers.end);
+            halves.push(allocated_kib);
+        }
     }
-    for (position, member) in pool.members().iter().enumerate() {
-        let lowest_kib = |readings: &[Vec<u64>]| {
-            readings
-                .iter()
-                .rev()
-                .take(READINGS_COMPARED)
-                .map(|memory_kib| memory_kib[position])
-                .min()
-                .context("no reading")
-        };
-        let half_kib = lowest_kib(&readings[..readings.len() / 2])?;
-        let end_kib = lowest_kib(&readings)?;
-        println!("node {}: {half_kib} KiB after the first half, then {end_kib} KiB", member.id);
+    for (position, member) in members.iter().enumerate() {
+        let (half_kib, end_kib) = (halves[0][position], halves[1][position]);
         ensure!(end_kib <= half_kib + GROWTH_KIB_MAX, "node {} leaks memory", member.id);
     }
     Ok(())
@@ -84,8 +84,7 @@ async fn fill_outcomes(pool: &ClusterPool, miners: &[Miner]) -> Result<()> {
     let members = pool.members();
     let nodes = Vec::from_iter(members.iter().map(|member| &member.process));
     let mut commands = 0;
-    // The buffer is a ring with up to twice the needed capacity, whose pages count once written.
-    while commands < 2 * OUTCOMES_KEPT {
+    while commands <= OUTCOMES_KEPT {
         pool.network.produce_block_for(&nodes).await?;
         let sessions = nodes.iter().zip(miners).map(async |(node, miner)| {
             let stratum = node.stratum().context("the node has no mining port")?;
@@ -99,11 +98,19 @@ async fn fill_outcomes(pool: &ClusterPool, miners: &[Miner]) -> Result<()> {
     Ok(())
 }
 
-/// Replaces every connection between the nodes, which a rotation of the CA does without an election.
-/// Their windows of 4 MiB cannot be kept full instead, because a slow machine reconnects at any time.
-/// A leak that ends with such a connection is therefore not detected.
-async fn empty_compression_windows(pool: &ClusterPool) -> Result<()> {
-    pool.retry_command(&["ca", "rotate"], &[]).await
+/// Returns the median reading, because writing a table briefly raises one and a reconnect lowers one.
+async fn allocated_kib_at_rest(node: &NodeProcess) -> Result<u64> {
+    let mut readings = Vec::new();
+    for _ in 0..READINGS {
+        tokio::time::sleep(READING_INTERVAL).await;
+        readings.push(heap::allocated_kib(&heap_socket(node)).await?);
+    }
+    readings.sort_unstable();
+    Ok(readings[READINGS / 2])
+}
+
+fn heap_socket(node: &NodeProcess) -> PathBuf {
+    node.config_file().with_extension("heap")
 }
 
 async fn start() -> Result<Arc<ClusterPool>> {
@@ -113,7 +120,10 @@ async fn start() -> Result<Arc<ClusterPool>> {
     for member in pool.members() {
         ensure!(member.process.stop().await, "node {} did not stop cleanly", member.id);
         member.process.replace_in_config("[storage]\n", &storage)?;
-        member.process.start(&[]).await?;
+        let socket = heap_socket(&member.process);
+        member.process.start(&[(heap::SOCKET_VARIABLE, &socket.to_string_lossy())]).await?;
+        // Another binary fails here, instead of after the warm-up.
+        heap::allocated_kib(&socket).await?;
     }
     pool.wait_healthy(HEALING_DEADLINE).await?;
     Ok(pool)

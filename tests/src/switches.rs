@@ -9,7 +9,9 @@
 //!   share it jump at the same moment.
 //! - A second coin runs on another simulated network.
 //! - A time lapse skips the pauses between duties, and finds blocks without proof of work.
+//! - A socket reports the size of the heap.
 
+pub mod heap;
 mod simcoin;
 pub(crate) mod time_lapse;
 
