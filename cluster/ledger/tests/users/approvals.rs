@@ -104,6 +104,20 @@ fn routine_work_starts_the_cumulative_period_only_in_the_panel_under_two_approva
 }
 
 #[test]
+fn second_payout_is_blamed_on_the_period_only_if_their_sum_exceeds_the_limit() {
+    for (limit_atomic, is_exceeded) in [(2_000, true), (3_999, true), (4_000, false)] {
+        let mut ledger = with_operators(6, limit_atomic);
+        assert!(act(&mut ledger, "bob", hold("b", true)));
+        ledger.reserve(1);
+        let same_size = ledger.view().payout(1).unwrap().unwrap();
+        let result = ledger.view().exceeds_limit_cumulatively(&same_size).unwrap();
+        assert_eq!(result, is_exceeded, "{limit_atomic}");
+        assert!(is_signed_and_confirmed(&mut ledger, 1));
+        assert_eq!(is_paid(&mut ledger, 2), !is_exceeded, "{limit_atomic}");
+    }
+}
+
+#[test]
 fn payouts_are_evaluated_separately_a_day_after_an_intervention() {
     let mut ledger = with_operators(6, 3_000);
     assert!(act(&mut ledger, "bob", hold("b", true)) && is_paid(&mut ledger, 1));
