@@ -118,12 +118,15 @@ mod tests {
     use crate::network::tests::fixture::{SlowDisk, TestCluster};
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn leader_with_an_idle_disk_waits_while_its_entry_is_not_committed() {
+    async fn only_the_leader_waits_for_an_entry_that_is_not_committed() {
         let mut cluster = TestCluster::single_node().await;
         let disk = Arc::new(SlowDisk::default());
         cluster.start_on(2, Vec::new(), Some(disk.clone())).await;
-        let leader = &cluster.nodes[&1];
-        leader.add_learner(2, &cluster.address(2)).await.unwrap();
+        cluster.start(3, Vec::new()).await;
+        let (leader, learner) = (&cluster.nodes[&1], &cluster.nodes[&3]);
+        for id in [2, 3] {
+            leader.add_learner(id, &cluster.address(id)).await.unwrap();
+        }
         eventually_async("both vote", async || leader.promote(&[2], true).await.is_ok()).await;
         let is_waiting = || {
             let mut observer = Observer::default();
@@ -135,6 +138,14 @@ mod tests {
         let frozen = disk.0.lock().await;
         let observe = async {
             eventually_async("the leader waits", async || is_waiting()).await;
+            eventually_async("the learner has the entry, but does not wait", async || {
+                let metrics = learner.raft.metrics().borrow_watched().clone();
+                let applied = *leader.reader.applied().borrow();
+                metrics.last_log_index > applied
+                    && learner.known_leader().is_some()
+                    && awaited_index(learner).is_none()
+            })
+            .await;
             drop(frozen);
         };
         let command = compose("test", 1, change_settings(sample_settings()));

@@ -125,6 +125,8 @@ impl State {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt;
+
     use super::*;
 
     #[test]
@@ -141,5 +143,17 @@ mod tests {
             assert_eq!(peer.is_reachable().is_some(), was_voter);
             assert_eq!(peer.report.is_some(), was_voter);
         }
+    }
+
+    #[test]
+    fn wait_for_a_member_lasts_from_a_failed_ping_until_one_passes() {
+        let peers = Peers::default();
+        peers.update(|state| state.refresh(&BTreeMap::from([(2, true)])));
+        assert_eq!(peers.until_reachable(2).now_or_never(), Some(()));
+        peers.record(2, |peer| peer.pings.insert(Purpose::Forward, false));
+        let mut wait = Box::pin(peers.until_reachable(2));
+        assert_eq!(wait.as_mut().now_or_never(), None);
+        peers.record(2, |peer| peer.pings.insert(Purpose::Forward, true));
+        assert_eq!(wait.now_or_never(), Some(()));
     }
 }
