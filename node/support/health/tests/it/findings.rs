@@ -1,7 +1,7 @@
 //! Which findings are problems, and which explain an outcome.
 
 use raftpool_alarms::{AlarmKind, Alert, Check, Subject};
-use raftpool_health::{HealthFinding, NodeHealth, evaluate, mark_recovery};
+use raftpool_health::{HealthFinding, NodeHealth, evaluate, mark_recovery, problems};
 
 use crate::support::{NOW_MS, cluster, with_fault};
 
@@ -63,4 +63,42 @@ fn every_finding_keeps_its_type_in_the_released_json() {
         assert_eq!(json.get("subject"), None);
         assert_eq!(serde_json::from_value::<HealthFinding>(json).unwrap(), finding);
     }
+}
+
+#[test]
+fn fault_of_several_nodes_is_one_problem_but_different_faults_stay_apart() {
+    for (shared, other) in [("disk_full", "disk_low"), ("future_a", "future_b")] {
+        let mut status = cluster(with_fault(other));
+        for node in &mut status.nodes[..2] {
+            node.vitals.get_or_insert_default().faults = with_fault(shared).faults;
+        }
+        evaluate(&mut status, None, NOW_MS);
+        let found = Vec::from_iter(problems(&status).into_iter().map(|it| (it.kind, it.node_ids)));
+        assert_eq!(found, [(Some(shared.into()), vec![1, 2]), (Some(other.into()), vec![3])]);
+    }
+}
+
+#[test]
+fn exhausted_reserve_explains_other_idle_nodes_only_if_it_stops_the_leader_too() {
+    let reserve = Subject::Alarm(AlarmKind::ReserveExhausted);
+    for (idle_ids, expected) in
+        [([1, 2], vec![reserve]), ([2, 3], vec![reserve, Check::NotServing.into()])]
+    {
+        let mut status = cluster(NodeHealth::default());
+        status.findings.push(HealthFinding::new(reserve, Some(1), ""));
+        status
+            .findings
+            .extend(idle_ids.map(|id| HealthFinding::new(Check::NotServing, Some(id), "")));
+        assert_eq!(Vec::from_iter(problems(&status).iter().map(|it| it.subject)), expected);
+    }
+}
+
+#[test]
+fn finding_without_a_runbook_suggests_the_doctor_only_if_it_names_a_node() {
+    let next_step = |node_id| {
+        let finding = HealthFinding::new(Check::NotServing, node_id, "");
+        HealthFinding { runbook: None, ..finding }.next_step()
+    };
+    assert_eq!(next_step(Some(2)), "run `raftpool doctor` on node 2");
+    assert_eq!(next_step(None), "see `raftpool help clusters`");
 }
