@@ -6,7 +6,7 @@ use raftpool_api::cluster::types::ClusterStatus;
 use raftpool_health::{NodeHealth, evaluate};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Account, HoldAddress, MoveFunds, NetworkFeePayer, PausePayouts, Settings,
+    Account, HoldAddress, MoveFunds, NetworkFeePayer, PausePayouts, Payee, ReservePayout, Settings,
 };
 use raftpool_ledger::testing::{change_settings, finalize_version, request_payout};
 use raftpool_ledger::view::LedgerView;
@@ -78,6 +78,36 @@ async fn balance_at_its_threshold_waits_for_the_network_fee_unless_the_pool_pays
     assert_eq!(pool.json(&path).await?["fee_margin_atomic"], "1000");
     change(&pool, |it| it.set_network_fee_payer(NetworkFeePayer::Pool))?;
     expect(&pool, BOB, "scheduled", "is ready").await
+}
+
+#[tokio::test]
+async fn payout_without_a_fee_does_not_promise_that_the_next_is_free() -> Result<()> {
+    let pool = TestPool::filled().await?;
+    pool.confirm(2)?;
+    change(&pool, |it| it.payout_threshold_atomic = 90_000)?;
+    let payee = Payee { address: ALICE.into(), debit_atomic: 100_000, transfer_atomic: 100_000 };
+    pool.propose(Body::ReservePayout(ReservePayout {
+        payout_id: 3,
+        nonce: 13,
+        payees: vec![payee],
+        term: 1,
+        ..ReservePayout::default()
+    }))?;
+    assert_eq!(pool.json(&format!("/api/v1/miners/{BOB}")).await?["fee_margin_atomic"], "10000");
+    Ok(())
+}
+
+#[tokio::test]
+async fn balance_is_paid_in_parts_once_the_days_total_exceeds_half_of_the_limit() -> Result<()> {
+    let pool = TestPool::filled().await?;
+    pool.confirm(2)?;
+    let miner = pool.json(&format!("/api/v1/miners/{BOB}")).await?;
+    let balance_atomic: u64 = miner["balance_atomic"].as_str().context("balance")?.parse()?;
+    // Payout 1 has debited 300,000 today.
+    change(&pool, |it| it.payout_daily_limit_atomic = 2 * (balance_atomic + 300_000))?;
+    expect(&pool, BOB, "scheduled", "is ready for the next payout").await?;
+    change(&pool, |it| it.payout_daily_limit_atomic -= 2)?;
+    expect(&pool, BOB, "daily_limit", "is paid in parts").await
 }
 
 #[tokio::test]
