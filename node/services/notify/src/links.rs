@@ -87,4 +87,19 @@ mod tests {
         assert_eq!(path(&[("a", "x"), ("a", "y")]), "/miner/a");
         assert_eq!(path(&[("a", "x"), ("b", "x")]), GROUPS);
     }
+
+    #[test]
+    fn block_links_to_the_account_only_if_it_names_a_miner() {
+        for (miner, expected) in [("a", "/account"), ("", "/blocks")] {
+            let notification = Notification {
+                kind: NotificationKind::BlockFound.into(),
+                facts: vec![NotificationEvent {
+                    miner: miner.into(),
+                    ..NotificationEvent::default()
+                }],
+                ..Notification::default()
+            };
+            assert_eq!(page_path(&notification, None), expected);
+        }
+    }
 }

@@ -95,6 +95,14 @@ async fn outage_repeats_a_cause_that_was_sent_as_a_warning() {
 }
 
 #[tokio::test]
+async fn second_outage_lists_the_causes_but_not_the_first_outage() {
+    let mut fixture = Fixture::new().await;
+    assert_eq!(fixture.run(OUTAGE_S, stall_payouts).await, [PAYOUT_STUCK]);
+    let subject = "CRITICAL: Miners cannot mine. A daemon is not working (nodes 1, 2, 3)";
+    assert_eq!(fixture.run(OUTAGE_S, stop_all_daemons).await, [subject]);
+}
+
+#[tokio::test]
 async fn upgrade_with_drains_and_reboots_sends_nothing() {
     let mut fixture = Fixture::new().await;
     let steps: [(u64, NodeFault); 5] = [
@@ -208,6 +216,17 @@ async fn leaders_warning_keeps_its_timer_when_it_moves_to_the_next_leader() {
     fixture.pool.elect(1);
     let received = fixture.run(70, |nodes| raise(&mut nodes[0], AlarmKind::PayeeQuarantined)).await;
     assert_eq!(received, ["Warning: Some miners cannot be paid"]);
+}
+
+#[tokio::test]
+async fn election_delays_the_end_of_an_outage_only_within_a_minute_of_it() {
+    for (absent_s, expected) in [(50, &[][..]), (60, &["Resolved: Payouts are running again"])] {
+        let mut fixture = Fixture::new().await;
+        assert_eq!(fixture.run(OUTAGE_S, stall_payouts).await, [PAYOUT_STUCK]);
+        fixture.run_silently(absent_s, healthy).await;
+        fixture.pool.elect(1);
+        assert_eq!(fixture.run(90, healthy).await, expected, "{absent_s}");
+    }
 }
 
 #[tokio::test]
