@@ -3,6 +3,7 @@
 
 mod crash;
 mod failover;
+mod health;
 mod join;
 mod mining_only;
 mod payout;
