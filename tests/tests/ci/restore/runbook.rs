@@ -369,6 +369,7 @@ async fn distribute_lost_blocks(pool: PoolView<'_>, pplns_block: &str) -> Result
     }
     let question = pool.node.cli_error(&["payout", "recover"], &["--yes"])?;
     ensure!(question.contains(" % pps") && question.contains(" % pplns"), "{question}");
+    ensure!(!question.contains("solo"), "{question}");
     let printed = pool.node.run_cli(&["payout", "recover"], &["--yes", "--scheme", "pplns"])?;
     ensure_contains(&printed, "was paid before the restore")?;
     pool.node.run_cli(&["payout", "resume"], &[])?;
