@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::environment::number;
 use raftpool_tests::miner::ScriptedMiner;
@@ -23,6 +23,7 @@ use raftpool_tests::switches::heap;
 use raftpool_xelis_chain::{Address, Network};
 use raftpool_xelis_devnet::wallet_key;
 use tokio::net::TcpSocket;
+use tokio::time::sleep;
 
 const BUFFER_BYTES: usize = 256 << 10;
 /// The number of commands whose outcomes a node keeps.
@@ -32,6 +33,8 @@ const GROWTH_KIB_MAX: u64 = 2_048;
 /// A node remembers departed workers for up to ten seconds, so most readings must come later.
 const READINGS: usize = 41;
 const READING_INTERVAL: Duration = Duration::from_secs(1);
+/// The table of those workers keeps its largest capacity, which this pace limits on any processor.
+const CONNECTION_INTERVAL: Duration = Duration::from_millis(2);
 const WARM_UP_SHARES_PER_CONNECTION: u64 = 500;
 const ROUNDS: u64 = 20;
 const CONNECTIONS_AT_ONCE: usize = 64;
@@ -54,6 +57,7 @@ async fn main() -> Result<()> {
         pool.network.produce_block_for(&[&serving.process]).await?;
         let workers = round * per_round..(round + 1) * per_round;
         stream::iter(workers.clone().zip(miners.iter().cycle()))
+            .then(|worker| sleep(CONNECTION_INTERVAL).map(move |()| worker))
             .map(|(worker, miner)| miner.submit_shares(stratum, worker, "x", 1))
             .buffer_unordered(CONNECTIONS_AT_ONCE)
             .try_collect::<()>()
@@ -102,7 +106,7 @@ async fn fill_outcomes(pool: &ClusterPool, miners: &[Miner]) -> Result<()> {
 async fn allocated_kib_at_rest(node: &NodeProcess) -> Result<u64> {
     let mut readings = Vec::new();
     for _ in 0..READINGS {
-        tokio::time::sleep(READING_INTERVAL).await;
+        sleep(READING_INTERVAL).await;
         readings.push(heap::allocated_kib(&heap_socket(node)).await?);
     }
     readings.sort_unstable();
