@@ -41,7 +41,8 @@ const EXPECTED = {
       /you get 0\.4378 XEL\. A block takes 9 h on average\. Your effort so far is 15%/,
       /Online Solo/,
     ],
-    block: [/Matches/, /99\.9\d% .* you .* 0\.0\d%/],
+    // The address comes from a link, so its row is not marked as the visitor's own.
+    block: [/Matches/, /99\.9\d% xet:\S+ 0\.000\d+ XEL 0\.0\d%/],
   },
   farm: {
     miner: [STOPPED, /497 of 500 online/, /Next payout in about \d+ min/, /Scheme PPS/, RACKS],
