@@ -38,19 +38,22 @@ pub enum Release {
     Fifth,
     /// 0.6.0, the sixth commit in `tests/earlier-releases`.
     Sixth,
-    /// 0.7.0, the commit in `tests/previous-release`.
+    /// 0.7.0, the seventh commit in `tests/earlier-releases`.
+    Seventh,
+    /// 0.8.0, the commit in `tests/previous-release`.
     Previous,
 }
 
 impl Release {
     /// Every release, oldest first.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::First,
         Self::Second,
         Self::Third,
         Self::Fourth,
         Self::Fifth,
         Self::Sixth,
+        Self::Seventh,
         Self::Previous,
     ];
 
@@ -63,7 +66,8 @@ impl Release {
             Self::Fourth => "0.4.0",
             Self::Fifth => "0.5.0",
             Self::Sixth => "0.6.0",
-            Self::Previous => "0.7.0",
+            Self::Seventh => "0.7.0",
+            Self::Previous => "0.8.0",
         }
     }
 
@@ -76,7 +80,8 @@ impl Release {
             Self::Fourth => 12,
             Self::Fifth => 13,
             Self::Sixth => 14,
-            Self::Previous => 15,
+            Self::Seventh => 15,
+            Self::Previous => 16,
         }
     }
 

@@ -46,7 +46,7 @@ enum Contents {
 }
 
 /// The previous release must be last.
-const RECORDED: [Recording; 7] = [
+const RECORDED: [Recording; 8] = [
     Recording {
         name: "version-3",
         store_format: 3,
@@ -87,6 +87,12 @@ const RECORDED: [Recording; 7] = [
         name: "release-0.7.0",
         store_format: 3,
         finalized_version: 15,
+        contents: Contents::Coins,
+    },
+    Recording {
+        name: "release-0.8.0",
+        store_format: 3,
+        finalized_version: 16,
         contents: Contents::Coins,
     },
 ];
