@@ -8,7 +8,7 @@ export PATH := $(RAFTPOOL_CACHE)/monero-current/launchers:$(PATH):$(RAFTPOOL_CAC
 # The environment depends on which RocksDB a target selects, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill check-tools test-programs monero test-tools previous-release check test test-ci test-full test-crate test-dashboard test-examples test-oldest-monero xelis-programs test-xelis browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill lint-tools nextest test-programs monero test-tools previous-release check test test-ci test-full test-crate test-dashboard test-examples test-oldest-monero xelis-programs test-xelis browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -49,8 +49,11 @@ demo: build ## run a simulated XELIS network, three nodes and their miners in on
 demo-kill: ## kill a node of the running demo: make demo-kill NODE=1
 	@$(CARGO_TARGET_DIR)/debug/raftpool demo kill $(or $(NODE),1)
 
-check-tools: setup
-	@ops/setup/check-tools.sh
+lint-tools: setup
+	@ops/setup/lint-tools.sh
+
+nextest: setup
+	@ops/setup/nextest.sh
 
 # One invocation, so that the tests of small crates compile while the binary waits for the large ones.
 test-programs: setup dashboard
@@ -63,27 +66,28 @@ packages-%:
 monero:
 	@ops/setup/monero.sh
 
-test-tools: packages-full check-tools monero ## install the dependencies of every test
+test-tools: packages-full lint-tools nextest monero ## install the dependencies of every test
 	@ops/setup/test-tools.sh
 
 previous-release: setup ## build the binary of the previous release, for the upgrade tests
 	@ops/setup/previous-release.sh
 
-stages := setup dashboard check-tools lint test-programs test-dashboard
+stages := setup dashboard nextest test-programs test-dashboard
 
-test: ## run the lints and the quick suite, which needs no root, service or browser
+test: ## run the quick suite, which needs no root, service or browser
 	@+ops/bin/run-stages.sh $(stages) test-rust-quick
 
-check: test
+check: ## run the lints, the type check and `make test`; required before a merge
+	@+ops/bin/run-stages.sh lint test
 
 # The properties run once, at full size.
-test-ci: packages-ci ## run `make test`, then the tests with Monero, Chromium and other programs
-	@+RAFTPOOL_TEST_PERCENT=100 ops/bin/run-stages.sh test test-examples monero test-rust-ci
+test-ci: packages-ci ## run `make check`, then the tests with Monero, Chromium and other programs
+	@+RAFTPOOL_TEST_PERCENT=100 ops/bin/run-stages.sh lint test test-examples monero test-rust-ci
 
 test-full: ## run the lints and every test, including live upgrades and deployments
-	@+ops/bin/run-stages.sh test-tools $(stages) test-examples rustdoc previous-release test-rust-full test-oldest-monero
+	@+ops/bin/run-stages.sh test-tools lint $(stages) test-examples rustdoc previous-release test-rust-full test-oldest-monero
 
-test-crate: check-tools ## test one crate: make test-crate CRATE=cluster/ledger ARGS=scripts::
+test-crate: nextest ## test one crate: make test-crate CRATE=cluster/ledger ARGS=scripts::
 	@ops/bin/test-crate.sh "$(CRATE)" $(ARGS)
 
 test-dashboard: dashboard
@@ -111,7 +115,7 @@ browser: packages-browser build ## test the dashboard in Chromium against three 
 	$(cargo) build --locked --workspace --bin raftpool-under-test
 	cd dashboard && npm run --silent browser
 
-lint: check-tools dashboard ## check formatting and lints without changing any file
+lint: lint-tools dashboard ## check formatting and lints without changing any file
 	cd dashboard && npm run --silent lint && npm run --silent check
 	ops/validate.sh scripts
 	$(cargo) fmt --all --check
@@ -165,7 +169,7 @@ sim: $(if $(RELEASE),release,test-programs) ## simulate clusters under random fa
 	$(if $(RELEASE),$(cargo) build --locked --release --workspace --bin raftpool-sim $(raft_assertions))
 	@$(CARGO_TARGET_DIR)/$(if $(RELEASE),release,debug)/raftpool-sim $(if $(SEEDS),--seeds=$(SEEDS),$(if $(ARGS),,--seeds=100)) $(ARGS)
 
-mutants: check-tools dashboard ## check that the tests notice random changes to critical code: make mutants MUTANTS=100 SEED=1 FROM=safeguards SINCE=commit
+mutants: nextest dashboard ## check that the tests notice random changes to critical code: make mutants MUTANTS=100 SEED=1 FROM=safeguards SINCE=commit
 	ops/bin/mutants.sh "$(FROM)" "$(SINCE)" --count=$(or $(MUTANTS),100) --seed=$(or $(SEED),1) $(ARGS)
 
 fuzz: setup ## fuzz miner input for the given time per target: make fuzz SECONDS=3600

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the test runner and the linters into the cache, if they are missing.
+# Installs the linters into the cache, if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/packages.sh
@@ -15,7 +15,6 @@ unpack_shellcheck() {
     ln -sf "$tools/shellcheck/usr/bin/shellcheck" "$tools/bin/shellcheck"
 }
 
-install_tool cargo-nextest 0.9.132
 install_tool cargo-deny 0.19.0
 install_tool shellcheck 0.10.0 || unpack_shellcheck ||
   fail "cannot download shellcheck: run \`sudo apt-get update\`, or install shellcheck or micromamba"
