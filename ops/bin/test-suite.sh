@@ -7,28 +7,62 @@ cd "$(dirname "$0")/../.."
 . ops/setup/env.sh
 
 # The folders of tests/tests decide for the system tests. A crate's own tests are quick unless listed here.
+# A row has nextest's ID of a test program, or `*` for all, and patterns that must each match a test.
 only_full='
-    binary(system) & test(/^full::/)
-  | package(raftpool-api) & test(/^site::pools::/)
-  | package(raftpool-monero-payout) & test(/^tests::(real|audit)::/)
-  | package(raftpool-sim) & test(/disk_and_clock|chain_faults|operator_actions|400_days|after_disasters|wallet_failover|excessive|host_links|overload|keeps_leading|unnoticed_fork/)'
+  raftpool-tests::system ^full::
+  raftpool-api::it ^site::pools::
+  raftpool-monero-payout ^tests::real:: ^tests::audit::
+  raftpool-sim::sim disk_and_clock chain_faults operator_actions 400_days after_disasters wallet_failover
+  raftpool-sim::sim excessive host_links overload keeps_leading unnoticed_fork'
 # These need root or another program, so plain `cargo test` ignores them. No suite ignores a test.
 external='
-    test(/(^|::)external::/)
-  | package(raftpool-monero-chain) & test(/^tests::real::/)
-  | package(raftpool-monero-payout) & test(/^tests::(restore::|limit::real_wallet_)/)
-  | package(raftpool-notify) & kind(test) & test(/^mail::/)'
+  * (^|::)external::
+  raftpool-monero-chain ^tests::real::
+  raftpool-monero-payout ^tests::restore:: ^tests::limit::real_wallet_
+  raftpool-notify::notify ^mail::'
 # These are slow and have a fixed size.
 slow='
-    package(raftpool-api) & test(/^blocks::weights::tests::|^contract::hostile_|_archive_rows$|csv_links_/)
-  | package(raftpool-cli) & test(every_command_works_without_config_)
-  | package(raftpool-devnet) & test(random_histories_)
-  | package(raftpool-ledger) & test(/^(statistics|incentives::simulated)::|^properties::random_scenarios_cover_/)
-  | package(raftpool-payout) & test(for_every_crash_and_fault)
-  | package(raftpool-raft) & test(/^distance::|polling_status_/)
-  | package(raftpool-sim) & kind(test) & not test(/^quick::/)
-  | package(raftpool-xelis-pow) & test(/^agreement::/)'
-not_quick="$only_full | $external | $slow | binary(system) & not test(/^quick::/)"
+  raftpool-api ^blocks::weights::tests:: _archive_rows$
+  raftpool-api::it ^contract::hostile_ csv_links_
+  raftpool-cli every_command_works_without_config_
+  raftpool-devnet random_histories_
+  raftpool-ledger::it ^statistics:: ^incentives::simulated:: ^properties::random_scenarios_cover_
+  raftpool-payout::it for_every_crash_and_fault
+  raftpool-raft::it ^distance:: polling_status_
+  raftpool-xelis-pow::it ^agreement::'
+# No other test of these two programs is quick.
+quick_pools='
+  raftpool-sim::sim ^quick::
+  raftpool-tests::system ^quick::'
+oldest_monero='
+  raftpool-monero-chain ^tests::real::
+  raftpool-monero-payout ^tests::restore:: ^tests::real::mempool:: ^tests::real::payouts_survive_'
+
+# Prints each pattern of the given tables on a line, after its program.
+patterns() { printf '%s\n' "$@" | awk '{ for (i = 2; i <= NF; i++) print $1, $i }'; }
+
+filterset() {
+  patterns "$@" | awk '{ printf "%sbinary_id(%s) & test(/%s/)", (NR > 1 ? " | " : ""), $1, $2 }'
+}
+
+# Without this, renaming a test would silently move it to another suite.
+check_patterns() {
+  local tests program pattern status=0
+  tests=$(cargo nextest list --locked --workspace --run-ignored all --message-format human --color never)
+  while read -r program pattern; do
+    if ! awk -v program="$program:" -v pattern="$pattern" '
+      /^[^ ]/ { is_selected = program == $1 || program == "*:"; next }
+      is_selected && $1 ~ pattern { is_found = 1 }
+      END { exit !is_found }' <<<"$tests"; then
+      echo "invalid pattern \"$pattern\" in $0: no test of $program matches it" >&2
+      status=1
+    fi
+  done < <(patterns "$@")
+  return "$status"
+}
+
+not_quick="$(filterset "$only_full" "$external" "$slow")
+  | (binary(sim) | binary(system)) - ($(filterset "$quick_pools"))"
 
 suite=${1:-}
 case $suite in
@@ -36,12 +70,9 @@ quick)
   filter="not ($not_quick)"
   export RAFTPOOL_TEST_PERCENT=${RAFTPOOL_TEST_PERCENT:-10}
   ;;
-ci) filter="($not_quick) - ($only_full)" ;;
+ci) filter="($not_quick) - ($(filterset "$only_full"))" ;;
 full) filter='all()' ;;
-oldest-monero)
-  filter='package(raftpool-monero-chain) & test(/^tests::real::/)
-    | package(raftpool-monero-payout) & test(/^tests::(restore::|real::(mempool::|payouts_survive_))/)'
-  ;;
+oldest-monero) filter=$(filterset "$oldest_monero") ;;
 *)
   echo "invalid suite \"$suite\": expected quick, ci, full or oldest-monero" >&2
   exit 2
@@ -52,6 +83,8 @@ if [ "${1:-}" = --print-filter ]; then
   echo "$filter"
   exit
 fi
+
+check_patterns "$only_full" "$external" "$slow" "$quick_pools" "$oldest_monero"
 
 report=target/nextest/$suite/junit.xml
 rm -f "$report"
