@@ -4,6 +4,7 @@
 //! keep an owner from signing in. A read is cancelled with its request: once the caller stops
 //! waiting, the next ledger access fails. A public read also has a budget of archive rows.
 
+use std::any::Any;
 use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -37,6 +38,11 @@ const PERMIT_TIMEOUT: Duration = Duration::from_millis(500);
 pub(crate) const ARCHIVE_ROWS_MAX: usize = 500_000;
 /// The same for a download or an account, which cover years of history.
 pub(crate) const DOWNLOAD_ARCHIVE_ROWS_MAX: usize = 4_000_000;
+
+/// A result with its type erased, so that the steps of a read and the runtime's task are compiled
+/// once instead of once per query.
+type AnyValue = Box<dyn Any + Send>;
+type AnyQuery = Box<dyn FnOnce(&dyn StateRead) -> Result<AnyValue, StateError> + Send>;
 
 /// Reads the ledger for handlers.
 ///
@@ -86,13 +92,14 @@ impl<T: Serialize> IntoResponse for At<T> {
     fn into_response(self) -> Response {
         match json::to_text(&self.value) {
             Ok(value) => json_response(self.index, self.ledger_time_ms, &value),
-            Err(error) => {
-                tracing::error!(%error, "cannot serialize an API response");
-                let detail = "cannot serialize the response";
-                Problem::new(problem::LEDGER_UNREADABLE, detail).into_response()
-            }
+            Err(error) => serialization_failure(&error),
         }
     }
+}
+
+fn serialization_failure(error: &serde_json::Error) -> Response {
+    tracing::error!(%error, "cannot serialize an API response");
+    Problem::new(problem::LEDGER_UNREADABLE, "cannot serialize the response").into_response()
 }
 
 /// Builds a response whose ETag covers only the value. The index rises every second while shares
@@ -164,6 +171,16 @@ impl Reader {
         min_index: Option<u64>,
         query: impl FnOnce(&dyn StateRead) -> Result<T, StateError> + Send + 'static,
     ) -> Result<At<T>, Problem> {
+        let query: AnyQuery = Box::new(|state| Ok(Box::new(query(state)?)));
+        let read = self.read_any(min_index, query).await?;
+        Ok(read.map(|value| *value.downcast().expect("the query has boxed this type")))
+    }
+
+    async fn read_any(
+        &self,
+        min_index: Option<u64>,
+        query: AnyQuery,
+    ) -> Result<At<AnyValue>, Problem> {
         if let Some(min_index) = min_index {
             self.wait_for(min_index).await?;
         }
