@@ -10,7 +10,7 @@ use openraft::errors::Fatal;
 use openraft::metrics::WaitError;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
-use raftpool_ledger::cluster::Leadership;
+use raftpool_ledger::cluster::{BoxFuture, Leadership};
 use raftpool_store::{
     FailStop, LogStatus, LogStore, Scrub, StateReader, StateStore, Store, StoreError, TypeConfig,
 };
@@ -129,10 +129,13 @@ impl RaftNode {
     /// Fails if the directory or the certificates are unusable, the listen address is taken, the
     /// recovered state is inconsistent, no leader is elected in time, or the directory is empty
     /// although the cluster has already used the node's ID. The directory is released on failure.
-    pub async fn start(config: RaftNodeConfig) -> Result<Arc<Self>, RaftNodeError> {
-        // The steps are boxed to keep the futures of callers within the compiler's depth limit.
-        let (startup, store) = Box::pin(open_store(Startup::prepare(config).await?)).await?;
-        Box::pin(Self::launch(startup, store)).await
+    pub fn start(config: RaftNodeConfig) -> BoxFuture<'static, Result<Arc<Self>, RaftNodeError>> {
+        // An `async fn` is compiled in each crate that awaits it, here with all of openraft.
+        Box::pin(async move {
+            // The steps are boxed to keep this future within the compiler's depth limit.
+            let (startup, store) = Box::pin(open_store(Startup::prepare(config).await?)).await?;
+            Box::pin(Self::launch(startup, store)).await
+        })
     }
 
     /// Starts consensus and the node's tasks on an open store.
