@@ -68,6 +68,26 @@ fn a_code_used_on_two_nodes_opens_one_session() {
 }
 
 #[test]
+fn used_recovery_code_cannot_reset_the_password_as_a_former_factor() {
+    for is_used in [false, true] {
+        let mut ledger = with_totp();
+        ledger.advance(2 * DAY_MS);
+        ledger.apply_ok(change(Change::StepUp(code(&ledger, 11))));
+        ledger.apply_ok(change(Change::AddPasskey(AddPasskey {
+            credential_id: vec![1],
+            public_key: vec![2],
+            ..AddPasskey::default()
+        })));
+        assert_eq!(ledger.user().former_factors.unwrap().recovery_code_hashes, [hash("rescue")]);
+        if is_used {
+            ledger.apply_ok(log_in_with("t", recovery_code(&ledger)));
+        }
+        let is_reset = ledger.try_apply(reset("new", By::ContactId(1), recovery_code(&ledger)));
+        assert_eq!(is_reset, !is_used);
+    }
+}
+
+#[test]
 fn removing_the_last_factor_removes_recovery_codes() {
     for removal in [change(Change::RemoveTotp(true)), manage_user(1, Action::RemoveFactors(true))] {
         let mut ledger = with_totp();

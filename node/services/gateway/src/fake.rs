@@ -123,6 +123,8 @@ struct State {
     items: BTreeMap<usize, (&'static str, &'static str)>,
     /// Overrides the limit of 10,000 rows that a PayPal history query may match.
     rows_max: Option<usize>,
+    /// Overrides the usual delay of PayPal's history for the rows of an event code.
+    history_delays_ms: BTreeMap<&'static str, u64>,
     /// PayPal tokens issued before this time lack the payout permission.
     permitted_since_ms: u64,
     /// Partial reversals and refunds: the payment's position, the minor units and the time.
@@ -203,6 +205,11 @@ impl Fake {
     pub fn set_item(&self, position: usize, status: &'static str, error: &'static str) {
         let mut state = self.shared.state.lock();
         state.items.insert(position, (status, error));
+    }
+
+    /// Makes PayPal list the rows of an event code only after `delay_ms`.
+    pub fn delay_history(&self, event: &'static str, delay_ms: u64) {
+        self.shared.state.lock().history_delays_ms.insert(event, delay_ms);
     }
 
     /// Makes PayPal reject history queries that match more than `rows_max` rows.

@@ -188,3 +188,32 @@ impl Archiver {
         self.deps.cluster.leadership().node_id
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_copies_of_voters_count_towards_the_majority() {
+        let segment = Segment {
+            range: SegmentRange::default(),
+            files: Vec::new(),
+            previous_hash: vec![1],
+            hash: vec![2],
+            stage: Stage::Pruning,
+            node_ids: Vec::new(),
+            is_remote: false,
+        };
+        // Nodes 5 and 6 are learners.
+        for (holders, is_majority) in [([1, 2, 4], true), ([1, 2, 5], false), ([1, 5, 6], false)] {
+            let response = |id| {
+                let mut hashes = vec![segment.previous_hash.clone()];
+                hashes.extend(holders.contains(&id).then(|| segment.hash.clone()));
+                (id, hashes)
+            };
+            let responses = (1..=6).map(response).collect();
+            let replicas = SegmentReplicas { voters: vec![1, 2, 3, 4], responses };
+            assert_eq!(replicas.require_majority(&segment).is_ok(), is_majority, "{holders:?}");
+        }
+    }
+}

@@ -194,7 +194,8 @@ fn cancel(state: &mut State, position: usize) -> FakeResponse {
 
 fn history(state: &State, request: &FakeRequest) -> FakeResponse {
     let time = |name: &str| parse_date(&request.fields[name]);
-    let refreshed_ms = state.now_ms.saturating_sub(HISTORY_DELAY_MS);
+    let delay_ms = state.history_delays_ms.get(request.field("transaction_type")).copied();
+    let refreshed_ms = state.now_ms.saturating_sub(delay_ms.unwrap_or(HISTORY_DELAY_MS));
     let period = time("start_date").zip(time("end_date"));
     let period =
         period.filter(|(start, end)| *start <= refreshed_ms && *end <= *start + 31 * DAY_MS);

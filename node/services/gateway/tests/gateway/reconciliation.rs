@@ -4,10 +4,11 @@ use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::Status;
 use raftpool_gateway::fake::{FakePayment, Fault};
+use raftpool_ledger::Clock;
 use raftpool_ledger::command::{Provider, SaleState};
 use raftpool_ledger::sales::PROVIDERS;
 
-use crate::fixture::GatewayFixture;
+use crate::fixture::{GatewayFixture, connect, new_clock};
 
 pub fn differences(fixture: &GatewayFixture) -> Vec<String> {
     fixture.gateway().reconciliation.unwrap().differences
@@ -34,6 +35,19 @@ async fn lagging_list_and_unrelated_payments_are_not_differences() {
             assert_eq!(fixture.alarms, []);
         }
         assert_eq!(fixture.gateway().reconciliation.unwrap().payments, 1);
+    }
+}
+
+#[tokio::test]
+async fn paypal_history_is_complete_only_until_its_oldest_refresh() {
+    // The event codes of payouts, reversals and refunds.
+    for late_event in ["T0001", "T1114", "T1115"] {
+        let clock = new_clock();
+        let (fake, provider, _) = connect(Provider::Paypal, &clock).await;
+        fake.delay_history(late_event, 9 * HOUR_MS);
+        let now_ms = clock.now_ms();
+        let listing = provider.list("rp", now_ms - DAY_MS, now_ms).await.unwrap();
+        assert_eq!(listing.complete_until_ms, now_ms - 9 * HOUR_MS, "{late_event}");
     }
 }
 

@@ -73,6 +73,23 @@ async fn foreign_spend_needs_one_daemon_with_every_block_since_the_reference() {
 }
 
 #[tokio::test]
+async fn foreign_spend_needs_every_block_since_the_reference_of_the_oldest_variant() {
+    for (missing_blocks, expected) in [(0, true), (1, false)] {
+        let (fixture, oldest) = signed().await;
+        fixture.chain.lock().rejected_salts.insert(1);
+        fixture.mine_to_stability();
+        fixture.driver().run_steps(4).await;
+        assert!(fixture.open_payout().unwrap().variants[1].reference_topoheight > oldest);
+
+        fixture.chain.lock().foreign_spend();
+        fixture.mine_to_stability();
+        fixture.chain.lock().pruned = Some(oldest + missing_blocks);
+        let found = may_be_abandoned(&mut fixture.driver()).await;
+        assert_eq!(found, expected, "{missing_blocks} missing");
+    }
+}
+
+#[tokio::test]
 async fn payout_that_was_abandoned_before_the_pruning_blocks_no_other() {
     let (fixture, _) = signed().await;
     fixture.chain.lock().foreign_spend();

@@ -9,4 +9,5 @@ mod history;
 mod links;
 mod meanings;
 mod outcomes;
+mod service;
 mod support;

@@ -1,5 +1,7 @@
 //! Tests reward detection and payment verification with data from the real daemon and wallet.
 
+use monero::blockdata::transaction::TransactionPrefix;
+use monero::consensus::encode::{deserialize_partial, serialize};
 use serde_json::Value;
 
 use crate::wallet::Payee;
@@ -26,6 +28,18 @@ fn payees(built: &Value) -> Vec<Payee> {
     };
     let pairs = built["payees"].as_array().unwrap();
     pairs.iter().map(payee).collect()
+}
+
+#[test]
+fn reward_that_is_split_with_another_wallet_is_not_ours() {
+    let (data, key) = recorded();
+    let prefix = |name| deserialize_partial::<TransactionPrefix>(&bytes(&data[name])).unwrap().0;
+    let mut reward = prefix("own_coinbase");
+    assert_eq!(key.receives_reward(&serialize(&reward)), Some(true));
+    reward.outputs.extend(prefix("other_coinbase").outputs);
+    assert_eq!(key.receives_reward(&serialize(&reward)), Some(false));
+    reward.outputs.clear();
+    assert_eq!(key.receives_reward(&serialize(&reward)), Some(false));
 }
 
 #[test]
