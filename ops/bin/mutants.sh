@@ -24,7 +24,7 @@ if [ -n "$since" ]; then
   # New code is often in files that no other group names yet.
   from=${from:-libraries}
 fi
-IFS=, read -ra groups <<<"${from:-accounting,mining,notifications,safeguards,server}"
+IFS=, read -ra groups <<<"${from:-access,accounting,mining,notifications,payments,pruning,safeguards,server}"
 command -v cargo-mutants >/dev/null || build_tool cargo-mutants 27.1.0
 
 for group in "${groups[@]}"; do

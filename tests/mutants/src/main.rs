@@ -2,7 +2,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `mutant` | The list from cargo-mutants, and the rewriting of a source file |
+//! | `mutant` | The list from cargo-mutants, the omissions, and the rewriting of a source file |
 //! | `guard` | The switch that rewritten functions call |
 //! | `tree` | The rewritten copy of the repository, its build and its list of tests |
 //! | `suite` | Running tests |
@@ -41,6 +41,9 @@ struct Options {
     count: usize,
     #[arg(long)]
     seed: u64,
+    /// Draw only mutants that drop a filter or a `min`, or let `all` see only the first element
+    #[arg(long)]
+    only_omissions: bool,
     /// Where to write the verdicts of the drawn mutants
     #[arg(long, default_value = "target/mutants.jsonl")]
     results: PathBuf,
@@ -69,7 +72,8 @@ struct Sample<'a> {
 
 fn main() -> anyhow::Result<ExitCode> {
     let options = Options::parse();
-    let mutants = mutant::read_shuffled(&options.list, options.seed)?;
+    let mut mutants = mutant::read_shuffled(&options.list, options.seed)?;
+    mutants.retain(|mutant| mutant.is_omission || !options.only_omissions);
     anyhow::ensure!(!mutants.is_empty(), "no mutant is listed");
     let tree = Tree::new(&mutants, &options.packages)?;
     let sample = draw_and_build(&tree, &mutants, &options)?;

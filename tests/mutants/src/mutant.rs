@@ -1,4 +1,6 @@
-//! The mutants that cargo-mutants lists, and how they are embedded in a source file.
+//! The list of mutants, and how they are embedded in a source file.
+
+mod omission;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -12,6 +14,9 @@ pub struct Mutant {
     /// The position in the list.
     #[serde(skip)]
     pub id: usize,
+    /// Whether it replaces a method with its counterpart in `guard::methods`.
+    #[serde(skip)]
+    pub is_omission: bool,
     pub name: String,
     pub package: String,
     pub file: PathBuf,
@@ -46,17 +51,20 @@ pub struct Embedded {
     pub branches: Vec<(usize, Range<usize>)>,
 }
 
-/// Reads concatenated outputs of `cargo mutants --list --json`, in an order that the seed decides.
+/// Reads concatenated outputs of `cargo mutants --list --json`, adds the omissions in the same
+/// functions, and returns them all in an order that the seed decides.
 ///
-/// It omits the mutants that cannot be embedded: those outside functions, and those in functions
-/// that return an `impl Trait`, whose copies would return different types.
+/// It skips the listed mutants that cannot be embedded: those outside functions, and those in
+/// functions that return an `impl Trait`, whose copies would return different types.
 pub fn read_shuffled(list: &Path, seed: u64) -> anyhow::Result<Vec<Mutant>> {
     let text = std::fs::read(list).with_context(|| format!("cannot read {}", list.display()))?;
     let mut mutants = Vec::new();
     for part in serde_json::Deserializer::from_slice(&text).into_iter::<Vec<Mutant>>() {
         mutants.extend(part.context("invalid list of mutants")?);
     }
+    let omissions = omission::find(&mutants)?;
     mutants.retain(|it| it.function.as_ref().is_some_and(|it| !it.return_type.contains("impl ")));
+    mutants.extend(omissions);
     for (id, mutant) in mutants.iter_mut().enumerate() {
         mutant.id = id;
     }
@@ -68,25 +76,29 @@ pub fn read_shuffled(list: &Path, seed: u64) -> anyhow::Result<Vec<Mutant>> {
     Ok(mutants)
 }
 
-/// Starts each mutant's function with a branch that runs a mutated copy of its body.
+/// Replaces the method of each omission, and starts the function of each other mutant with a branch
+/// that runs a mutated copy of its body.
 pub fn embed(source: &str, mutants: &[&Mutant]) -> anyhow::Result<Embedded> {
-    let mut insertions = Vec::new();
+    let mut edits = Vec::new();
     for mutant in mutants {
-        let branch = mutant.branch(source);
-        let (offset, branch) = branch.with_context(|| format!("cannot locate {}", mutant.name))?;
-        insertions.push((offset, mutant.id, branch));
+        let edit = if mutant.is_omission { mutant.call(source) } else { mutant.branch(source) };
+        let (replaced, text) = edit.with_context(|| format!("cannot locate {}", mutant.name))?;
+        edits.push((replaced, mutant.id, text));
     }
-    insertions.sort();
+    edits.sort_by_key(|(replaced, id, _)| (replaced.start, *id));
     let mut embedded = Embedded { text: String::new(), branches: Vec::new() };
     let mut copied = 0;
-    for (offset, id, branch) in insertions {
-        embedded.text.push_str(&source[copied..offset]);
-        copied = offset;
+    for (replaced, id, text) in edits {
+        embedded.text.push_str(&source[copied..replaced.start]);
+        copied = replaced.end;
         let start = embedded.text.len();
-        embedded.text.push_str(&branch);
+        embedded.text.push_str(&text);
         embedded.branches.push((id, start..embedded.text.len()));
     }
     embedded.text.push_str(&source[copied..]);
+    if mutants.iter().any(|mutant| mutant.is_omission) {
+        embedded.text.push_str("use crate::mutant_guard::methods::*;\n");
+    }
     Ok(embedded)
 }
 
@@ -98,8 +110,13 @@ impl Mutant {
         module.split(['/', '_']).map(|word| word.trim_end_matches('s')).collect()
     }
 
-    /// Returns the offset at which the function's body starts, and the branch to insert there.
-    fn branch(&self, source: &str) -> Option<(usize, String)> {
+    /// Returns the start of an omission's call, and the text that replaces it.
+    fn call(&self, source: &str) -> Option<(Range<usize>, String)> {
+        Some((self.span.bytes(source)?, format!("{}({}, ", self.replacement, self.id)))
+    }
+
+    /// Returns the empty range at which the function's body starts, and the branch to insert there.
+    fn branch(&self, source: &str) -> Option<(Range<usize>, String)> {
         let function = self.function.as_ref()?.span.bytes(source)?;
         let change = self.span.bytes(source)?;
         let start = function.start + body_offset(&source[function.clone()])?;
@@ -108,7 +125,8 @@ impl Mutant {
         let after = source.get(change.end..function.end)?;
         let Self { id, replacement, .. } = self;
         let body = format!("{{{before} {replacement} {after}");
-        Some((start, format!(" if crate::mutant_guard::is_active({id}) {{ return {body}; }}")))
+        let branch = format!(" if crate::mutant_guard::is_active({id}) {{ return {body}; }}");
+        Some((start..start, branch))
     }
 }
 
@@ -142,6 +160,7 @@ mod tests {
         let function = Span { start: at(1, 1), end: at(2, 37) };
         Mutant {
             id,
+            is_omission: false,
             name: String::new(),
             package: String::new(),
             file: PathBuf::new(),

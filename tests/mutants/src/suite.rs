@@ -36,7 +36,7 @@ struct Test<'a> {
 struct Run {
     outcome: Outcome,
     duration: Duration,
-    /// The mutants whose functions were called.
+    /// The mutants whose functions were called, and the omissions that would have changed a value.
     reached: BTreeSet<usize>,
 }
 

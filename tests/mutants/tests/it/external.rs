@@ -24,12 +24,52 @@ const TESTS: &str = r#"
     const _SITE: &str = include_str!("../../dashboard/dist/index.html");
 "#;
 
+/// The bodies of functions whose result is 1. Only the first five can tell their omission from it.
+const OMISSIONS: [&str; 7] = [
+    "[1, 2].into_iter().filter(|n| *n < 2).clone().rev().sum()",
+    "Some(2).filter(|n| *n < 2).unwrap_or(1)",
+    "2u8.min(1)",
+    "[1, 2].into_iter().min().unwrap()",
+    "u8::from(![1, 2].iter().all(|n| *n < 2))",
+    "u8::from(![2, 2].iter().all(|n| *n < 2))",
+    "2f32.min(1.0) as u8",
+];
+
 #[test]
 fn mutant_meets_the_selected_tests_of_other_crates_and_their_processes() {
+    let expected = [
+        "called_by_node: caught: server::system process",
+        "called_by_slow_test: survived: 0 of the 0 tests that reach it",
+        "called_directly: caught: server::system direct",
+    ];
+    let functions = FUNCTIONS.map(|name| (name, "1"));
+    assert_verdicts(&functions, TESTS, "--filterset=not test(slow)", &expected);
+}
+
+#[test]
+fn omission_meets_only_the_tests_in_which_it_changes_a_value() {
+    let names = ["a", "b", "c", "d", "e", "f", "called_by_node"];
+    let tests =
+        names.map(|name| format!("#[test] fn {name}() {{ assert_eq!(model::{name}(), 1); }}"));
+    let expected = [
+        "model/src/lib.rs:11:20: replace min with last: caught: server::system d",
+        "model/src/lib.rs:14:25: let all see only the first element: caught: server::system e",
+        "model/src/lib.rs:17:25: let all see only the first element: survived: \
+         0 of the 0 tests that reach it",
+        "model/src/lib.rs:2:20: drop filter: caught: server::system a",
+        "model/src/lib.rs:5:9: drop filter: caught: server::system b",
+        "model/src/lib.rs:8:5: drop min: caught: server::system c",
+    ];
+    let functions = Vec::from_iter(names.into_iter().zip(OMISSIONS));
+    assert_verdicts(&functions, &tests.concat(), "--only-omissions", &expected);
+}
+
+/// Runs the tool on a crate that has functions with these names and bodies.
+fn assert_verdicts(functions: &[(&str, &str)], tests: &str, option: &str, expected: &[&str]) {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
-    create_workspace(root);
-    let arguments = ["list.json", "--count=9", "--seed=1", "--filterset=not test(slow)"];
+    create_workspace(root, functions, tests);
+    let arguments = ["list.json", "--count=9", "--seed=1", option];
     let output = run(root, env!("CARGO_BIN_EXE_raftpool-mutants"), &arguments);
 
     let results = fs::read_to_string(root.join("target/mutants.jsonl")).unwrap_or_default();
@@ -39,19 +79,17 @@ fn mutant_meets_the_selected_tests_of_other_crates_and_their_processes() {
         .map(|it| ["mutant", "verdict", "evidence"].map(|key| it[key].as_str().unwrap()).join(": "))
         .collect();
     verdicts.sort();
-    let expected = [
-        "called_by_node: caught: server::system process",
-        "called_by_slow_test: survived: 0 of the 0 tests that reach it",
-        "called_directly: caught: server::system direct",
-    ];
     assert_eq!(verdicts, expected, "{output:?}");
     assert_eq!(output.status.code(), Some(1));
 }
 
-fn create_workspace(root: &Path) {
+fn create_workspace(root: &Path, functions: &[(&str, &str)], tests: &str) {
     let package = |name| format!("[package]\nname = '{name}'\nedition = '2024'\n");
-    let source = FUNCTIONS.map(|name| format!("pub fn {name}() -> u8 {{\n1\n}}\n")).concat();
-    let mutants: Value = FUNCTIONS.into_iter().enumerate().map(mutant).collect();
+    let source: String = functions
+        .iter()
+        .map(|(name, body)| format!("pub fn {name}() -> u8 {{\n{body}\n}}\n"))
+        .collect();
+    let mutants: Value = functions.iter().map(|(name, _)| *name).enumerate().map(mutant).collect();
     for (path, content) in [
         (".cargo/local.toml", ""),
         (".gitignore", "target\ndist\nlocal.toml\n"),
@@ -61,7 +99,7 @@ fn create_workspace(root: &Path) {
         ("model/src/lib.rs", &source),
         ("server/Cargo.toml", &(package("server") + "[dependencies]\nmodel.path = '../model'\n")),
         ("server/src/bin/raftpool-under-test.rs", NODE),
-        ("server/tests/system.rs", TESTS),
+        ("server/tests/system.rs", tests),
         // Two groups list the same mutants.
         ("list.json", &mutants.to_string().repeat(2)),
     ] {
