@@ -61,6 +61,14 @@ check_patterns() {
   return "$status"
 }
 
+# A log has no progress bar, so it gets every fiftieth line about a test that passed.
+thin_out_passes() {
+  local line passed=0
+  while IFS= read -r line; do
+    if [[ $line != *'   PASS'* ]] || ((++passed % 50 == 0)); then printf '%s\n' "$line"; fi
+  done
+}
+
 not_quick="$(filterset "$only_full" "$external" "$slow")
   | (binary(sim) | binary(system)) - ($(filterset "$quick_pools"))"
 
@@ -89,8 +97,12 @@ check_patterns "$only_full" "$external" "$slow" "$quick_pools" "$oldest_monero"
 report=target/nextest/$suite/junit.xml
 rm -f "$report"
 status=0
-cargo nextest run --locked --workspace --run-ignored all --profile "$suite" --filterset "$filter" "$@" ||
-  status=$?
+run=(cargo nextest run --locked --workspace --run-ignored all --profile "$suite" --filterset "$filter" "$@")
+if [ "$suite" = quick ] && [ ! -t 2 ]; then
+  NEXTEST_STATUS_LEVEL=pass "${run[@]}" 2>&1 | thin_out_passes || status=$?
+else
+  "${run[@]}" || status=$?
+fi
 if [ -e "$report" ]; then
   sed -nE 's/.*<testcase name="([^"]*)" classname="([^"]*)".* time="([0-9.]*)".*/\3 \2 \1/p' "$report" |
     LC_ALL=C sort -rn |
