@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_ledger::Cluster;
-use raftpool_raft::{RaftNodeConfig, RaftNodeError};
+use raftpool_raft::{RaftNodeConfig, RaftNodeError, Timing};
 use raftpool_store::{BackupRequest, Damage, StoreOptions};
 use raftpool_testkit::{Random, assert_contains, cases, copy_all, eventually_async, seed, setting};
 use tokio::time::{Instant, sleep};
@@ -39,6 +39,11 @@ fn purging(config: &mut RaftNodeConfig) {
 fn scrubbing(config: &mut RaftNodeConfig) {
     purging(config);
     config.scrub_interval = Duration::from_secs(2);
+}
+
+/// For tests that span minutes, whose real time goes into simulating heartbeats.
+fn rare_heartbeats(config: &mut RaftNodeConfig) {
+    config.timing = Timing { heartbeat_ms: 400, election_timeout_ms: 1_000 };
 }
 
 /// Returns the files with data below `directory` whose names end in `suffix`.
@@ -313,6 +318,7 @@ async fn log_names_each_new_obstacle_to_a_repair_once() {
     let (log, _guard) = Log::capture();
     let (mut nodes, network) = form(&[1, 2, 3], |config| {
         purging(config);
+        rare_heartbeats(config);
         config.free_bytes = |directory| directory.join("full").exists().then_some(1 << 20);
     })
     .await;
@@ -425,7 +431,11 @@ async fn leader_that_cannot_read_its_snapshot_hands_over() {
 
 #[tokio::test(start_paused = true)]
 async fn transfer_that_is_interrupted_again_and_again_completes() {
-    let (mut nodes, network) = form(&[1, 2, 3], slow_transfers).await;
+    let (mut nodes, network) = form(&[1, 2, 3], |config| {
+        slow_transfers(config);
+        rare_heartbeats(config);
+    })
+    .await;
     nodes.stop(3).await;
     credit_up_to(&nodes.get(1), 40).await;
     wait_purged(&nodes.get(1), 15).await;

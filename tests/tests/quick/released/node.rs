@@ -54,11 +54,12 @@ async fn metrics(pool: &Pool, last_metric: &str) -> Result<Surface> {
         });
         known.extend(rows.map(metric));
     }
+    known.retain(|subject, _| !current.contains_key(subject));
     for (subject, kind) in known {
         let name = subject.trim_start_matches("metric ");
         let mut names = METRIC_PREFIXES.iter().filter_map(|prefix| name.strip_prefix(prefix));
         if names.any(|name| sources.contains(&format!("\"{name}\""))) {
-            current.entry(subject).or_insert(kind);
+            current.insert(subject, kind);
         }
     }
     Ok(current)
