@@ -68,3 +68,14 @@ fn reopened_orphans_no_longer_count() {
     }
     assert_eq!(reserve(&ledger), reserve(&mined(COMMAND_VERSION, 20, |_| false)));
 }
+
+#[test]
+fn preview_of_charges_lists_only_the_pools_own_accounts() {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(move_funds(Account::Deposits, Account::Bonus, 50));
+    let commands = [(Account::Deposits, 7), (Account::Bonus, 20)].map(|(from, amount_atomic)| {
+        let body = move_funds(from, Account::Reserve, amount_atomic);
+        raftpool_ledger::compose("test", ledger.now_ms, body)
+    });
+    assert_eq!(ledger.view().preview_charges(&commands).unwrap(), [(Account::Bonus, 20)]);
+}

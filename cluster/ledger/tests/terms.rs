@@ -135,3 +135,16 @@ fn block_never_pays_a_window_that_is_closed_to_its_finder() {
         assert_eq!(taken, [REWARD / 8 * 7, 0], "{scheme:?}");
     }
 }
+
+#[test]
+fn fees_cannot_raise_an_fpps_share_above_the_coins_largest_income() {
+    let income_max_atomic = 1 << 40;
+    let mut ledger = pool(raftpool_ledger::COMMAND_VERSION, 100 * income_max_atomic);
+    let share = Share {
+        expected_reward_atomic: income_max_atomic,
+        rates: Some(ShareRates { network_fees_atomic: 4_000, ..ShareRates::default() }),
+        ..share(job(&ledger, Scheme::Fpps).unwrap())
+    };
+    assert!(submit(&mut ledger, share));
+    assert_eq!(earnings(&ledger), [income_max_atomic / 4, 0]);
+}

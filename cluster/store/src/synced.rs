@@ -51,3 +51,23 @@ fn encode(sequence: u64) -> Vec<u8> {
     let bytes = sequence.to_be_bytes();
     [&bytes[..], &crc32c::crc32c(&bytes).to_be_bytes()].concat()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn number_with_any_changed_byte_is_not_trusted() {
+        let directory = tempfile::tempdir().unwrap();
+        let database = directory.path();
+        SyncedMark::open(database).unwrap().record(7).unwrap();
+        assert_eq!(SyncedMark::read(database).unwrap(), Some(7));
+        let intact = std::fs::read(database.join(FILE)).unwrap();
+        for position in 0..intact.len() {
+            let mut torn = intact.clone();
+            torn[position] ^= 1;
+            std::fs::write(database.join(FILE), torn).unwrap();
+            assert_eq!(SyncedMark::read(database).unwrap(), None, "{position}");
+        }
+    }
+}

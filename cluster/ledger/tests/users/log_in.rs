@@ -254,3 +254,33 @@ fn restore_invalidates_credentials_and_reset_links() {
         [false, false, false, true]
     );
 }
+
+#[test]
+fn oldest_session_is_ended_only_by_sessions_of_its_kind() {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(create_credential(CredentialKind::ApiToken, "token"));
+    for count in 2..=10 {
+        ledger.advance(1);
+        ledger.apply_ok(log_in_with(&format!("session {count}"), ledger.password()));
+        assert_eq!(ledger.authenticates("s"), count <= 8, "{count}");
+        assert!(ledger.authenticates("token"), "{count}");
+    }
+}
+
+#[test]
+fn sources_whose_failures_have_expired_make_no_other_share_a_lock() {
+    let mut ledger = TestLedger::new();
+    let source = |id| Some(GuessSource { id, is_panel: false });
+    let failure_from = |id| {
+        Body::RecordFailedLogin(RecordFailedLogin {
+            source: source(id),
+            user_id: 1,
+            is_code: false,
+        })
+    };
+    (1..=32).for_each(|id| ledger.apply_ok(failure_from(id)));
+    ledger.advance(2 * HOUR_MS);
+    ledger.apply_ok(failure_from(99));
+    let counted = Vec::from_iter(ledger.user().password_locks.iter().map(|it| it.source));
+    assert_eq!(counted, [source(99)]);
+}

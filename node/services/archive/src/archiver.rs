@@ -185,3 +185,31 @@ impl ConditionTimer {
         self.0.is_some_and(|since| since.elapsed() >= limit)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use raftpool_base::time::DAY_MS;
+    use raftpool_ledger::state::MemoryState;
+    use raftpool_ledger::{COMMAND_VERSION, EntryContext, compose, testing};
+
+    use super::*;
+
+    #[test]
+    fn first_pruning_is_not_announced_months_ahead() {
+        let mut state = MemoryState::default();
+        let bodies = [
+            testing::change_settings(testing::sample_settings()),
+            testing::finalize_at(COMMAND_VERSION, 1),
+            testing::credit_shares(1, vec![testing::sample_share("a", 1, 100)]),
+            testing::credit_shares(2, vec![testing::sample_share("a", 1, 100)]),
+        ];
+        for (index, body) in (1..).zip(bodies) {
+            let entry = EntryContext { index, term: 1 };
+            testing::apply_entry(&mut state, entry, &compose("test", index * DAY_MS, body))
+                .unwrap();
+        }
+        let view = LedgerView::new(&state);
+        assert!(view.days_until_first_pruning().unwrap() > Some(60));
+        assert_eq!(pruning_notice(&view).unwrap(), None);
+    }
+}

@@ -203,3 +203,23 @@ fn invalid(daemon: &Daemon, problem: &str) -> ChainError {
         failure: Failure::InvalidResponse(problem.to_owned()),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn block_pays_its_reward_whatever_fees_a_daemon_reports() {
+        let hash = "ab".repeat(32);
+        let header = serde_json::json!({
+            "hash": hash, "prev_hash": hash, "miner_tx_hash": hash, "height": 9,
+            "major_version": 16, "timestamp": 1, "wide_difficulty": "0x10", "reward": 600,
+            "num_txes": 2, "depth": 0, "orphan_status": false,
+        });
+        let header: BlockHeader = serde_json::from_str(&header.to_string()).unwrap();
+        for (fees_atomic, expected) in [(40, (560, 40)), (601, (0, 600))] {
+            let paid = to_chain_block(&header, String::new(), fees_atomic).ordered.unwrap();
+            assert_eq!((paid.miner_reward_atomic, paid.total_fees_atomic), expected);
+        }
+    }
+}

@@ -12,7 +12,7 @@ mod mempool;
 mod ordinary;
 mod real;
 mod restore;
-mod rules;
+pub(crate) mod rules;
 mod settlement;
 mod simulated;
 mod throughput;

@@ -111,3 +111,15 @@ fn unfrozen_atomic<'a>(outputs: impl Iterator<Item = &'a Output>) -> i128 {
     let unfrozen = outputs.filter(|output| !output.is_frozen);
     unfrozen.map(|output| i128::from(output.amount_atomic)).sum()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::rules::output;
+
+    #[test]
+    fn frozen_output_is_no_part_of_the_strict_balance() {
+        let frozen = Output { is_frozen: true, ..output(2, 900, 1) };
+        assert_eq!(unfrozen_atomic([output(1, 10, 1), frozen, output(3, 20, 1)].iter()), 30);
+    }
+}

@@ -41,6 +41,13 @@ impl SegmentReplicas {
         holding.map(|(node_id, _)| *node_id).collect()
     }
 
+    /// Returns the months that lack copies although the ledger no longer has all of their rows.
+    fn under_replicated(&self, segments: &[Segment]) -> Vec<String> {
+        let pruned = segments.iter().filter(|it| it.stage >= Stage::Pruning);
+        let lacking = pruned.filter(|it| self.require_majority(it).is_err());
+        lacking.map(|it| month_name(&it.range)).collect()
+    }
+
     fn require_majority(&self, segment: &Segment) -> Result<(), ArchiverError> {
         let holders = self.holders(segment);
         let copies = holders.iter().filter(|id| self.voters.contains(id)).count();
@@ -62,9 +69,7 @@ impl Archiver {
         report: &mut Report,
     ) -> Result<(), ArchiverError> {
         let replicas = self.query_replicas(segments, held).await;
-        let pruned = segments.iter().filter(|it| it.stage >= Stage::Pruning);
-        let lacking = pruned.filter(|it| replicas.require_majority(it).is_err());
-        let months = Vec::from_iter(lacking.map(|it| month_name(&it.range)));
+        let months = replicas.under_replicated(segments);
         if self.lacking_copies.exceeds(!months.is_empty(), self.deps.grace_period) {
             report.under_replicated = months;
         }
@@ -193,17 +198,31 @@ impl Archiver {
 mod tests {
     use super::*;
 
-    #[test]
-    fn only_the_copies_of_voters_count_towards_the_majority() {
-        let segment = Segment {
+    fn segment(stage: Stage) -> Segment {
+        Segment {
             range: SegmentRange::default(),
             files: Vec::new(),
             previous_hash: vec![1],
             hash: vec![2],
-            stage: Stage::Pruning,
+            stage,
             node_ids: Vec::new(),
             is_remote: false,
-        };
+        }
+    }
+
+    #[test]
+    fn segment_needs_its_copies_only_once_pruning_has_begun() {
+        let replicas = SegmentReplicas { voters: vec![1], responses: vec![(1, vec![vec![3]])] };
+        let copied = Segment { hash: vec![3], ..segment(Stage::Pruned) };
+        for (stage, count) in [(Stage::Sealed, 0), (Stage::Pruning, 1), (Stage::Pruned, 1)] {
+            let months = replicas.under_replicated(&[copied.clone(), segment(stage)]);
+            assert_eq!(months.len(), count, "{stage:?}");
+        }
+    }
+
+    #[test]
+    fn only_the_copies_of_voters_count_towards_the_majority() {
+        let segment = segment(Stage::Pruning);
         // Nodes 5 and 6 are learners.
         for (holders, is_majority) in [([1, 2, 4], true), ([1, 2, 5], false), ([1, 5, 6], false)] {
             let response = |id| {

@@ -4,6 +4,7 @@ use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::Status;
 use raftpool_gateway::fake::Fault;
+use raftpool_ledger::Clock;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Provider, RecordSale, ResolveSale, SaleState};
 
@@ -111,4 +112,39 @@ async fn after_a_restore_each_unmatched_payment_must_be_recorded_or_waived() {
     fixture.step_after(DAY_MS).await;
     fixture.assert_paid_once();
     assert_eq!(fixture.alarms, []);
+}
+
+#[tokio::test]
+async fn payment_with_another_key_is_not_matched_with_a_sale() {
+    let mut fixture = start().await;
+    fixture.step_after(0).await;
+    fixture.fake.edit_payments(|all| all[0].key = "other business".into());
+    fixture.step_after(DAY_MS).await;
+    assert_only_difference(&fixture, "does not list");
+}
+
+#[tokio::test]
+async fn second_restore_extends_the_lost_period_to_an_older_open_sale_of_that_provider() {
+    let mut fixture = start().await;
+    let backup = fixture.cluster.state();
+    let backup_ms = fixture.clock.now_ms();
+    fixture.step_after(0).await;
+    let lost = fixture.sales().remove(0);
+    fixture.restore(backup);
+    fixture.apply(Body::RecordSale(RecordSale {
+        provider: lost.provider,
+        key: lost.key,
+        miner: MINER.into(),
+        currency: lost.currency,
+        net_minor: lost.net_minor,
+        provider_id: "TRANSACTION0".into(),
+        provider_fee_minor: 0,
+        state: SaleState::Sent.into(),
+        created_at_ms: backup_ms - MINUTE_MS,
+        reason: "test".into(),
+    }));
+    fixture.restore(fixture.cluster.state());
+    let since_ms = |provider| fixture.view(|view| view.gateway(provider)).lost_since_ms;
+    assert_eq!(since_ms(Provider::Paypal), backup_ms - MINUTE_MS);
+    assert_eq!(since_ms(Provider::Stripe), backup_ms);
 }

@@ -188,3 +188,16 @@ async fn unclaimed_payment_lost_in_restore_holds_coins_until_listed_as_paid() {
     fixture.step_after(DAY_MS).await;
     fixture.assert_paid_once();
 }
+
+#[tokio::test]
+async fn paypal_token_is_renewed_before_it_expires() {
+    let clock = new_clock();
+    let (fake, provider, _) = connect(Provider::Paypal, &clock).await;
+    for _ in 0..2 {
+        provider.list("rp", clock.now_ms() - DAY_MS, clock.now_ms()).await.unwrap();
+        clock.advance(DAY_MS);
+    }
+    let exchanges = fake.exchanges();
+    assert!(exchanges.iter().all(|(_, (status, _))| *status == 200));
+    assert_eq!(exchanges.iter().filter(|it| it.0.path.ends_with("/token")).count(), 2);
+}

@@ -442,3 +442,16 @@ async fn chain_nonce_persistently_behind_ledger_raises_alarm() {
     driver.step().await;
     assert_eq!(driver.alarms(), []);
 }
+
+#[tokio::test]
+async fn requested_large_balance_is_paid_although_it_is_below_the_minimum_of_a_part() {
+    let fixture = fixture_with_balance(Settings {
+        payout_threshold_atomic: AMOUNT - 1,
+        payout_daily_limit_atomic: AMOUNT * 3 / 2,
+        ..settings()
+    });
+    fixture.apply(request_payout(&miner(1)));
+    run_until_idle(&fixture, &mut fixture.driver()).await;
+    let received = fixture.executed_to(&miner(1));
+    assert!((AMOUNT * 9 / 10..AMOUNT).contains(&received), "{received}");
+}

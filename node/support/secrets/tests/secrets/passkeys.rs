@@ -116,3 +116,14 @@ fn corrupt_attestation_is_rejected_or_yields_bounded_key() {
         assert!(read(&vec![0x81; 1_000_000]).is_err(), "arrays in arrays");
     }
 }
+
+#[test]
+fn passkey_that_is_backed_up_must_be_eligible_for_backup() {
+    const FLAGS_OFFSET: usize = 32;
+    let (site, [passkey, ..]) = recorded();
+    let key = register(&site, &passkey).unwrap().public_key;
+    let mut used = parts(&passkey["used"]);
+    // Present, verified and backed up.
+    used[1][FLAGS_OFFSET] = 0x15;
+    assert_eq!(verify(&site, &key, &used), Err(PasskeyError::Malformed("authenticator data")));
+}

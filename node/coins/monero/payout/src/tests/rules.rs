@@ -9,9 +9,11 @@ use raftpool_monero_chain::{Hash, KeyImage};
 
 use crate::demand::Demand;
 use crate::link::BuildOrder;
-use crate::rules::{own_transfers_atomic, payees_per_transaction, select_inputs, weight_min};
+use crate::rules::{
+    capacity, own_transfers_atomic, payees_per_transaction, select_inputs, weight_min,
+};
 
-pub(super) fn output(number: u64, amount_atomic: u64, height: u64) -> Output {
+pub(crate) fn output(number: u64, amount_atomic: u64, height: u64) -> Output {
     let mut id = [0; 32];
     id[..8].copy_from_slice(&number.to_be_bytes());
     Output {
@@ -77,4 +79,11 @@ fn weight_estimate_is_just_below_real_weights() {
         let estimate = weight_min(1, payees);
         assert!((real * 9 / 10..=real).contains(&estimate), "{estimate}");
     }
+}
+
+#[test]
+fn outputs_of_open_payouts_are_not_spendable_soon() {
+    let outputs = [output(1, 10, 50), output(2, 900, 50), output(3, 20, 50)];
+    let taken = BTreeSet::from([outputs[1].key_image.0]);
+    assert_eq!(capacity(Demand::default(), &outputs, &taken, 100).spendable_soon_atomic, 30);
 }

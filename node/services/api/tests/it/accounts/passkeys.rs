@@ -140,3 +140,16 @@ async fn passkey_cannot_open_another_account() -> Result<()> {
     assertion["passkey"]["id"] = text(own.key.public_key()).into();
     log_in(&pool, &assertion).await?.expect(401).map(drop)
 }
+
+#[tokio::test]
+async fn passkey_that_names_another_account_is_no_step_up() -> Result<()> {
+    let (pool, browser) = setup().await?;
+    let own = Authenticator::add(&browser, 1).await?;
+    for (user_handle, status) in [(text(99_u64.to_be_bytes()), 401), (own.user_handle.clone(), 204)]
+    {
+        let mut assertion = own.get(&challenge(&pool).await?, 0);
+        assertion["passkey"]["user_handle"] = user_handle.into();
+        browser.with("origin", ORIGIN).post(&path("step-up"), assertion).await?.expect(status)?;
+    }
+    Ok(())
+}

@@ -8,7 +8,8 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use raftpool_api::ApiTls;
 use raftpool_api::panel::{PanelConfig, PanelError};
 use raftpool_ledger::command::CredentialKind;
-use raftpool_ledger::testing::log_in;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::testing::{as_user, log_in, sample_credential};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio_rustls::TlsConnector;
@@ -46,6 +47,19 @@ async fn owner_created_on_socket_can_log_in_but_miner_cannot() -> anyhow::Result
     fixture.socket.post("/admin/v1/users/password", &body).await?;
     fixture.post(session, "/payouts/resume", json!({}), "login_required").await?;
     assert_eq!(code(login("first", other)).await?, "ok");
+    Ok(())
+}
+
+#[tokio::test]
+async fn api_token_of_an_owner_is_no_login_on_the_panel() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fixture.pool.propose(log_in(OWNER_ID, CredentialKind::Session, "public"))?;
+    let token = sample_credential(CredentialKind::ApiToken, "token");
+    fixture.pool.propose(as_user("public", Change::CreateCredential(token)))?;
+    for path in ["/admin/v1/status", "/api/v1/account"] {
+        let request = fixture.bare_request(Method::GET, path).bearer_auth("token");
+        assert_eq!(code(request).await?, "login_required", "{path}");
+    }
     Ok(())
 }
 
