@@ -84,11 +84,16 @@ impl Bot {
         Ok(next)
     }
 
-    async fn call_api(&self, method: &str, body: Value) -> Result<Value, Failure> {
+    async fn call_api(&self, method: &str, mut body: Value) -> Result<Value, Failure> {
         let TelegramConfig { url, token } = &self.config;
         let url = format!("{}/bot{token}/{method}", url.trim_end_matches('/'));
-        let request = with_body(post(&url, JSON), body.to_string())?;
-        let response = call(&self.client, None, request).await?;
+        let request = |body: &Value| with_body(post(&url, JSON), body.to_string());
+        let mut response = call(&self.client, None, request(&body)?).await?;
+        // A group that has become a supergroup has a new ID, which every rejection names.
+        if let Some(chat) = response.json["parameters"]["migrate_to_chat_id"].as_i64() {
+            body["chat_id"] = chat.to_string().into();
+            response = call(&self.client, None, request(&body)?).await?;
+        }
         // A response without `ok` comes from an intermediary and says nothing about the chat.
         let kind = match (response.json["ok"].as_bool(), response.status.as_u16()) {
             (Some(true), _) => return Ok(response.json["result"].clone()),

@@ -3,7 +3,8 @@
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{AddContact, Channel};
 use raftpool_ledger::testing;
-use raftpool_ledger::view::ContactState;
+use raftpool_ledger::view::{ContactState, NotificationState};
+use raftpool_notify::Transport;
 use raftpool_secrets::{Purpose, StartToken};
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
@@ -46,4 +47,18 @@ async fn start_link_verifies_only_first_chat_with_valid_token() {
     assert_eq!((contact.state(), contact.wrong_codes), (ContactState::On, 0));
     let chat = keys.open(Purpose::CONTACT, &user, &contact.sealed).unwrap();
     assert_eq!(chat, b"22");
+}
+
+#[tokio::test]
+async fn group_that_becomes_a_supergroup_keeps_receiving_messages() {
+    let pool = Pool::with_account(Transport::Telegram).await;
+    for _ in 0..4 {
+        let parameters = json!({ "migrate_to_chat_id": -1_009_876_543_210_i64 });
+        pool.internet.reply(Reply::Json(400, json!({ "ok": false, "parameters": parameters })));
+        pool.raise(1, "rig");
+        pool.send().await;
+        let chats = pool.internet.take().into_iter().map(|seen| seen.fields()["chat_id"].take());
+        assert_eq!(Vec::from_iter(chats), ["-1001234", "-1009876543210"]);
+        assert_eq!(pool.newest(1).state(), NotificationState::Sent);
+    }
 }
