@@ -1,9 +1,8 @@
 //! Monitors this node's wallet from startup.
 //!
 //! The next payout may be days away and led by another node, so every node checks its own wallet. A
-//! rejected password or a wrong address raises an alarm immediately. An unresponsive wallet gets a
-//! few minutes, because it may be starting. An offline wallet is reconnected, and a working one is
-//! compared with the ledger.
+//! wallet that has not yet worked, rejects the password or has a wrong address raises an alarm
+//! immediately. An offline wallet is reconnected, and a working one is compared with the ledger.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,10 +22,8 @@ use crate::wallet_trust;
 const NAME: &str = "wallet";
 /// Interval between polls.
 const INTERVAL: Duration = Duration::from_secs(2);
-/// Long enough for a daemon to restart.
+/// Long enough for a daemon or a wallet to restart.
 const OFFLINE_MAX: Duration = Duration::from_secs(30);
-/// Long enough for a wallet to sync or be upgraded.
-const UNRESPONSIVE_MAX: Duration = Duration::from_secs(300);
 
 /// Interval between comparisons with the ledger.
 const COMPARISON_INTERVAL: Duration = Duration::from_secs(30);
@@ -62,7 +59,7 @@ async fn run(ctx: Arc<Context>, alarms: Arc<Alarms>, mut stopped: watch::Receive
     let Some(wallet) = ctx.chain.wallet.clone() else {
         return;
     };
-    let mut state = WatchState { last_response_at: Instant::now(), offline_since: None };
+    let mut state = WatchState { last_response_at: None, offline_since: None };
     let polling = async {
         loop {
             poll_wallet(&ctx, &*wallet, &alarms, &mut state).await;
@@ -99,7 +96,7 @@ async fn comparison_loop(ctx: &Context, wallet: &Arc<dyn Wallet>, alarms: Arc<Al
 
 /// State carried between polls.
 struct WatchState {
-    last_response_at: Instant,
+    last_response_at: Option<Instant>,
     offline_since: Option<Instant>,
 }
 
@@ -108,7 +105,7 @@ async fn poll_wallet(ctx: &Context, wallet: &dyn Wallet, alarms: &Alarms, state:
     let query = async { Ok((wallet.address().await?, wallet.is_online().await?)) };
     let error: WalletError = match query.await {
         Ok((found, is_online)) => {
-            state.last_response_at = Instant::now();
+            state.last_response_at = Some(Instant::now());
             let wanted = ctx.chain.pool();
             if found == wanted {
                 alarms.clear(AlarmKind::WalletAddress);
@@ -127,7 +124,7 @@ async fn poll_wallet(ctx: &Context, wallet: &dyn Wallet, alarms: &Alarms, state:
              in wallet.password_file is incorrect",
             wallet.name()
         ),
-        _ if state.last_response_at.elapsed() < UNRESPONSIVE_MAX => return,
+        _ if state.last_response_at.is_some_and(|at| at.elapsed() < OFFLINE_MAX) => return,
         _ => format!("this node's wallet cannot send payouts: {}", error.message),
     };
     alarms.raise(AlarmKind::WalletUnusable, detail, now_ms);
