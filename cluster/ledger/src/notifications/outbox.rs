@@ -117,16 +117,23 @@ pub(crate) fn notify_user(
                 }
             });
         }
-        let worker = event.worker.as_deref();
-        let is_wanted = switch(settings, kind, &event.miner, Some(event.group_id), worker).is_on;
-        let contacts = settings.contacts.iter_mut().filter(|each| is_on(each));
-        for (position, contact) in contacts.enumerate() {
-            let is_forced = position == 0 && is_mandatory(kind);
-            if is_forced || (is_wanted && !contact.muted_kinds.contains(&event.kind)) {
-                enqueue(draft, pacing, contact, kind, &event)?;
-            }
-        }
-        Ok(())
+        subscribed_contacts(settings, &event)
+            .try_for_each(|contact| enqueue(draft, pacing, contact, kind, &event))
+    })
+}
+
+/// Returns the contacts that the user's rules select for an event.
+pub(super) fn subscribed_contacts<'a>(
+    settings: &'a mut NotificationSettings,
+    event: &NotificationEvent,
+) -> impl Iterator<Item = &'a mut Contact> + use<'a> {
+    let (kind, worker) = (event.kind(), event.worker.as_deref());
+    let is_wanted = switch(settings, kind, &event.miner, Some(event.group_id), worker).is_on;
+    let enabled = settings.contacts.iter_mut().filter(|each| is_on(each));
+    enabled.enumerate().filter_map(move |(position, contact)| {
+        let is_forced = position == 0 && is_mandatory(kind);
+        let is_muted = contact.muted_kinds.contains(&kind.into());
+        (is_forced || is_wanted && !is_muted).then_some(contact)
     })
 }
 

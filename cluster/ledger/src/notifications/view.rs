@@ -2,11 +2,14 @@
 
 use std::ops::ControlFlow;
 
-use raftpool_proto::ledger::{Notification, NotificationSettings, Outbox, Reference, Report, User};
+use raftpool_proto::ledger::{
+    Contact, Notification, NotificationSettings, Outbox, Reference, Report, User,
+};
 
 use super::RETENTION_MS;
+use super::outbox::{may_receive, subscribed_contacts};
 use super::settings::{drop_expired, is_on};
-use crate::command::UserState;
+use crate::command::{NotificationEvent, NotificationKind, UserState};
 use crate::key;
 use crate::reader::{LedgerView, Result};
 use crate::record::{damaged, each};
@@ -40,6 +43,19 @@ impl LedgerView<'_> {
             Ok(ControlFlow::Continue(()))
         })?;
         Ok(found)
+    }
+
+    /// Returns every contact to which the outbox sends alarms, with the ID of its user.
+    pub fn alarm_recipients(&self) -> Result<Vec<(u64, Contact)>> {
+        let kind = NotificationKind::Alarm;
+        let alarm = NotificationEvent { kind: kind.into(), ..NotificationEvent::default() };
+        let mut recipients = Vec::new();
+        for user in self.operators()?.iter().filter(|user| may_receive(user, kind)) {
+            let mut settings = self.notification_settings(user.id)?;
+            let contacts = subscribed_contacts(&mut settings, &alarm);
+            recipients.extend(contacts.map(|contact| (user.id, contact.clone())));
+        }
+        Ok(recipients)
     }
 
     /// Returns the outbox totals.
