@@ -50,9 +50,9 @@ export const todo = {
   contact: "Miners cannot contact you. Add your email address or chat as a footer link.",
   addContact: "Add link",
   noChannel: {
-    title: "No operator has a notification channel, so the pool’s alarms reach nobody.",
+    title: "No operator has a notification channel for alarms, so nobody receives them.",
     remedy:
-      "Log in to the public site with the same password, and add a contact under Account > Notifications.",
+      "Log in to the public site with the same password, and add or enable a contact under Account > Notifications.",
   },
   publicNames: "Miners lack a backup address. Give each node its own public name.",
   publicNamesSteps: {

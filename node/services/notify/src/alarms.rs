@@ -1,13 +1,17 @@
-//! Notifies operators when a problem of the pool or of one of its coins begins and ends.
+//! Keeps operators informed of the outages and problems of the pool and of each coin.
+//!
+//! Each operator's reports in the ledger are the alarms that are open. The leader compares them with
+//! the health model's assessment, and every change queues a notification. Its message is worded when
+//! it is sent, from all open alarms and from the changes that the contact has not received.
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `observation` | The alarms in one status: its outages, and the causes among its findings |
 //! | `timers` | How long each alarm has been present or absent |
-//! | `text` | An alarm's event in the ledger, and the message that it becomes |
+//! | `event` | An alarm's form in the ledger |
+//! | `text` | The subject and body of a message |
 //! | `quorum` | The message of a voter that cannot use the ledger |
 
-mod observation;
+pub(crate) mod event;
 mod quorum;
 pub(crate) mod text;
 mod timers;
@@ -17,16 +21,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use raftpool_alarms::Outage;
-use raftpool_base::time::MINUTE_MS;
+use raftpool_base::time::DAY_MS;
+use raftpool_health::{Assessment, HealthFinding};
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::{Finding, NotificationEvent};
-use raftpool_ledger::view::{self, ContactState, LedgerView, Report};
+use raftpool_ledger::view::{self, LedgerView};
 use tokio::time::timeout;
 
 use crate::service::log_failure;
 use crate::{NotifyError, Service};
-use observation::{Alarm, KEY_PREFIX, Observation, Topic};
+use event::{OpenAlarm, open_alarms, report_key};
 pub use quorum::NotifiedContacts;
 use quorum::QuorumAlarm;
 use timers::Timers;
@@ -34,8 +38,10 @@ use timers::Timers;
 /// Timeout for querying the status, and for storing alarms. Neither may hold up the message about
 /// a lost quorum.
 const STEP_TIMEOUT: Duration = Duration::from_secs(20);
+/// Maximum number of a coin's outages and problems that one poll reports.
+const ALARMS_MAX: usize = 100;
 
-/// Reports the alarms that have outlasted their delay, and their end.
+/// Reports the alarms that have outlasted their delay, their changes and their end.
 ///
 /// Every voter keeps the time, so that an election postpones nothing.
 pub struct AlarmWatcher {
@@ -53,11 +59,12 @@ struct CoinAlarms {
     quorum: Option<QuorumAlarm>,
 }
 
-/// An operator with an enabled contact.
+/// An operator who receives alarms.
 struct Operator {
     user_id: u64,
-    /// The unresolved alarms of which the operator has been notified.
-    reports: Vec<Report>,
+    /// When the newest contact was verified. It has received none of the earlier alarms.
+    contact_since_ms: u64,
+    alarms: Vec<OpenAlarm>,
 }
 
 impl AlarmWatcher {
@@ -99,106 +106,99 @@ impl CoinAlarms {
         let Ok(Some(status)) = timeout(STEP_TIMEOUT, query).await else {
             return Ok(());
         };
+        let (assessment, now_ms) =
+            (Assessment::new(&status, &self.coin), self.service.clock.now_ms());
         if let Some(quorum) = &mut self.quorum {
-            log_failure("quorum", quorum.poll(&status).await);
+            let is_outage_pending =
+                operators.iter().any(|it| it.new_outages(&assessment).count() > 0);
+            log_failure("quorum", quorum.poll(&assessment, is_outage_pending).await);
         }
-        let Some(observation) = Observation::new(&status, &self.coin) else {
+        if !assessment.has_quorum {
             return Ok(());
-        };
-        let reports: Vec<_> = operators.iter().flat_map(|operator| &operator.reports).collect();
-        self.timers.advance(&observation, &reports, self.service.clock.now_ms());
+        }
+        let reported: Vec<_> = operators.iter().flat_map(|operator| &operator.alarms).collect();
+        self.timers.advance(&assessment, &reported, now_ms);
         let Some(term) = self.service.term() else {
             return Ok(());
         };
-        let mut findings = Vec::new();
-        for operator in &operators {
-            findings.extend(self.beginnings(operator, &observation));
-            findings.extend(self.ends(operator));
-        }
+        let changes = |operator: &Operator| operator.changes(&assessment, &self.timers, now_ms);
+        let findings: Vec<_> = operators.iter().flat_map(changes).collect();
         // The next poll repeats whatever was not stored.
         timeout(STEP_TIMEOUT, self.service.raise(term, &findings)).await.unwrap_or(Ok(()))
-    }
-
-    /// Returns the alarms to send. The outbox merges those of one command into one message.
-    fn beginnings(&self, operator: &Operator, observation: &Observation) -> Vec<Finding> {
-        let alarms = observation.alarms.iter();
-        let is_new = |alarm: &Alarm| !operator.knows(&alarm.key);
-        let is_new_outage = |alarm: &Alarm| alarm.is_outage() && is_new(alarm);
-        let is_due = |alarm: &Alarm| self.timers.is_due(alarm, observation);
-        let selected: Vec<_> = if alarms.clone().any(|it| is_new_outage(it) && is_due(it)) {
-            alarms.filter(|it| is_new_outage(it) || it.may_explain_outage()).collect()
-        } else if alarms.clone().any(is_new_outage) {
-            // Its causes wait, so that they arrive with it.
-            Vec::new()
-        } else {
-            let have_payouts_stopped =
-                alarms.clone().any(|it| it.topic == Topic::Outage(Outage::Payouts));
-            alarms
-                .filter(|it| is_new(it) && is_due(it))
-                .filter(|it| !(have_payouts_stopped && it.is_payout_warning()))
-                .collect()
-        };
-        selected.into_iter().map(|alarm| self.beginning(operator, alarm)).collect()
-    }
-
-    fn beginning(&self, operator: &Operator, alarm: &Alarm) -> Finding {
-        // The ledger ignores a key that it has, so a known cause is repeated under a temporary one.
-        let (key, keep_ms) = if operator.knows(&alarm.key) {
-            ([b"repeated ", alarm.key.as_slice()].concat(), MINUTE_MS)
-        } else {
-            (alarm.key.clone(), 0)
-        };
-        let since_ms = self.timers.since_ms(&alarm.key);
-        let fact = Some(NotificationEvent { since_ms, ..alarm.event.clone() });
-        Finding { user_id: operator.user_id, key, fact, keep_ms, is_end: false }
-    }
-
-    /// Returns the alarms to resolve. An outage takes along the others that have disappeared.
-    fn ends(&self, operator: &Operator) -> Vec<Finding> {
-        let is_outage = |report: &Report| observation::is_outage_key(&report.key);
-        // "Resolved: A payout is stuck" would read as if payouts were running again.
-        let have_payouts_stopped = operator.knows(&observation::report_key(Outage::Payouts.name()));
-        let is_over = |report: &Report| {
-            let is_cause = self.timers.topic(&report.key).is_some_and(Topic::is_payout_finding);
-            self.timers.is_over(&report.key) && !(have_payouts_stopped && is_cause)
-        };
-        let has_outage_ended = operator.reports.iter().any(|it| is_outage(it) && is_over(it));
-        let mut ended: Vec<_> = operator
-            .reports
-            .iter()
-            .filter(|it| is_over(it) || has_outage_ended && self.timers.is_absent(&it.key))
-            .collect();
-        ended.sort_by_key(|report| !is_outage(report));
-        let time_ms = self.service.clock.now_ms();
-        let resolve = |fact| NotificationEvent { is_resolved: true, time_ms, ..fact };
-        ended
-            .into_iter()
-            .map(|report| Finding {
-                user_id: operator.user_id,
-                key: report.key.clone(),
-                fact: report.fact.clone().map(resolve),
-                keep_ms: 0,
-                is_end: true,
-            })
-            .collect()
     }
 }
 
 impl Operator {
-    fn knows(&self, key: &[u8]) -> bool {
-        self.reports.iter().any(|report| report.key == key)
+    /// Returns the changes to the operator's alarms. The outbox merges them into one message.
+    fn changes(&self, assessment: &Assessment<'_>, timers: &Timers, now_ms: u64) -> Vec<Finding> {
+        let outages = || self.alarms.iter().map(|it| &it.finding).filter(|it| it.is_outage());
+        let begins = self.new_outages(assessment).any(|it| timers.is_due(it, assessment));
+        // Other changes wait for an outage that is about to begin or end, and arrive with it.
+        let is_pending = !begins && self.new_outages(assessment).count() > 0;
+        let may_end = !is_pending && !outages().any(|it| timers.is_ending(it));
+        let ends = may_end && outages().any(|it| timers.is_over(it));
+        let reminded = self.alarms.iter().filter(|it| it.finding.needs_reminders());
+        let reminds =
+            reminded.map(|it| it.raised_at_ms).max().is_some_and(|it| it + DAY_MS <= now_ms);
+
+        let mut changes = Vec::new();
+        for alarm in &self.alarms {
+            let known = &alarm.finding;
+            let current = assessment.open.iter().find(|it| report_key(it) == report_key(known));
+            let is_repeated = current.is_some_and(|it| {
+                begins && !it.is_outage() && it.may_explain_outage()
+                    || timers.has_changed(known, ends)
+            }) || timers.may_persist(known)
+                && (reminds && known.needs_reminders()
+                    || alarm.raised_at_ms < self.contact_since_ms);
+            if may_end && (timers.is_over(known) || ends && timers.has_ended(known)) {
+                let event =
+                    NotificationEvent { is_resolved: true, time_ms: 0, ..alarm.event.clone() };
+                changes.push((known, self.change(alarm.key.clone(), Some(event), true)));
+            } else if is_repeated && !is_pending {
+                let event = current.map_or_else(|| alarm.event.clone(), event::of_finding);
+                let event =
+                    NotificationEvent { since_ms: alarm.event.since_ms, time_ms: 0, ..event };
+                changes.push((known, self.change(alarm.key.clone(), None, true)));
+                changes.push((known, self.change(report_key(known), Some(event), false)));
+            }
+        }
+        for new in assessment.open.iter().take(ALARMS_MAX).filter(|it| !self.knows(it)) {
+            let is_held =
+                is_pending && new.subject.delay_ms() > 0 || assessment.is_implied(new) && !reminds;
+            if begins && new.may_explain_outage() || !is_held && timers.is_due(new, assessment) {
+                let event =
+                    NotificationEvent { since_ms: timers.since_ms(new), ..event::of_finding(new) };
+                changes.push((new, self.change(report_key(new), Some(event), false)));
+            }
+        }
+        // A notification keeps only its first events.
+        changes.sort_by_key(|(finding, _)| finding.urgency());
+        changes.into_iter().map(|(_, change)| change).collect()
+    }
+
+    fn change(&self, key: Vec<u8>, fact: Option<NotificationEvent>, is_end: bool) -> Finding {
+        Finding { user_id: self.user_id, key, fact, keep_ms: 0, is_end }
+    }
+
+    fn new_outages<'a>(
+        &self,
+        assessment: &'a Assessment<'_>,
+    ) -> impl Iterator<Item = &'a HealthFinding> {
+        assessment.open.iter().filter(|it| it.is_outage() && !self.knows(it))
+    }
+
+    fn knows(&self, finding: &HealthFinding) -> bool {
+        self.alarms.iter().any(|alarm| report_key(&alarm.finding) == report_key(finding))
     }
 }
 
 fn operators(view: &LedgerView<'_>) -> view::Result<Vec<Operator>> {
     let mut operators = Vec::new();
-    for user in view.operators()? {
-        let contacts = view.notification_settings(user.id)?.contacts;
-        if contacts.iter().any(|contact| contact.state() == ContactState::On) {
-            let mut reports = view.reports(user.id)?;
-            reports.retain(|report| report.key.starts_with(KEY_PREFIX.as_bytes()));
-            operators.push(Operator { user_id: user.id, reports });
-        }
+    for contacts in view.alarm_recipients()?.chunk_by(|a, b| a.0 == b.0) {
+        let (user_id, since) = (contacts[0].0, contacts.iter().map(|(_, it)| it.confirmed_at_ms));
+        let contact_since_ms = since.max().unwrap_or(0);
+        operators.push(Operator { user_id, contact_since_ms, alarms: open_alarms(view, user_id)? });
     }
     Ok(operators)
 }

@@ -4,19 +4,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_base::backoff::doubled_ms;
-use raftpool_base::time::HOUR_MS;
+use raftpool_base::time::{HOUR_MS, MINUTE_MS};
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Channel, Delivery, NotificationKind, NotificationResult, RecordDeliveries,
+    Channel, Delivery, NotificationEvent, NotificationKind, NotificationResult, RecordDeliveries,
 };
 use raftpool_ledger::notifications::all_contacts;
 use raftpool_ledger::view::{self, LedgerView, Notification, NotificationSettings, User};
 use raftpool_secrets::Purpose;
 
+use crate::alarms::event::open_alarms;
 use crate::local_time::Zone;
 use crate::service::log_failure;
-use crate::{Contact, Failure, FailureKind, Service, Transport, texts};
+use crate::{Contact, Failure, FailureKind, Service, Transport, order, texts};
 
 /// Timeout for one attempt. A relay may scan an email before it responds.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(120);
@@ -25,13 +26,16 @@ pub(crate) const LEASE_MS: u64 = 180_000;
 /// The backoff doubles with each attempt.
 const BACKOFF_FIRST_MS: u64 = 60_000;
 const BACKOFF_MAX_MS: u64 = 4 * HOUR_MS;
+/// The same for an alarm that certainly did not arrive, and for one that may have.
+const ALARM_BACKOFF_MAX_MS: u64 = 2 * MINUTE_MS;
+const ALARM_COPY_BACKOFF_MAX_MS: u64 = 15 * MINUTE_MS;
 /// Retry delay for a notification whose contact could not be decrypted.
 const NO_KEY_RETRY_MS: u64 = 600_000;
 
 /// When to send a due notification.
 pub(crate) enum Schedule {
     Now(Recipient),
-    Later(NotificationResult),
+    Later(Vec<NotificationResult>),
     /// The contact no longer exists, so claiming the notification drops it.
     Never,
 }
@@ -41,6 +45,8 @@ pub(crate) struct Recipient {
     context: Box<(User, NotificationSettings, Coin, Vec<Coin>)>,
     contact: Contact,
     pool_name: Option<String>,
+    /// For an alarm, the user's open alarms of all coins.
+    pub(crate) open_alarms: Vec<NotificationEvent>,
 }
 
 pub(crate) fn schedule(
@@ -69,6 +75,8 @@ pub(crate) fn schedule(
     let Some(coin) = view.in_coin(CoinId::new(notification.coin), |view| view.coin())? else {
         return Ok(Schedule::Never);
     };
+    let later =
+        |until_ms, reason| Ok(Schedule::Later(vec![postponed(notification, until_ms, reason)]));
     let is_urgent = matches!(
         notification.kind(),
         NotificationKind::NewLogIn | NotificationKind::Security | NotificationKind::Alarm
@@ -76,22 +84,43 @@ pub(crate) fn schedule(
     if let Some(hours) = settings.quiet_hours.filter(|_| !is_urgent)
         && let Some(end_ms) = Zone::from_name(&user.time_zone).quiet_until_ms(hours, now_ms)
     {
-        return Ok(Schedule::Later(postponed(notification, end_ms, "quiet hours")));
+        return later(end_ms, "quiet hours");
+    }
+    if let Some(results) = order::wait_for_earlier(view, notification, now_ms)? {
+        return Ok(Schedule::Later(results));
     }
     let Ok(plain) = service.keys.open(Purpose::CONTACT, &user.id.to_be_bytes(), sealed) else {
         let reason = "the leader does not have the key to decrypt this contact";
-        return Ok(Schedule::Later(postponed(notification, now_ms + NO_KEY_RETRY_MS, reason)));
+        return later(now_ms + NO_KEY_RETRY_MS, reason);
     };
     let contact = Contact::from_plaintext(transport, &plain);
     if let Err(until_ms) = service.transports.throttle.admit(&contact, now_ms) {
-        let reason = "provider rate limit";
-        return Ok(Schedule::Later(postponed(notification, until_ms, reason)));
+        return later(until_ms, "provider rate limit");
     }
     Ok(Schedule::Now(Recipient {
         context: Box::new((user, settings, coin, view.coins()?)),
         contact,
         pool_name: view.branding_name()?,
+        open_alarms: Vec::new(),
     }))
+}
+
+/// Brings a claimed notification up to date. Fails with the result to record if it is obsolete.
+pub(crate) fn prepare(
+    view: &LedgerView<'_>,
+    claimed: &Notification,
+    mut to: Recipient,
+) -> view::Result<Result<(Notification, Recipient), NotificationResult>> {
+    let Some(notification) = order::update(view, claimed)? else {
+        return Ok(Err(result(claimed, Delivery::Failed, 0, "replaced by a later message")));
+    };
+    if notification.kind() == NotificationKind::Alarm {
+        for coin in view.coins()? {
+            let open = view.in_coin(coin.params.id, |view| open_alarms(view, claimed.user_id))?;
+            to.open_alarms.extend(open.into_iter().map(|alarm| alarm.event));
+        }
+    }
+    Ok(Ok((notification, to)))
 }
 
 pub(crate) fn postponed(
@@ -133,8 +162,9 @@ pub(crate) async fn attempt(
     to: &Recipient,
 ) -> Result<(), Failure> {
     let (user, settings, coin, coins) = &*to.context;
-    let message = texts::message(service, user, settings, coin, coins, notification)
-        .with_pool_name(to.pool_name.clone());
+    let message =
+        texts::message(service, user, settings, coin, coins, notification, &to.open_alarms)
+            .with_pool_name(to.pool_name.clone());
     service.transports.send_within(ATTEMPT_TIMEOUT, &to.contact, &message).await
 }
 
@@ -150,17 +180,23 @@ fn failure_result(
         Transport::Sms => 5,
         _ => 14,
     };
+    // An alarm is worded anew for each attempt, so it stays worth sending until it is pruned.
+    let is_alarm = notification.kind() == NotificationKind::Alarm;
+    let may_retry = is_alarm || notification.tries < attempts_max;
     let delivery = match failure.kind {
         FailureKind::Unknown if transport == Transport::Sms => Delivery::Unknown,
-        FailureKind::Transient | FailureKind::Unknown if notification.tries < attempts_max => {
-            Delivery::Retry
-        }
+        FailureKind::Transient | FailureKind::Unknown if may_retry => Delivery::Retry,
         FailureKind::Unknown => Delivery::Unknown,
         FailureKind::Transient | FailureKind::Failed => Delivery::Failed,
         FailureKind::Rejected => Delivery::Refused,
         FailureKind::Gone => Delivery::Gone,
     };
     let backoff_ms = doubled_ms(BACKOFF_FIRST_MS, notification.tries.saturating_sub(1));
+    let backoff_ms = match failure.kind {
+        FailureKind::Transient if is_alarm => backoff_ms.min(ALARM_BACKOFF_MAX_MS),
+        _ if is_alarm => backoff_ms.min(ALARM_COPY_BACKOFF_MAX_MS),
+        _ => backoff_ms,
+    };
     let pause_ms = backoff_ms.max(failure.retry_after_s.saturating_mul(1_000));
     result(notification, delivery, now_ms + pause_ms.min(BACKOFF_MAX_MS), &failure.detail)
 }

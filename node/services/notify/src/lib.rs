@@ -4,7 +4,7 @@
 //! the watchers also keep time on followers:
 //!
 //! - The [`Watcher`] detects worker problems, using the tests in [`detector`].
-//! - The [`AlarmWatcher`] reports the health model's verdict and problems to operators.
+//! - The [`AlarmWatcher`] times and words the health model's outages and problems for operators.
 //! - The [`Sender`] claims a notification in the ledger's outbox, sends it, and records the result.
 //!
 //! All coins share the outbox and the sender. Workers and alarms are watched separately for each
@@ -35,6 +35,7 @@ pub mod detector;
 mod links;
 mod local_time;
 mod metrics;
+mod order;
 mod outages;
 mod sender;
 mod service;

@@ -1,6 +1,6 @@
 //! Processes the outbox: claims each notification, sends it and records the result.
 //!
-//! A claim freezes a notification's content. A claimed SMS never becomes due again unless its
+//! A claim freezes a notification's own events. A claimed SMS never becomes due again unless its
 //! provider rejected it. Any other notification becomes due again, under the same ID, when the
 //! lease expires. A leader that crashes between the steps may therefore lose an SMS and duplicate
 //! other notifications.
@@ -21,6 +21,7 @@ use tokio::task::{self, JoinError, JoinSet};
 use tokio::time::{Instant, timeout_at};
 
 use crate::delivery::{self, LEASE_MS, Recipient, Schedule, postponed};
+use crate::service::log_failure;
 use crate::{NotifyError, Service};
 
 /// Maximum number of due notifications read at once.
@@ -134,7 +135,7 @@ impl Sender {
             match schedule {
                 Schedule::Now(recipient) => ready.push((id, Some(recipient))),
                 Schedule::Never => ready.push((id, None)),
-                Schedule::Later(result) => deferred.push(result),
+                Schedule::Later(results) => deferred.extend(results),
             }
         }
         self.record_results(&deferred).await?;
@@ -149,7 +150,7 @@ impl Sender {
         Ok(())
     }
 
-    /// Claims notifications and returns those that the ledger granted, as stored after the claim.
+    /// Claims notifications and returns those that the ledger granted, and that are not obsolete.
     async fn claim(
         &mut self,
         term: u64,
@@ -173,16 +174,24 @@ impl Sender {
         };
         self.service.propose(Body::ClaimNotifications(claim)).await?;
         let reading = self.service.read(move |view, _| {
-            let mut claimed = Vec::new();
+            let (mut claimed, mut obsolete) = (Vec::new(), Vec::new());
             for (id, recipient) in ready {
                 let is_ours = |notification: &Notification| {
                     notification.is_claimed && notification.claim_id == claim_id
                 };
-                claimed.extend(view.notification(id)?.filter(is_ours).zip(recipient));
+                if let Some((stored, to)) = view.notification(id)?.filter(is_ours).zip(recipient) {
+                    match delivery::prepare(view, &stored, to)? {
+                        Ok(delivery) => claimed.push(delivery),
+                        Err(result) => obsolete.push(result),
+                    }
+                }
             }
-            Ok(claimed)
+            Ok((claimed, obsolete))
         });
-        reading.await
+        let (claimed, obsolete) = reading.await?;
+        // A failure must not strand the others, which are claimed already.
+        log_failure("sender", self.record_results(&obsolete).await);
+        Ok(claimed)
     }
 
     async fn record_results(&self, results: &[NotificationResult]) -> Result<(), NotifyError> {

@@ -38,6 +38,7 @@ pub(crate) fn message(
     coin: &Coin,
     coins: &[Coin],
     notification: &Notification,
+    open_alarms: &[NotificationEvent],
 ) -> Message {
     let writer = Writer {
         user,
@@ -48,9 +49,11 @@ pub(crate) fn message(
         keys: &service.keys,
     };
     let line = |fact| sanitize(&writer.line(fact)).into_owned();
-    let mut lines = match notification.kind() {
-        NotificationKind::Alarm => alarms::text::lines(notification, &writer.zone),
-        _ => notification.facts.iter().map(line).collect(),
+    let (title, mut lines) = match notification.kind() {
+        NotificationKind::Alarm => {
+            alarms::text::compose(notification, open_alarms, coins, &writer.zone)
+        }
+        _ => (writer.title(notification), notification.facts.iter().map(line).collect()),
     };
     lines.extend(notification.effects.iter().map(|effect| writer.effect_line(effect, coins)));
     if notification.more > 0 {
@@ -74,8 +77,8 @@ pub(crate) fn message(
     let kind = kind_name(notification.kind());
     // The coin comes first, because long titles are truncated at the end.
     let title = match named_coin {
-        Some(coin) => format!("[{}] {}", coin.display_name, writer.title(notification)),
-        None => writer.title(notification),
+        Some(coin) => format!("[{}] {title}", coin.display_name),
+        None => title,
     };
     Message {
         unsubscribe_url: service
@@ -120,8 +123,9 @@ impl Writer<'_> {
             NotificationKind::LowWork => format!("Low hashrate: {subject}"),
             NotificationKind::Refusals => format!("Rejected shares: {subject}"),
             NotificationKind::PoolOutage => "Pool outage".into(),
-            NotificationKind::Alarm => alarms::text::title(notification),
-            NotificationKind::Overflow | NotificationKind::Unspecified => {
+            NotificationKind::Alarm
+            | NotificationKind::Overflow
+            | NotificationKind::Unspecified => {
                 format!("Daily notification limit exceeded by {count}")
             }
         }
@@ -189,8 +193,8 @@ impl Writer<'_> {
                     "Mining was interrupted for many or all of the pool's miners at about {since}."
                 )
             }
-            NotificationKind::Alarm if fact.is_resolved => format!("Resolved on {at}: {text}"),
-            NotificationKind::Alarm => format!("Since {since}: {text}"),
+            // Only in the summary of what exceeded a daily limit.
+            NotificationKind::Alarm => alarms::text::line(fact, &self.zone),
             NotificationKind::Overflow | NotificationKind::Unspecified => {
                 format!("A notification from {at} was not sent.")
             }
@@ -422,6 +426,11 @@ fn fact_json(fact: &NotificationEvent) -> Value {
         "is_resolved": fact.is_resolved,
         "ban_reason": is_ban(fact).then_some(&fact.text),
     });
+    if fact.kind() == NotificationKind::Alarm {
+        // These hold its severity and stage, which are no part of the interface.
+        fields["observed"] = 0.into();
+        fields["expected"] = 0.into();
+    }
     if is_sale(fact) {
         fields["transaction"] = Value::Null;
         fields["provider"] = provider_name(fact.provider()).into();

@@ -8,7 +8,7 @@ mod account;
 mod availability;
 mod series;
 
-pub use availability::Mining;
+pub use raftpool_health::Mining;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

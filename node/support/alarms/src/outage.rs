@@ -1,5 +1,7 @@
 //! The states in which the pool does not do its job, whatever the cause.
 
+use crate::{CheckRow, Scope, Severity};
+
 /// The headline of a notification. It has no rule or runbook, because its causes do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Outage {
@@ -16,21 +18,14 @@ impl Outage {
     /// detect it and to deliver the message within three.
     pub const DELAY_MS: u64 = 100_000;
 
-    /// Returns the name of its event in webhooks.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Mining => "mining_stopped",
-            Self::Payouts => "payouts_stopped",
-            Self::Quorum => "no_quorum",
-        }
-    }
-
-    pub fn title(self) -> &'static str {
-        match self {
-            Self::Mining => "Miners cannot mine",
-            Self::Payouts => "Payouts have stopped",
-            Self::Quorum => "The pool may be down: a node has no quorum",
-        }
+    pub(crate) fn row(self) -> CheckRow {
+        let (name, title) = match self {
+            Self::Mining => ("mining_stopped", "Miners cannot mine"),
+            Self::Payouts => ("payouts_stopped", "Payouts have stopped"),
+            Self::Quorum => ("no_quorum", "The pool may be down: a node has no quorum"),
+        };
+        let (severity, scope) = (Severity::Critical, Scope::Coin);
+        CheckRow { name, title, alert: None, delay_minutes: 0, severity, scope }
     }
 
     pub fn resolved_title(self) -> &'static str {

@@ -1,6 +1,6 @@
 //! The type of a health finding, which selects its row in the table.
 
-use crate::{AlarmKind, Alert, Check, Effect, Scope, Severity, Source};
+use crate::{AlarmKind, Alert, AlertRow, Check, Effect, Outage, Scope, Severity, Source};
 
 /// What a health finding is about.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -10,13 +10,15 @@ pub enum Subject {
     /// An alarm that a node has raised.
     Alarm(AlarmKind),
     Check(Check),
+    /// Only in notifications.
+    Outage(Outage),
     /// An alarm that only another release knows.
     #[default]
     UnknownAlarm,
 }
 
 /// The properties of a check.
-#[derive(Debug)]
+#[derive(Debug, Clone, Copy)]
 pub struct CheckRow {
     /// The last segment of the finding's key.
     pub name: &'static str,
@@ -33,12 +35,25 @@ impl Subject {
         AlarmKind::from_name(name).map_or(Self::UnknownAlarm, Self::Alarm)
     }
 
+    /// Returns the subject of a finding's released key, such as `monero/3/disk_low`.
+    pub fn of_key(key: &str) -> Self {
+        let name = key.rsplit('/').next().unwrap_or(key);
+        let checks = Check::ALL.iter().copied().map(Self::Check);
+        match checks.chain(Outage::ALL.map(Self::Outage)).find(|it| it.name() == name) {
+            _ if key.contains("/daemon ") => Alert::DaemonUnhealthy.into(),
+            _ if name.ends_with(" certificate") => Alert::CertificateExpiring.into(),
+            Some(subject) => subject,
+            None => Alert::from_name(name).map_or(Self::of_alarm(name), Self::Alert),
+        }
+    }
+
     /// Returns the released name of the alert, the alarm or the check.
     pub fn name(self) -> &'static str {
         match self {
             Self::Alert(alert) => alert.name(),
             Self::Alarm(kind) => kind.as_str(),
             Self::Check(check) => check.row().name,
+            Self::Outage(outage) => outage.row().name,
             Self::UnknownAlarm => Alert::FOR_UNKNOWN_KINDS.name(),
         }
     }
@@ -49,22 +64,17 @@ impl Subject {
             Self::Alert(alert) => Some(alert),
             Self::Alarm(kind) => kind.alert(),
             Self::Check(check) => check.row().alert,
+            Self::Outage(_) => None,
             Self::UnknownAlarm => Some(Alert::FOR_UNKNOWN_KINDS),
         }
     }
 
     pub fn severity(self) -> Severity {
-        match self.row() {
-            Row::Alert(alert) => alert.row().severity,
-            Row::Check(check) => check.row().severity,
-        }
+        self.row().severity
     }
 
     pub fn scope(self) -> Scope {
-        match self.row() {
-            Row::Alert(alert) => alert.row().scope,
-            Row::Check(check) => check.row().scope,
-        }
+        self.row().scope
     }
 
     pub fn effect(self) -> Effect {
@@ -77,25 +87,39 @@ impl Subject {
 
     /// Returns the subject of the finding's notification.
     pub fn title(self) -> &'static str {
-        if let Self::Alarm(kind) = self
-            && let Some(title) = kind.own_title()
-        {
-            return title;
-        }
-        match self.row() {
-            Row::Alert(alert) => alert.row().title,
-            Row::Check(check) => check.row().title,
+        match self {
+            Self::Alarm(kind) => kind.own_title().unwrap_or(self.row().title),
+            _ => self.row().title,
         }
     }
 
     /// Returns how long the finding must last before operators are notified. That is at least a
     /// minute, because the reports in one status have different ages.
     pub fn delay_ms(self) -> u64 {
-        let minutes = match self.row() {
-            Row::Alert(alert) => alert.row().delay_minutes,
-            Row::Check(check) => check.row().delay_minutes,
+        match self {
+            Self::Outage(_) => Outage::DELAY_MS,
+            // The crashes are counted on disk, and the process may not live for a minute.
+            Self::Check(Check::Interrupted) => 0,
+            _ => self.row().delay_minutes.max(1) * 60_000,
+        }
+    }
+
+    /// Returns how long a restarted node or a new leader may need to find this fault again.
+    pub fn detection_ms(self, block_time_ms: u64) -> u64 {
+        use Alert::*;
+        let minutes = match self.alert() {
+            _ if self == Self::Outage(Outage::Mining) => 0,
+            // These wait for the next payout, backup or daily run, or count over an hour.
+            _ if self == Self::Alarm(AlarmKind::PayeeQuarantined) => 70,
+            Some(PayoutBacklog | WalletLimitReached | PayoutNotBackedUp | CreditsOverdue) => 70,
+            Some(BackupNotCopied | PriceSourceFaulty | LeaderChangesOften) => 70,
+            Some(PayoutStuck) => (16 * block_time_ms / 60_000).max(5),
+            Some(NoSharesAccepted | RejectRateHigh | VerificationSlow | HashrateDrop) => 15,
+            Some(GatewayUnavailable | ArchiveIncomplete | ArchiveStalled) => 10,
+            _ if self.is_reported_by_leader() => 5,
+            _ => 2,
         };
-        minutes.max(1) * 60_000
+        minutes * 60_000
     }
 
     /// Returns whether the finding concerns the pool, and moves to each new leader.
@@ -104,7 +128,8 @@ impl Subject {
         match self {
             Self::Alarm(NotificationsFailing | PriceSource | RegionRejected)
             | Self::Alert(Alert::NoticesStuck)
-            | Self::Check(Check::WalletCheck) => true,
+            | Self::Check(Check::WalletCheck)
+            | Self::Outage(Outage::Payouts) => true,
             Self::Alarm(kind) => {
                 matches!(kind.source(), Source::Payout | Source::Gateway)
                     && kind.effect() != Effect::DisablesWallet
@@ -113,17 +138,17 @@ impl Subject {
         }
     }
 
-    fn row(self) -> Row {
-        match self {
-            Self::Check(check) => Row::Check(check),
-            _ => self.alert().map_or(Row::Check(Check::Error), Row::Alert),
+    fn row(self) -> CheckRow {
+        match (self, self.alert()) {
+            (Self::Check(check), _) => *check.row(),
+            (Self::Outage(outage), _) => outage.row(),
+            (_, None) => *Check::Error.row(),
+            (_, alert @ Some(of_alert)) => {
+                let AlertRow { name, title, delay_minutes, severity, scope, .. } = *of_alert.row();
+                CheckRow { name, title, alert, delay_minutes, severity, scope }
+            }
         }
     }
-}
-
-enum Row {
-    Alert(Alert),
-    Check(Check),
 }
 
 impl From<Alert> for Subject {

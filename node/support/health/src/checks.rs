@@ -47,13 +47,6 @@ pub fn mark_recovery(cluster: &mut ClusterStatus) {
     }
 }
 
-/// Adds to an evaluated status that no operator has an enabled contact.
-pub fn mark_missing_channel(cluster: &mut ClusterStatus) {
-    let summary = "no operator has a notification channel, so the pool's alarms reach nobody";
-    cluster.findings.push(HealthFinding::new(Check::NoChannel, None, summary));
-    derive_health(cluster);
-}
-
 /// Sorts a status's findings, and derives its health and problems from them.
 pub(crate) fn derive_health(cluster: &mut ClusterStatus) {
     cluster.findings.sort_by_key(|finding| finding.severity);
@@ -353,7 +346,8 @@ impl FindingCollector {
                 1 => format!("the {subject} expires within a day"),
                 days => format!("the {subject} expires within {days} days"),
             };
-            self.add_named(Alert::CertificateExpiring, &subject, summary);
+            let finding = self.add_named(Alert::CertificateExpiring, &subject, summary);
+            finding.stage = u64::from(left_ms == 0);
         }
         if gauges.is_api_certificate_faulty {
             self.add(Alert::CertificateFaulty, "there is a problem with the API certificate");
@@ -366,11 +360,17 @@ impl FindingCollector {
     }
 
     /// Appends to the node's finding of this name, if it already has one.
-    fn add_named(&mut self, subject: impl Into<Subject>, name: &str, summary: String) {
+    fn add_named(
+        &mut self,
+        subject: impl Into<Subject>,
+        name: &str,
+        summary: String,
+    ) -> &mut HealthFinding {
         let new = HealthFinding::named(subject.into(), name, self.node_id, summary);
-        match self.all.iter_mut().find(|finding| finding.key == new.key) {
-            Some(same) => same.summary = format!("{}; {}", same.summary, new.summary),
-            None => self.all.push(new),
-        }
+        let Some(index) = self.all.iter().position(|finding| finding.key == new.key) else {
+            return self.all.push_mut(new);
+        };
+        self.all[index].summary += &format!("; {}", new.summary);
+        &mut self.all[index]
     }
 }

@@ -20,15 +20,17 @@ pub fn merge_coin_findings(cluster: &mut ClusterStatus, coins: Vec<(Coin, Vec<He
     }
     cluster.findings.clear();
     for (coin, findings) in coins {
-        for finding in findings {
-            if finding.subject.scope() == Scope::Coin {
-                cluster.findings.push(with_coin(finding, &coin));
-            } else if coin.params.id.is_default() {
-                cluster.findings.push(finding);
-            }
-        }
+        cluster.findings.extend(findings.into_iter().filter_map(|it| attribute(it, &coin)));
     }
     derive_health(cluster);
+}
+
+/// Labels a coin's finding. Returns `None` for one that is left to the default coin.
+pub(crate) fn attribute(finding: HealthFinding, coin: &Coin) -> Option<HealthFinding> {
+    match finding.subject.scope() {
+        Scope::Coin => Some(with_coin(finding, coin)),
+        Scope::Node | Scope::Pool => coin.params.id.is_default().then_some(finding),
+    }
 }
 
 /// Adds `--coin` to the commands that a message about the named coin suggests.

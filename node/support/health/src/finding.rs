@@ -33,6 +33,9 @@ pub struct HealthFinding {
     /// The type of the finding, which JSON spells out as `key`, `runbook` and `fault`.
     #[serde(skip)]
     pub subject: Subject,
+    /// Grows when the finding worsens under the same key, or when another payment joins it.
+    #[serde(skip)]
+    pub stage: u64,
     /// Unique key, which stays the same for as long as the finding persists.
     pub key: String,
     /// Severity of the finding.
@@ -72,6 +75,7 @@ impl HealthFinding {
         let is_alarm = matches!(subject, Subject::Alarm(_) | Subject::UnknownAlarm);
         Self {
             subject,
+            stage: 0,
             key: node_id.map_or_else(|| name.to_owned(), |id| format!("{id}/{name}")),
             severity: subject.severity().into(),
             node_id,
@@ -85,6 +89,15 @@ impl HealthFinding {
     /// Returns whether the finding has exactly this subject. An alarm is not its alert.
     pub fn is(&self, subject: impl Into<Subject>) -> bool {
         self.subject == subject.into()
+    }
+
+    pub fn is_outage(&self) -> bool {
+        matches!(self.subject, Subject::Outage(_))
+    }
+
+    /// Returns what identifies the finding over time. The key does not, if it names the leader.
+    pub fn identity(&self) -> &str {
+        if self.subject.is_reported_by_leader() { self.subject.name() } else { &self.key }
     }
 
     /// Returns the alert whose runbook applies.
@@ -113,7 +126,8 @@ impl HealthFinding {
                 "run `raftpool payout recover`; see `raftpool help RestoreFromBackup`".into()
             }
             _ if self.is(Check::NoChannel) => {
-                "add a contact to an operator's account; see `raftpool help notifications`".into()
+                "add or enable a contact of an active operator; see `raftpool help notifications`"
+                    .into()
             }
             (Some(Alert::DrainedTooLong), _) => {
                 format!("after the maintenance, run `raftpool node undrain`{place}")
@@ -122,6 +136,7 @@ impl HealthFinding {
                 "review it with `raftpool payout status`, then run `raftpool payout approve`".into()
             }
             (_, Some(runbook)) => format!("see `raftpool help {runbook}`"),
+            (_, None) if self.is_outage() => "run `raftpool status`".into(),
             (_, None) if self.node_id.is_some() => format!("run `raftpool doctor`{place}"),
             (_, None) => "see `raftpool help clusters`".into(),
         }
@@ -150,16 +165,10 @@ impl<'de> Deserialize<'de> for HealthFinding {
 
 /// Recovers the type of a finding from the JSON of any release.
 fn decode_subject(finding: &HealthFinding) -> Subject {
-    if let Some(name) = &finding.fault {
-        return Subject::of_alarm(name);
-    }
     let alert = finding.runbook.as_deref().and_then(Alert::from_name);
-    let name = finding.key.rsplit('/').next();
-    Check::ALL
-        .iter()
-        .copied()
-        .find(|check| Some(check.row().name) == name && check.row().alert == alert)
-        .map(Subject::Check)
-        .or(alert.map(Subject::Alert))
-        .unwrap_or(Subject::Check(Check::Error))
+    match (&finding.fault, Subject::of_key(&finding.key)) {
+        (Some(name), _) => Subject::of_alarm(name),
+        (None, check @ Subject::Check(_)) if check.alert() == alert => check,
+        _ => alert.map_or(Check::Error.into(), Subject::Alert),
+    }
 }

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use raftpool_alarms::{Alert, Check};
+use raftpool_alarms::{AlarmKind, Alert, Check};
 use raftpool_base::time::HOUR_MS;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::checks::derive_health;
+use crate::checks::{derive_health, findings, mark_recovery};
 use crate::{ClusterStatus, HealthFinding};
 
 /// The quiet time that ends a series of episodes.
@@ -34,6 +34,17 @@ pub struct Episodes {
 pub struct Interruptions {
     is_storing: bool,
     pub episodes: Option<Episodes>,
+}
+
+/// What the ledger adds to the nodes' reports about one coin.
+#[derive(Default)]
+pub struct LedgerReport {
+    pub payouts_paused_reason: Option<String>,
+    pub awaits_recovery: bool,
+    pub lacks_alarm_recipient: bool,
+    /// The newest payout and the newest sale that await approval, or 0.
+    pub unapproved_payout_id: u64,
+    pub unapproved_sale_id: u64,
 }
 
 /// What a node remembers of its earlier surveys of one coin.
@@ -81,8 +92,24 @@ impl Interruptions {
 }
 
 impl History {
-    /// Remembers an evaluated status, and amends its findings in the light of the earlier ones.
-    pub fn amend(&mut self, cluster: &mut ClusterStatus, now_ms: u64) {
+    /// Sets a status's findings and health, in the light of the ledger and of earlier surveys.
+    pub fn evaluate(&mut self, cluster: &mut ClusterStatus, ledger: &LedgerReport, now_ms: u64) {
+        cluster.findings = findings(cluster, ledger.payouts_paused_reason.as_deref(), now_ms);
+        if ledger.awaits_recovery {
+            mark_recovery(cluster);
+        }
+        if ledger.lacks_alarm_recipient && cluster.is_member {
+            let summary =
+                "no operator has a notification channel for alarms, so nobody receives them";
+            cluster.findings.push(HealthFinding::new(Check::NoChannel, None, summary));
+        }
+        for finding in &mut cluster.findings {
+            match finding.kind() {
+                Some(AlarmKind::ApprovalWanted) => finding.stage = ledger.unapproved_payout_id,
+                Some(AlarmKind::SaleApprovalWanted) => finding.stage = ledger.unapproved_sale_id,
+                _ => {}
+            }
+        }
         self.check_interruptions(cluster, now_ms);
         self.check_elections(cluster, now_ms);
         self.confirm_heights(cluster, now_ms);

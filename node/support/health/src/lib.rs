@@ -1,7 +1,8 @@
 //! The pool's health model: turns the nodes' reports into a verdict and a list of problems.
 //!
-//! The server collects the reports into a [`ClusterStatus`] for each coin, and calls [`evaluate`].
-//! `status`, `doctor`, the panel, the site, the metrics and notifications only present the result.
+//! The server collects the reports into a [`ClusterStatus`] for each coin, and calls
+//! [`History::evaluate`]. `status`, `doctor`, the panel, the site and the metrics only present the
+//! result. Notifications only time and word its [`Assessment`].
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -13,6 +14,7 @@
 //! | `coins` | Merges the findings of all coins |
 //! | `causes`, `problems` | Reduce findings to their causes; group those, and add the next step |
 //! | `service` | The verdict: whether mining and payouts work |
+//! | `assessment` | The outages and problems for operators, and what proves that one has ended |
 //!
 //! # Invariants
 //!
@@ -24,6 +26,7 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
+mod assessment;
 mod causes;
 mod checks;
 mod cluster;
@@ -37,14 +40,13 @@ mod problems;
 mod report;
 mod service;
 
+pub use assessment::{Assessment, Mining};
 pub use causes::causes;
-pub use checks::{
-    evaluate, findings, mark_missing_channel, mark_recovery, public_health, update_pause,
-};
+pub use checks::{evaluate, findings, mark_recovery, public_health, update_pause};
 pub use cluster::{ClusterNode, ClusterStatus, Endpoint, Health, PublicInfo};
 pub use coins::{merge_coin_findings, qualify_commands};
 pub use finding::{HealthFinding, Severity};
-pub use history::{Episodes, History, Interruptions};
+pub use history::{Episodes, History, Interruptions, LedgerReport};
 pub use losses::WalletAudit;
 pub use problems::{Problem, problems};
 pub use report::{Certificate, Daemon, DnsReport, Fault, Gauges, NodeHealth};

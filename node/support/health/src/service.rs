@@ -72,9 +72,6 @@ impl Service {
     fn judge(cluster: &ClusterStatus, is_relevant: impl Fn(&HealthFinding) -> bool) -> Self {
         let cannot_commit = cluster.health == Health::NoQuorum;
         let mut findings = cluster.findings.iter().filter(|finding| is_relevant(finding));
-        let voters = cluster.nodes.iter().filter(|node| node.is_voter && node.reachable);
-        let all_have = |effect| voters.clone().all(|node| has_fault_with(node, effect));
-        let is_disabled = all_have(Effect::DisablesWallet) || all_have(Effect::DisablesDaemons);
         // The nodes' own state decides, so that a cause without an alarm counts too.
         let seems_stopped = cannot_commit || !cluster.nodes.iter().any(ClusterNode::admits_miners);
         let is_cut_off =
@@ -82,10 +79,17 @@ impl Service {
         Self {
             is_mining_stopped: seems_stopped && !is_cut_off,
             is_cut_off,
-            are_payouts_delayed: !is_cut_off && (cannot_commit || is_disabled)
+            are_payouts_delayed: !is_cut_off && (cannot_commit || is_disabled(cluster))
                 || findings.any(|finding| finding.effect() == Effect::DelaysPayouts),
         }
     }
+}
+
+/// Returns whether no voter has a wallet, or none has a daemon.
+pub(crate) fn is_disabled(cluster: &ClusterStatus) -> bool {
+    let voters = cluster.nodes.iter().filter(|node| node.is_voter && node.reachable);
+    let all_have = |effect| voters.clone().all(|node| has_fault_with(node, effect));
+    all_have(Effect::DisablesWallet) || all_have(Effect::DisablesDaemons)
 }
 
 /// Returns whether the voters that have not reported may be accepting shares: by themselves, or
@@ -105,7 +109,7 @@ fn is_left_out(cluster: &ClusterStatus) -> bool {
     })
 }
 
-fn has_fault_with(node: &ClusterNode, effect: Effect) -> bool {
+pub(crate) fn has_fault_with(node: &ClusterNode, effect: Effect) -> bool {
     let mut faults = node.vitals.iter().flat_map(|vitals| &vitals.faults);
     faults.any(|fault| AlarmKind::from_name(&fault.kind).is_some_and(|it| it.effect() == effect))
 }

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_alarms::Alert;
 use raftpool_api::ClusterControl;
 use raftpool_api::notifications::unsubscribe_url;
 use raftpool_health::ClusterStatus;
@@ -112,7 +111,7 @@ impl Host for Notifier {
     fn mining(&self, coin: CoinId) -> BoxFuture<'_, Mining> {
         Box::pin(async move {
             match self.control(coin) {
-                Some(control) => mining_of(&control.status().await),
+                Some(control) => Mining::of(&control.status().await),
                 // Otherwise a leader that is not configured for the coin would report no worker.
                 None => Mining::Works,
             }
@@ -131,21 +130,5 @@ impl Host for Notifier {
     fn unsubscribe_url(&self, user: u64, contact: u64) -> Option<String> {
         let NodeAccounts { keys, site_url, .. } = &self.accounts;
         Some(unsubscribe_url(keys, site_url.as_deref()?, user, contact))
-    }
-}
-
-fn mining_of(status: &ClusterStatus) -> Mining {
-    let verdict = raftpool_health::Service::of(status);
-    let loses_miners = status.findings.iter().any(|finding| {
-        matches!(finding.alert(), Some(Alert::HashrateDrop | Alert::NoSharesAccepted))
-    });
-    if verdict.is_cut_off {
-        Mining::Unknown
-    } else if verdict.is_mining_stopped {
-        Mining::Stopped
-    } else if loses_miners {
-        Mining::LosesMiners
-    } else {
-        Mining::Works
     }
 }

@@ -7,13 +7,14 @@ use futures_util::future::join_all;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health, MemberChange};
 use raftpool_api::control::{Connections, ConnectionsQuery, ShareCap};
 use raftpool_api::{ClusterControl, MemberChangeError, MemberChangeStatus};
-use raftpool_health::{evaluate, mark_missing_channel, mark_recovery};
+use raftpool_health::LedgerReport;
 use raftpool_leader::time;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Settings;
-use raftpool_ledger::view::{self, ContactState, LedgerView};
+use raftpool_ledger::sales::awaits_approval;
+use raftpool_ledger::view::{self, LedgerView};
 use raftpool_proto::node::NodeReport;
 use raftpool_raft::ChangeError;
 
@@ -179,25 +180,19 @@ fn evaluate_coin(cluster: &mut ClusterStatus, coin: &NodeCoin, unconfigured: &[u
     let is_served = cluster.nodes.iter().any(|node| node.serving);
     set_serving(&mut cluster.nodes, is_served);
     // An unreadable ledger has its own finding.
-    let paused = read(&*coin.cluster, |state| LedgerView::new(state).payouts_paused());
-    evaluate(cluster, paused.ok().flatten().as_deref(), now_ms());
-    if read(&*coin.cluster, |state| LedgerView::new(state).awaits_recovery()).unwrap_or(false) {
-        mark_recovery(cluster);
-    }
-    let has_channel = read(&*coin.cluster, |state| has_operator_channel(&LedgerView::new(state)));
-    if cluster.is_member && !has_channel.unwrap_or(true) {
-        mark_missing_channel(cluster);
-    }
-    coin.history.lock().amend(cluster, now_ms());
+    let ledger = read(&*coin.cluster, |state| ledger_report(&LedgerView::new(state)));
+    coin.history.lock().evaluate(cluster, &ledger.unwrap_or_default(), now_ms());
     set_serving(&mut cluster.nodes, false);
 }
 
-fn has_operator_channel(view: &LedgerView<'_>) -> view::Result<bool> {
-    for operator in view.operators()? {
-        let contacts = view.notification_settings(operator.id)?.contacts;
-        if contacts.iter().any(|contact| contact.state() == ContactState::On) {
-            return Ok(true);
-        }
-    }
-    Ok(false)
+fn ledger_report(view: &LedgerView<'_>) -> view::Result<LedgerReport> {
+    let payouts = view.open_payouts()?.into_iter().filter(|payout| payout.awaits_approval());
+    let sales = view.open_sales()?.into_iter().filter(awaits_approval);
+    Ok(LedgerReport {
+        payouts_paused_reason: view.payouts_paused()?,
+        awaits_recovery: view.awaits_recovery()?,
+        lacks_alarm_recipient: view.alarm_recipients()?.is_empty(),
+        unapproved_payout_id: payouts.map(|payout| payout.id).max().unwrap_or(0),
+        unapproved_sale_id: sales.map(|sale| sale.id).max().unwrap_or(0),
+    })
 }

@@ -7,23 +7,25 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use raftpool_alarms::Outage;
-use raftpool_base::time::MINUTE_MS;
-use raftpool_health::{ClusterStatus, Health};
-use raftpool_ledger::command::{Finding, NotificationEvent, NotificationKind, UserState};
-use raftpool_ledger::notifications::switch;
-use raftpool_ledger::view::{self, ContactState, LedgerView, Notification};
+use raftpool_alarms::{Outage, Subject};
+use raftpool_base::time::{DAY_MS, MINUTE_MS};
+use raftpool_health::{Assessment, HealthFinding};
+use raftpool_ledger::command::{Finding, NotificationEvent, NotificationKind};
+use raftpool_ledger::view::Notification;
 
-use super::text;
+use super::event;
 use super::timers::OUTAGE_OVER_MS;
 use crate::delivery::{Schedule, attempt, schedule};
 use crate::{FailureKind, NotifyError, Service};
 
+const QUORUM: Subject = Subject::Outage(Outage::Quorum);
 const RETRY_MS: u64 = MINUTE_MS;
 /// The voters report the end under one key, so that it is sent once. The report expires before
 /// another outage can have ended.
 const END_KEY: &[u8] = b"quorum restored";
 const END_KEEP_MS: u64 = Outage::DELAY_MS + OUTAGE_OVER_MS - 1;
+/// Stands for the outage itself, whose end is reported even if no message about it arrived.
+const NOBODY: (u64, u64) = (0, 0);
 
 /// The user and contact IDs that a node has notified of the current loss of its quorum.
 pub type NotifiedContacts = BTreeSet<(u64, u64)>;
@@ -34,41 +36,63 @@ pub(super) struct QuorumAlarm {
     is_lost: bool,
     /// When `is_lost` last changed.
     since_ms: u64,
+    /// When the outage that is not yet resolved began; 0 if before this process.
+    began_at_ms: u64,
     retry_at_ms: u64,
+    remind_at_ms: u64,
 }
 
 impl QuorumAlarm {
     pub(super) fn new(service: Arc<Service>) -> Self {
         let (notified, since_ms) = (service.host.load_notified(), service.clock.now_ms());
-        Self { service, notified, is_lost: false, since_ms, retry_at_ms: 0 }
+        let remind_at_ms = since_ms + DAY_MS;
+        Self {
+            service,
+            notified,
+            is_lost: false,
+            since_ms,
+            began_at_ms: 0,
+            retry_at_ms: 0,
+            remind_at_ms,
+        }
     }
 
-    pub(super) async fn poll(&mut self, status: &ClusterStatus) -> Result<(), NotifyError> {
-        let (is_lost, now_ms) = (is_lost(status), self.service.clock.now_ms());
-        if is_lost != self.is_lost {
-            (self.is_lost, self.since_ms) = (is_lost, now_ms);
+    /// The end waits while another outage `is_pending`, so that its message names that one.
+    pub(super) async fn poll(
+        &mut self,
+        assessment: &Assessment<'_>,
+        is_pending: bool,
+    ) -> Result<(), NotifyError> {
+        let (outage, now_ms) =
+            (assessment.open.iter().find(|it| it.is(QUORUM)), self.service.clock.now_ms());
+        if outage.is_some() != self.is_lost {
+            (self.is_lost, self.since_ms) = (outage.is_some(), now_ms);
         }
         let lasted_ms = now_ms.saturating_sub(self.since_ms);
-        if is_lost && lasted_ms >= Outage::DELAY_MS && now_ms >= self.retry_at_ms {
-            self.retry_at_ms = now_ms + RETRY_MS;
-            self.send(self.message(status, now_ms)).await?;
-        } else if !is_lost && lasted_ms >= OUTAGE_OVER_MS && !self.notified.is_empty() {
-            self.resolve().await?;
+        let Some(outage) = outage else {
+            let is_over = lasted_ms >= OUTAGE_OVER_MS && !is_pending && !self.notified.is_empty();
+            return if is_over { self.resolve().await } else { Ok(()) };
+        };
+        if lasted_ms < Outage::DELAY_MS || now_ms < self.retry_at_ms {
+            return Ok(());
         }
-        Ok(())
-    }
-
-    /// Returns the notification without its recipient.
-    fn message(&self, status: &ClusterStatus, now_ms: u64) -> Notification {
-        let event = text::quorum_event(status);
-        Notification {
+        if self.notified.is_empty() {
+            self.began_at_ms = self.since_ms;
+        }
+        if self.notified.is_empty() || now_ms >= self.remind_at_ms {
+            (self.notified, self.remind_at_ms) = ([NOBODY].into(), now_ms + DAY_MS);
+        }
+        self.retry_at_ms = now_ms + RETRY_MS;
+        let event = event::of_finding(outage);
+        self.send(Notification {
             // Receivers discard repeated IDs, and the outbox counts up from 1.
-            id: u64::MAX - status.node_id,
+            id: u64::MAX - assessment.status.node_id,
             kind: NotificationKind::Alarm.into(),
-            raised_at_ms: self.since_ms,
+            raised_at_ms: self.remind_at_ms - DAY_MS,
             facts: vec![NotificationEvent { since_ms: self.since_ms, time_ms: now_ms, ..event }],
             ..Notification::default()
-        }
+        })
+        .await
     }
 
     /// Sends the message to each contact that certainly has not received it.
@@ -76,10 +100,14 @@ impl QuorumAlarm {
         let (service, notified) = (self.service.clone(), self.notified.clone());
         let query = self.service.read(move |view, now_ms| {
             let mut due = Vec::new();
-            for notification in address_to_operators(view, &message)? {
-                if !notified.contains(&contact_of(&notification))
-                    && let Schedule::Now(to) = schedule(view, &service, &notification, now_ms)?
+            for (user_id, contact) in view.alarm_recipients()? {
+                let (contact_id, channel) = (contact.id, contact.channel);
+                let notification = Notification { user_id, contact_id, channel, ..message.clone() };
+                if !notified.contains(&(user_id, contact_id))
+                    && let Schedule::Now(mut to) = schedule(view, &service, &notification, now_ms)?
                 {
+                    // The alarms in this node's copy of the ledger may be out of date.
+                    to.open_alarms.clone_from(&message.facts);
                     due.push((notification, to));
                 }
             }
@@ -109,60 +137,23 @@ impl QuorumAlarm {
     }
 
     async fn resolve(&mut self) -> Result<(), NotifyError> {
-        let fact =
-            NotificationEvent { is_resolved: true, ..text::outage_event(Outage::Quorum, "") };
-        let findings: Vec<_> = self
-            .notified
-            .iter()
-            .map(|&(user_id, _)| Finding {
-                user_id,
-                key: END_KEY.to_vec(),
-                fact: Some(fact.clone()),
-                keep_ms: END_KEEP_MS,
-                is_end: false,
-            })
-            .collect();
-        // Only this node knows whom it has notified, so it proposes even as a follower.
+        let event = event::of_finding(&HealthFinding::new(QUORUM, None, "The quorum was lost"));
+        let event = NotificationEvent { is_resolved: true, since_ms: self.began_at_ms, ..event };
+        let end = |(user_id, _)| Finding {
+            user_id,
+            key: END_KEY.to_vec(),
+            fact: Some(event.clone()),
+            keep_ms: END_KEEP_MS,
+            is_end: false,
+        };
+        let recipients = self.service.read(|view, _| view.alarm_recipients()).await?;
+        let findings: Vec<_> = recipients.into_iter().map(end).collect();
+        // Only this node may know of the outage, so it proposes even as a follower.
         self.service.raise(self.service.cluster.leadership().term, &findings).await?;
         self.notified.clear();
         self.service.host.store_notified(NotifiedContacts::new()).await;
         Ok(())
     }
-}
-
-/// Returns whether this node is a voter that knows of no working cluster. A node that still admits
-/// miners has a leader, which reports the problem.
-fn is_lost(status: &ClusterStatus) -> bool {
-    let is_voter = status.node(status.node_id).is_some_and(|node| node.is_voter);
-    let lacks_quorum =
-        status.health == Health::NoQuorum || raftpool_health::Service::of(status).is_cut_off;
-    is_voter && lacks_quorum && !status.nodes.iter().any(|node| node.admits_miners())
-}
-
-/// Copies the message for each contact to which the outbox would send an alarm.
-fn address_to_operators(
-    view: &LedgerView<'_>,
-    message: &Notification,
-) -> view::Result<Vec<Notification>> {
-    let mut notifications = Vec::new();
-    for user in view.operators()? {
-        let settings = view.notification_settings(user.id)?;
-        let is_wanted = switch(&settings, NotificationKind::Alarm, "", None, None).is_on;
-        if user.state() != UserState::Active || !is_wanted {
-            continue;
-        }
-        for contact in &settings.contacts {
-            if contact.state() == ContactState::On && !contact.muted_kinds.contains(&message.kind) {
-                notifications.push(Notification {
-                    user_id: user.id,
-                    contact_id: contact.id,
-                    channel: contact.channel,
-                    ..message.clone()
-                });
-            }
-        }
-    }
-    Ok(notifications)
 }
 
 fn contact_of(notification: &Notification) -> (u64, u64) {

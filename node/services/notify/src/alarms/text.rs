@@ -1,151 +1,98 @@
-//! Writes an alarm into an event, and renders events as a message.
-//!
-//! The text of an event is `SEVERITY: TITLE. DETAIL`, which a leader of an earlier release can send
-//! as it is. Its number is the ID of the affected node, or 0.
+//! Words the message about an operator's open alarms, and those that have ended since the last one.
 
 use std::collections::BTreeSet;
 
-use raftpool_alarms::{Alert, Effect, Outage};
-use raftpool_health::{ClusterStatus, HealthFinding, Service, Severity, causes, qualify_commands};
-use raftpool_ledger::command::{NotificationEvent, NotificationKind};
-use raftpool_ledger::text::sanitize;
+use raftpool_alarms::{Outage, Scope, Subject};
+use raftpool_health::{HealthFinding, Severity};
+use raftpool_ledger::coin::{Coin, CoinId};
+use raftpool_ledger::command::NotificationEvent;
 use raftpool_ledger::view::Notification;
 
+use super::event::{is_same_alarm, to_finding};
 use crate::local_time::Zone;
-use crate::message::truncate;
 
-const NAME_BYTES_MAX: usize = 200;
-const TEXT_BYTES_MAX: usize = 500;
-
-/// The events of a message that have the same title and state.
-struct Problem<'a> {
-    first: &'a NotificationEvent,
-    severity: Severity,
-    title: &'a str,
+/// The alarms that have the same title.
+struct Paragraph<'a> {
+    event: &'a NotificationEvent,
+    finding: HealthFinding,
+    title: &'static str,
+    /// The coin that it concerns, unless that is the notification's.
+    coin: Option<&'a Coin>,
     node_ids: BTreeSet<u64>,
     /// The descriptions by the first of these nodes.
     details: Vec<&'a str>,
+    /// Whether the contact has yet to receive it in this form.
+    is_new: bool,
 }
 
-/// Returns the subject, which names the worst problem that persists, or else what has ended.
-pub(crate) fn title(notification: &Notification) -> String {
-    let problems = problems(notification);
-    let Some(first) = problems.first() else {
-        return String::new();
-    };
-    let is_resolved = first.first.is_resolved;
-    let label = if is_resolved { "Resolved" } else { label(first.severity) };
-    let (outages, others): (Vec<_>, Vec<_>) = problems
+/// Returns the subject and the lines of the body. `open` has the alarms of all coins.
+pub(crate) fn compose(
+    notification: &Notification,
+    open: &[NotificationEvent],
+    coins: &[Coin],
+    zone: &Zone,
+) -> (String, Vec<String>) {
+    let ended = notification
+        .facts
         .iter()
-        .filter(|problem| problem.first.is_resolved == is_resolved)
-        .partition(|problem| problem.outage().is_some());
-    if outages.is_empty() {
-        return match others.len() as u64 - 1 + notification.more {
-            0 => format!("{label}: {}", first.heading()),
-            more => format!("{label}: {}, and {more} more", first.heading()),
-        };
-    }
-    // Among several warnings, the first need not be the cause.
-    let cause = others
-        .first()
-        .filter(|it| !is_resolved && (others.len() == 1 || it.severity == Severity::Critical));
-    let headings: Vec<_> = outages.iter().chain(cause).map(|it| it.heading()).collect();
-    format!("{label}: {}", headings.join(". "))
-}
-
-/// Returns the body, with one paragraph for each problem.
-pub(crate) fn lines(notification: &Notification, zone: &Zone) -> Vec<String> {
+        .filter(|event| event.is_resolved && !open.iter().any(|it| is_same_alarm(it, event)));
+    let ended = paragraphs(ended, notification, coins);
+    let open = paragraphs(open.iter(), notification, coins);
     let mut lines = Vec::new();
-    for problem in problems(notification) {
-        if !lines.is_empty() {
-            lines.push(String::new());
-        }
-        let (event, heading) = (problem.first, problem.heading());
+    for paragraph in open.iter().chain(&ended) {
+        let (event, heading) = (paragraph.event, paragraph.heading());
+        let (since, end) = (zone.format_time(event.since_ms), zone.format_time(event.time_ms));
+        lines.extend((!lines.is_empty()).then(String::new));
         if event.is_resolved {
-            lines.push(format!("Resolved on {}: {heading}.", zone.format_time(event.time_ms)));
+            lines.push(format!("Resolved on {end}: {heading}."));
+            lines.extend((event.since_ms > 0).then(|| format!("The problem began on {since}.")));
         } else {
-            let (label, since) = (label(problem.severity), zone.format_time(event.since_ms));
-            lines.push(format!("{label} since {since}: {heading}."));
-            lines.extend(problem.details.into_iter().map(String::from));
+            lines.push(format!("{} since {since}: {heading}.", label(paragraph.finding.severity)));
+            lines.extend(paragraph.details.iter().copied().map(String::from));
         }
     }
-    lines
+    (subject(&open, &ended), lines)
 }
 
-pub(super) fn outage_event(outage: Outage, detail: &str) -> NotificationEvent {
-    event(outage.name(), Severity::Critical, outage.title(), detail, "run `raftpool status`")
+/// Returns one event by itself.
+pub(crate) fn line(event: &NotificationEvent, zone: &Zone) -> String {
+    let state = if event.is_resolved { "Resolved" } else { "Reported" };
+    let (at, title) = (zone.format_time(event.time_ms), to_finding(event).subject.title());
+    format!("{state} on {at}: {title}. {}", event.text)
 }
 
-/// Describes what a voter without a quorum knows. Unless it sees that the others have stopped too,
-/// its own network may be the only fault.
-pub(super) fn quorum_event(status: &ClusterStatus) -> NotificationEvent {
-    let (title, verdict) = if Service::of(status).is_mining_stopped {
-        (Outage::Mining.title(), "has no quorum")
-    } else {
-        (Outage::Quorum.title(), "is cut off, and cannot tell whether the pool works")
-    };
-    let cause = causes(status)
-        .into_iter()
-        .find(|it| it.effect() == Effect::StopsCluster || it.is(Alert::LinkFaulty));
-    let (cause, next_step) = match cause {
-        Some(cause) => (format!(" Cause: {}.", cause.line()), cause.next_step()),
-        None => (String::new(), "run `raftpool status` on each node".to_owned()),
-    };
-    let detail = format!("Node {} {verdict}.{cause}", status.node_id);
-    event(Outage::Quorum.name(), Severity::Critical, title, &detail, &next_step)
-}
-
-pub(super) fn finding_event(finding: &HealthFinding) -> NotificationEvent {
-    let qualify = |text: String| match &finding.coin {
-        Some(coin) => qualify_commands(&text, coin),
-        None => text,
-    };
-    let detail = qualify(match finding.node_id {
-        Some(id) => format!("node {id}: {}.", finding.summary),
-        None => format!("{}.", finding.summary),
+/// An outage always comes first. Only a critical problem precedes the end of one.
+fn subject(open: &[Paragraph<'_>], ended: &[Paragraph<'_>]) -> String {
+    let has_outage_ended = ended.iter().any(|it| it.finding.is_outage());
+    let (news, rest): (Vec<_>, Vec<_>) = open.iter().partition(|it| {
+        let is_urgent = it.finding.severity == Severity::Critical || !has_outage_ended;
+        it.finding.is_outage() || it.is_new && is_urgent
     });
-    let (subject, next_step) = (finding.subject, qualify(finding.next_step()));
-    NotificationEvent {
-        number: finding.node_id.filter(|_| !subject.is_reported_by_leader()).unwrap_or(0),
-        ..event(&finding.key, finding.severity, subject.title(), &detail, &next_step)
-    }
+    let severity = |list: &[&Paragraph<'_>]| list.first().map(|it| it.finding.severity);
+    let is_rest_worse = severity(&news).is_none_or(|it| severity(&rest) < Some(it));
+    let parts = [
+        severity(&news).and_then(|it| summary(label(it), &news)),
+        summary("Resolved", &Vec::from_iter(ended)),
+        summary("Still open", &rest).filter(|_| is_rest_worse),
+    ];
+    let parts: Vec<_> = parts.into_iter().flatten().collect();
+    if parts.is_empty() { "Resolved: No problem is open".into() } else { parts.join(". ") }
 }
 
-pub(super) fn event_name(key: &str) -> String {
-    truncate(&sanitize(key), NAME_BYTES_MAX)
-}
-
-pub(super) fn node_id(event: &NotificationEvent) -> Option<u64> {
-    (event.number > 0).then_some(event.number)
-}
-
-/// Shortens only the detail, which can quote a long error of another program.
-fn event(
-    key: &str,
-    severity: Severity,
-    title: &str,
-    detail: &str,
-    next_step: &str,
-) -> NotificationEvent {
-    let start = format!("{}: {title}. {}", label(severity), sanitize(detail));
-    let end = format!(" Next step: {next_step}.");
-    NotificationEvent {
-        kind: NotificationKind::Alarm.into(),
-        name: event_name(key),
-        text: truncate(&start, TEXT_BYTES_MAX.saturating_sub(end.len())) + &end,
-        ..NotificationEvent::default()
-    }
-}
-
-/// Returns the severity, the title and the detail. An earlier release stored only the detail.
-fn decode(event: &NotificationEvent) -> (Severity, &str, &str) {
-    [Severity::Critical, Severity::Warning, Severity::Info]
-        .into_iter()
-        .find_map(|severity| {
-            let rest = event.text.strip_prefix(label(severity))?.strip_prefix(": ")?;
-            rest.split_once(". ").map(|(title, detail)| (severity, title, detail))
-        })
-        .unwrap_or((Severity::Warning, &event.name, &event.text))
+fn summary(label: &str, paragraphs: &[&Paragraph<'_>]) -> Option<String> {
+    let first = paragraphs.first()?.heading();
+    let (outages, others) =
+        paragraphs.split_at(paragraphs.partition_point(|it| it.finding.is_outage()));
+    // Among several warnings, the first need not be the cause.
+    let cause = others.first().filter(|it| {
+        !it.event.is_resolved && (others.len() == 1 || it.finding.severity == Severity::Critical)
+    });
+    let headings: Vec<_> = outages.iter().chain(cause).map(|it| it.heading()).collect();
+    Some(match (outages, others.len()) {
+        ([], 1) => format!("{label}: {first}"),
+        ([], count) => format!("{label}: {first}, and {} more", count - 1),
+        _ => format!("{label}: {}", headings.join(". ")),
+    })
 }
 
 fn label(severity: Severity) -> &'static str {
@@ -156,44 +103,49 @@ fn label(severity: Severity) -> &'static str {
     }
 }
 
-/// Groups the events, most urgent first. A message that had to wait can hold several events of one
-/// alarm, of which the last counts.
-fn problems(notification: &Notification) -> Vec<Problem<'_>> {
-    let mut problems: Vec<Problem<'_>> = Vec::new();
-    for (index, event) in notification.facts.iter().enumerate() {
-        if notification.facts[index + 1..].iter().any(|later| later.name == event.name) {
+/// Groups the events, most urgent first.
+fn paragraphs<'a>(
+    events: impl Iterator<Item = &'a NotificationEvent>,
+    notification: &Notification,
+    coins: &'a [Coin],
+) -> Vec<Paragraph<'a>> {
+    let mut all: Vec<Paragraph<'_>> = Vec::new();
+    for event in events {
+        let finding = to_finding(event);
+        let title = match finding.subject {
+            Subject::Outage(outage) if event.is_resolved => outage.resolved_title(),
+            Subject::Outage(Outage::Quorum) if finding.stage > 0 => {
+                Subject::Outage(Outage::Mining).title()
+            }
+            subject => subject.title(),
+        };
+        let is_new = notification.facts.iter().any(|it| is_same_alarm(it, event));
+        if let Some(same) =
+            all.iter_mut().find(|it| it.title == title && it.event.coin == event.coin)
+        {
+            same.finding.severity = same.finding.severity.min(finding.severity);
+            same.node_ids.extend(finding.node_id);
+            same.details.extend((event.number == same.event.number).then_some(&*event.text));
+            same.is_new |= is_new;
             continue;
         }
-        let (severity, title, detail) = decode(event);
-        let same = problems
-            .iter_mut()
-            .find(|it| it.title == title && it.first.is_resolved == event.is_resolved);
-        if let Some(problem) = same {
-            problem.severity = problem.severity.min(severity);
-            problem.node_ids.extend(node_id(event));
-            problem.details.extend((event.number == problem.first.number).then_some(detail));
-        } else {
-            let (node_ids, details) = (node_id(event).into_iter().collect(), vec![detail]);
-            problems.push(Problem { first: event, severity, title, node_ids, details });
-        }
+        let is_foreign = event.coin != notification.coin && finding.subject.scope() == Scope::Coin;
+        let coin = coins.iter().find(|it| is_foreign && it.params.id == CoinId::new(event.coin));
+        let (node_ids, details) = (finding.node_id.into_iter().collect(), vec![&*event.text]);
+        all.push(Paragraph { event, finding, title, coin, node_ids, details, is_new });
     }
-    problems.sort_by_key(|it| (it.first.is_resolved, it.outage().is_none(), it.severity));
-    problems
+    all.sort_by_key(|it| it.finding.urgency());
+    all
 }
 
-impl Problem<'_> {
-    fn outage(&self) -> Option<Outage> {
-        Outage::ALL.into_iter().find(|outage| outage.name() == self.first.name)
-    }
-
+impl Paragraph<'_> {
     fn heading(&self) -> String {
-        let ended = self.outage().filter(|_| self.first.is_resolved);
-        let title = ended.map_or(self.title, |outage| outage.resolved_title());
+        let coin = self.coin.map_or_else(String::new, |coin| format!("[{}] ", coin.display_name));
         let ids: Vec<_> = self.node_ids.iter().map(u64::to_string).collect();
         match ids.as_slice() {
-            [] => title.to_owned(),
-            [id] => format!("{title} (node {id})"),
-            ids => format!("{title} (nodes {})", ids.join(", ")),
+            [] => format!("{coin}{}", self.title),
+            [id] => format!("{coin}{} (node {id})", self.title),
+            ids => format!("{coin}{} (nodes {})", self.title, ids.join(", ")),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Remembers the health verdicts for one coin, to know which time counts against its workers.
 
 use raftpool_base::time::{HOUR_MS, MINUTE_MS};
+use raftpool_health::Mining;
 use raftpool_ledger::view::{self, LedgerView};
 
 use super::series;
@@ -14,18 +15,6 @@ const OUTAGE_MS_MIN: u64 = 5 * MINUTE_MS;
 const LOSS_MS_MAX: u64 = HOUR_MS;
 /// If a pause between polls is this many times the previous one, the node was suspended.
 const SUSPENSION_FACTOR: u64 = 3;
-
-/// The health verdict on mining one coin.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Mining {
-    Works,
-    /// The nodes serve, but most miners of one have stopped together or have all shares rejected.
-    LosesMiners,
-    /// No node accepts shares.
-    Stopped,
-    /// This node is cut off from the pool.
-    Unknown,
-}
 
 /// What one node has seen of a coin's availability, whether or not it was the leader.
 #[derive(Clone, Copy, Default)]

@@ -2,6 +2,8 @@
 //! webhooks that an operator receives.
 
 mod fixture;
+mod inbox;
+mod property;
 mod quorum;
 mod subjects;
 
@@ -78,8 +80,11 @@ async fn stopped_payouts_hide_neither_a_theft_nor_another_problem() {
         raise(&mut nodes[0], AlarmKind::ForeignSpend);
         stop(&mut nodes[2]);
     };
-    let theft = "CRITICAL: Funds left the wallet unexpectedly";
-    assert_eq!(fixture.run(360, faults).await, [theft, NODE_DOWN]);
+    let subjects = ["Funds left the wallet unexpectedly", "A node is unreachable (node 3)"];
+    assert_eq!(
+        fixture.run(360, faults).await,
+        subjects.map(|it| format!("{PAYOUTS_STOPPED}. {it}"))
+    );
 }
 
 #[tokio::test]
@@ -91,15 +96,17 @@ async fn outage_repeats_a_cause_that_was_sent_as_a_warning() {
         stall_payouts(nodes);
     };
     assert_eq!(fixture.run(OUTAGE_S, faults).await, [PAYOUTS_STOPPED]);
-    assert_eq!(fixture.last_names(), ["payouts_stopped", "1/standstill", "3/NodeDown"]);
+    assert_eq!(fixture.last_names(), ["payouts_stopped", "3/NodeDown", "1/standstill"]);
 }
 
 #[tokio::test]
-async fn second_outage_lists_the_causes_but_not_the_first_outage() {
+async fn second_outage_is_listed_with_the_first_but_only_it_is_an_event() {
     let mut fixture = Fixture::new().await;
     assert_eq!(fixture.run(OUTAGE_S, stall_payouts).await, [PAYOUT_STUCK]);
-    let subject = "CRITICAL: Miners cannot mine. A daemon is not working (nodes 1, 2, 3)";
+    let subject = "CRITICAL: Miners cannot mine. Payouts have stopped. A daemon is not working \
+                   (nodes 1, 2, 3)";
     assert_eq!(fixture.run(OUTAGE_S, stop_all_daemons).await, [subject]);
+    assert!(!fixture.last_names().contains(&"payouts_stopped"));
 }
 
 #[tokio::test]
@@ -234,7 +241,8 @@ async fn problem_of_an_unreachable_node_is_not_called_resolved() {
     let mut fixture = Fixture::new().await;
     let received = fixture.run(120, |nodes| raise(&mut nodes[2], AlarmKind::DiskFull)).await;
     assert_eq!(received, ["CRITICAL: A disk is almost full (node 3)"]);
-    assert_eq!(fixture.run(600, |nodes| stop(&mut nodes[2])).await, [NODE_DOWN]);
+    let subject = format!("{NODE_DOWN}. Still open: A disk is almost full (node 3)");
+    assert_eq!(fixture.run(600, |nodes| stop(&mut nodes[2])).await, [subject]);
     assert_eq!(fixture.last_names(), ["3/NodeDown"]);
 }
 
@@ -261,9 +269,12 @@ async fn alarm_of_an_earlier_release_is_sent_once_and_resolved() {
     let key = b"alarm 3/NodeDown".to_vec();
     let findings = vec![Finding { user_id: 1, key, fact: Some(fact), ..Finding::default() }];
     fixture.pool.apply(Body::RaiseNotifications(RaiseNotifications { term: 1, findings }));
-    assert_eq!(fixture.run(600, |nodes| stop(&mut nodes[2])).await, ["Warning: 3/NodeDown"]);
+    assert_eq!(
+        fixture.run(600, |nodes| stop(&mut nodes[2])).await,
+        ["Warning: A node is unreachable"]
+    );
     assert!(fixture.last_text().ends_with("\nnode 3: unreachable"));
-    assert_eq!(fixture.run(600, healthy).await, ["Resolved: 3/NodeDown"]);
+    assert_eq!(fixture.run(600, healthy).await, ["Resolved: A node is unreachable"]);
 }
 
 #[tokio::test]
@@ -277,10 +288,12 @@ async fn coin_has_its_own_alarms_but_not_those_of_the_nodes() {
     fixture.pool.host.statuses.lock().insert(testing::SAMPLE_COIN, status);
     let received = fixture.run(660, |nodes| stop(&mut nodes[2])).await;
     assert_eq!(received, [NODE_DOWN, "[Monero] Warning: A payout needs approval"]);
-    assert!(fixture.last_text().ends_with("`raftpool payout approve --coin monero`."));
+    assert!(fixture.last_text().contains("`raftpool payout approve --coin monero`."));
     assert_eq!(fixture.last_names(), ["monero/1/approval_wanted"]);
 
     // An unknown status resolves nothing.
     fixture.pool.host.statuses.lock().clear();
-    assert_eq!(fixture.run(600, healthy).await, ["Resolved: A node is unreachable (node 3)"]);
+    let subject =
+        "Resolved: A node is unreachable (node 3). Still open: [Monero] A payout needs approval";
+    assert_eq!(fixture.run(600, healthy).await, [subject]);
 }

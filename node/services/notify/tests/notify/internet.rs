@@ -5,6 +5,7 @@
 use std::collections::VecDeque;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -79,6 +80,7 @@ pub struct FakeInternet {
     /// Results of the next DNS lookups.
     pub addresses: Mutex<VecDeque<Vec<IpAddr>>>,
     pub dialled: Mutex<Vec<SocketAddr>>,
+    is_down: AtomicBool,
     replies: Mutex<VecDeque<Reply>>,
     seen: watch::Sender<Vec<RecordedRequest>>,
 }
@@ -91,6 +93,7 @@ impl FakeInternet {
             clock: TestClock::at(START_MS),
             addresses: Mutex::default(),
             dialled: Mutex::default(),
+            is_down: AtomicBool::new(false),
             replies: Mutex::default(),
             seen: watch::Sender::default(),
         });
@@ -105,6 +108,11 @@ impl FakeInternet {
     /// Queues a reply to send instead of the next success response.
     pub fn reply(&self, reply: Reply) {
         self.replies.lock().push_back(reply);
+    }
+
+    /// Refuses every connection, or accepts them again.
+    pub fn set_down(&self, is_down: bool) {
+        self.is_down.store(is_down, Ordering::Relaxed);
     }
 
     /// Returns the requests received since the last call.
@@ -185,6 +193,9 @@ impl Network for FakeInternet {
 
     fn connect(&self, target: SocketAddr) -> BoxFuture<'_, io::Result<TcpStream>> {
         self.dialled.lock().push(target);
+        if self.is_down.load(Ordering::Relaxed) {
+            return Box::pin(async { Err(io::ErrorKind::ConnectionRefused.into()) });
+        }
         Box::pin(TcpStream::connect(self.server))
     }
 }

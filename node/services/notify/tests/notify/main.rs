@@ -12,6 +12,7 @@ mod coins;
 mod contacts;
 mod leader_crashes;
 mod mail;
+mod order;
 mod outbox;
 mod pacing;
 mod quiet_hours;

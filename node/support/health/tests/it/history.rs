@@ -2,7 +2,8 @@
 
 use raftpool_base::time::MINUTE_MS;
 use raftpool_health::{
-    ClusterStatus, Daemon, Health, History, Interruptions, NodeHealth, Verdict, evaluate, problems,
+    ClusterStatus, Daemon, Health, History, Interruptions, LedgerReport, NodeHealth, Verdict,
+    problems,
 };
 
 use crate::support::{NOW_MS, cluster};
@@ -70,8 +71,7 @@ fn old_height_of_a_resumed_node_accuses_no_daemon() {
         let mut status =
             cluster(NodeHealth { daemons: vec![daemon(height)], ..NodeHealth::default() });
         status.nodes[0].vitals.get_or_insert_default().daemons = vec![daemon(100)];
-        evaluate(&mut status, None, now_ms);
-        history.amend(&mut status, now_ms);
+        history.evaluate(&mut status, &LedgerReport::default(), now_ms);
         assert_eq!(status.health, expected, "second {second}");
     }
 }
@@ -113,8 +113,7 @@ fn replay(events: &str) -> Vec<ClusterStatus> {
         status.term = term;
         status.leader_id = (event != '?').then_some(status.nodes[leader].id);
         status.nodes[leader].role = "leader".into();
-        evaluate(&mut status, None, now_ms);
-        history.amend(&mut status, now_ms);
+        history.evaluate(&mut status, &LedgerReport::default(), now_ms);
         statuses.push(status);
     }
     statuses

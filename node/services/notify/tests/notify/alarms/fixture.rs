@@ -1,8 +1,11 @@
 //! Three nodes whose reports a test edits, and the inbox of their operator.
 
 use raftpool_alarms::AlarmKind;
-use raftpool_health::{ClusterNode, ClusterStatus, Daemon, Fault, History, NodeHealth, evaluate};
+use raftpool_health::{
+    ClusterNode, ClusterStatus, Daemon, Fault, History, LedgerReport, NodeHealth, evaluate,
+};
 use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
 use raftpool_notify::{AlarmWatcher, Transport};
 use serde_json::{Value, json};
@@ -36,8 +39,11 @@ impl Fixture {
 
     /// Lets time pass while the nodes have a fault, and returns the subjects that arrive.
     pub async fn run(&mut self, seconds: u64, fault: impl Fn(&mut [ClusterNode])) -> Vec<String> {
-        let mut status = self.status(fault);
-        self.history.amend(&mut status, self.pool.now_ms());
+        let mut status = reports(self.pool.cluster.leadership(), 3, self.pool.now_ms());
+        fault(&mut status.nodes);
+        let payouts_paused_reason = self.paused_reason.map(String::from);
+        let ledger = LedgerReport { payouts_paused_reason, ..LedgerReport::default() };
+        self.history.evaluate(&mut status, &ledger, self.pool.now_ms());
         self.pool.host.statuses.lock().insert(CoinId::DEFAULT, status);
         self.wait(seconds, POLL_S).await
     }
@@ -61,25 +67,9 @@ impl Fixture {
 
     /// Returns the evaluated status as node 1 sees it.
     pub fn status(&self, fault: impl Fn(&mut [ClusterNode])) -> ClusterStatus {
-        let (leadership, now_ms) = (self.pool.cluster.leadership(), self.pool.now_ms());
-        let mut report = NodeHealth::default();
-        report.gauges.backup_at_ms = Some(now_ms);
-        let nodes = [1, 2, 3].map(|id| {
-            let role = if leadership.leader_id == Some(id) { "leader" } else { "follower" };
-            json!({
-                "id": id, "address": format!("node-{id}:5078"), "reachable": true, "serving": true,
-                "role": role, "is_voter": true, "version": "1.0.0", "connections": 7, "errors": [],
-                "vitals": report,
-            })
-        });
-        let status = json!({
-            "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy",
-            "leader_id": leadership.leader_id, "term": leadership.term, "next_node_id": 4,
-            "problems": [], "nodes": nodes,
-        });
-        let mut status: ClusterStatus = serde_json::from_value(status).unwrap();
+        let mut status = reports(self.pool.cluster.leadership(), 3, self.pool.now_ms());
         fault(&mut status.nodes);
-        evaluate(&mut status, self.paused_reason, now_ms);
+        evaluate(&mut status, self.paused_reason, self.pool.now_ms());
         status
     }
 
@@ -92,6 +82,26 @@ impl Fixture {
         let facts = self.inbox.last().unwrap()["facts"].as_array().unwrap();
         facts.iter().map(|fact| fact["name"].as_str().unwrap()).collect()
     }
+}
+
+/// Returns the reports of healthy nodes, not yet evaluated.
+pub fn reports(leadership: Leadership, node_count: u64, now_ms: u64) -> ClusterStatus {
+    let mut report = NodeHealth::default();
+    report.gauges.backup_at_ms = Some(now_ms);
+    let node = |id| {
+        let role = if leadership.leader_id == Some(id) { "leader" } else { "follower" };
+        json!({
+            "id": id, "address": format!("node-{id}:5078"), "reachable": true, "serving": true,
+            "role": role, "is_voter": true, "version": "1.0.0", "connections": 7, "errors": [],
+            "vitals": report,
+        })
+    };
+    let status = json!({
+        "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy",
+        "leader_id": leadership.leader_id, "term": leadership.term, "next_node_id": 4,
+        "problems": [], "nodes": Vec::from_iter((1..=node_count).map(node)),
+    });
+    serde_json::from_value(status).unwrap()
 }
 
 pub fn healthy(_: &mut [ClusterNode]) {}

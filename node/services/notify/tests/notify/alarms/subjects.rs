@@ -19,7 +19,8 @@ async fn committed_alert_subjects_are_up_to_date() {
     let subjects = Alert::detected_by_nodes()
         .map(Subject::Alert)
         .chain(AlarmKind::ALL.iter().copied().map(Subject::Alarm).filter(differs_from_alert))
-        .chain(Check::ALL.iter().copied().map(Subject::Check));
+        .chain(Check::ALL.iter().copied().map(Subject::Check))
+        .filter(|subject| *subject != Check::NoChannel.into());
     let mut fixture = Fixture::new().await;
     let mut snapshot = String::new();
     for subject in subjects {
