@@ -1,19 +1,22 @@
 //! Two pools live through 31 days across a new year, on the defaults and the manual's advice
 //! (guarantee P18).
 //!
-//! Time passes by the hour, and by the minute while anything is wrong, so that alarms have their
-//! real delays. It never passes while the pool has work to do, so the machine's speed does not matter.
+//! Time passes by the hour, and by the minute while an alarm may be on its way, so that alarms have
+//! their real delays. It never passes while the pool has work to do, so the machine's speed does not
+//! matter.
 //!
 //! | Module | Contents |
 //! |---|---|
 //! | `setup` | What the manual advises before inviting miners |
 //! | `miners` | The miners, and the habits of their rigs |
+//! | `operator` | The operator's waking hours, and the response to alarms |
 //! | `tasks` | The operator's routine work, the stopped farms and the outage |
 //! | `stage` | The cluster and the chain, and the passing of time |
 //! | `verdict`, `inboxes` | The checks of the chain and the exported files, and of the mails |
 
 mod inboxes;
 mod miners;
+mod operator;
 mod setup;
 mod stage;
 mod tasks;
@@ -93,9 +96,7 @@ impl Month {
                 self.verdict.check(&self.stage).await?;
                 self.inboxes.check_miners(hour / 24)?;
             }
-            self.do_next_task(hour, &mut plan)
-                .await
-                .with_context(|| format!("after hour {hour}"))?;
+            self.work(hour, &mut plan).await.with_context(|| format!("after hour {hour}"))?;
         }
         // A shorter run may find too few blocks for a leaver's balance, or for any fees.
         ensure!(plan.is_empty() || days < 31, "these tasks were never possible: {plan:?}");
@@ -106,6 +107,7 @@ impl Month {
         let skipped_ms = self.stage.begin_hour().await?;
         self.mine(hour).await?;
         self.stage.finish_hour(skipped_ms).await?;
-        self.inboxes.check_hour().await
+        self.inboxes.check_stopped_farm().await?;
+        self.await_alarms(hour).await
     }
 }

@@ -14,6 +14,8 @@ use crate::fixtures::mail::MailServer;
 pub const OPERATOR: &str = "operator@mail.example";
 /// Outlasts one more poll of the workers, in case the first has met an election.
 const DELIVERY_DEADLINE: Duration = Duration::from_secs(90);
+/// The only alarm that routine work may cause.
+const APPROVAL: &str = "A payout needs approval";
 
 pub fn mailbox(miner: usize) -> String {
     format!("miner{miner}@mail.example")
@@ -27,6 +29,8 @@ pub struct Inboxes {
     mails: Vec<Mail>,
     /// The miner who must hear of a stopped farm in this hour.
     stopped_farm: Option<usize>,
+    /// The payout that awaits approval, according to the operator's newest alarm.
+    pub named_payout: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -39,7 +43,13 @@ struct Mail {
 impl Inboxes {
     pub async fn start() -> Result<Self> {
         let server = MailServer::start().await?;
-        Ok(Self { server, message_ids: BTreeSet::new(), mails: Vec::new(), stopped_farm: None })
+        Ok(Self {
+            server,
+            message_ids: BTreeSet::new(),
+            mails: Vec::new(),
+            stopped_farm: None,
+            named_payout: None,
+        })
     }
 
     pub fn expect_stopped_farm(&mut self, miner: usize) {
@@ -50,12 +60,43 @@ impl Inboxes {
     pub async fn expect_alarm(&mut self, subject: &str) -> Result<()> {
         let alarm = self.next(Mail::is_alarm).await.with_context(|| format!("no `{subject}`"))?;
         ensure!(alarm.subject.contains(subject), "`{subject}` was expected: {alarm:#?}");
+        self.named_payout = alarm.named_payout();
         Ok(())
     }
 
-    /// Checks that a farm's stop is reported an hour after its last share, whatever its size, and
-    /// that the operator has no unexpected alarm.
-    pub async fn check_hour(&mut self) -> Result<()> {
+    /// Reads the alarms that have arrived while this payout, or none, awaits approval.
+    pub async fn read_alarms(&mut self, awaited: Option<u64>) -> Result<()> {
+        while let Ok(mail) = timeout(Duration::ZERO, self.server.next()).await {
+            self.receive(&mail?)?;
+        }
+        let alarms: Vec<_> = self.mails.extract_if(.., |mail| mail.is_alarm()).collect();
+        alarms.iter().try_for_each(|alarm| self.read_alarm(alarm, awaited))
+    }
+
+    /// Waits for an alarm that is due, in case only its delivery is slow.
+    pub async fn await_alarm(&mut self, awaited: Option<u64>) -> Result<()> {
+        let named = self.named_payout;
+        let alarm = self.next(Mail::is_alarm).await.with_context(|| {
+            format!("payout {awaited:?} awaits approval, but the newest alarm names {named:?}")
+        })?;
+        self.read_alarm(&alarm, awaited)
+    }
+
+    /// Checks that an alarm is routine, true and news.
+    fn read_alarm(&mut self, alarm: &Mail, awaited: Option<u64>) -> Result<()> {
+        println!("the operator receives `{}`", alarm.subject);
+        let label = if awaited.is_some() { "Warning" } else { "Resolved" };
+        let is_routine = alarm.subject.ends_with(&format!("{label}: {APPROVAL}"))
+            && alarm.headings().all(|heading| heading == APPROVAL);
+        ensure!(is_routine, "the operator has received {alarm:#?}");
+        ensure!(alarm.named_payout() == awaited, "payout {awaited:?} awaits approval: {alarm:#?}");
+        ensure!(self.named_payout != awaited, "the operator already knows {alarm:#?}");
+        self.named_payout = awaited;
+        Ok(())
+    }
+
+    /// Checks that a farm's stop is reported an hour after its last share, whatever its size.
+    pub async fn check_stopped_farm(&mut self) -> Result<()> {
         if let Some(to) = self.stopped_farm.take().map(mailbox) {
             let is_report = |mail: &Mail| {
                 mail.to == to && mail.subject.contains("Offline") && mail.body.contains("steady")
@@ -64,11 +105,6 @@ impl Inboxes {
                 .await
                 .with_context(|| format!("{to} has not heard of its farm"))?;
         }
-        while let Ok(mail) = timeout(Duration::ZERO, self.server.next()).await {
-            self.receive(&mail?)?;
-        }
-        let alarms: Vec<_> = self.mails.iter().filter(|mail| mail.is_alarm()).collect();
-        ensure!(alarms.is_empty(), "the operator has received {alarms:#?}");
         Ok(())
     }
 
@@ -114,5 +150,19 @@ impl Mail {
     /// The operator's only other mails are about setting up the account.
     fn is_alarm(&self) -> bool {
         self.to == OPERATOR && !self.subject.contains("Security alert for admin")
+    }
+
+    /// Returns the titles of an alarm's problems, open or resolved.
+    fn headings(&self) -> impl Iterator<Item = &str> {
+        let labels = ["CRITICAL since ", "Warning since ", "Note since ", "Resolved on "];
+        self.body
+            .lines()
+            .filter(move |line| labels.iter().any(|label| line.starts_with(label)))
+            .filter_map(|line| Some(line.split_once(": ")?.1.trim_end_matches('.')))
+    }
+
+    fn named_payout(&self) -> Option<u64> {
+        let (before, _) = self.body.split_once(" is awaiting approval")?;
+        before.rsplit_once("payout ")?.1.parse().ok()
     }
 }

@@ -16,7 +16,7 @@ const RESERVE_REWARDS: u64 = 520;
 const LUCKY_REWARDS: u64 = 10;
 
 impl Profile {
-    fn approval_limit_atomic(&self) -> u64 {
+    pub fn approval_limit_atomic(&self) -> u64 {
         (self.blocks_per_day / 4 + LUCKY_REWARDS) * REWARD_ATOMIC
     }
 
@@ -24,7 +24,7 @@ impl Profile {
         (3 * self.blocks_per_day + LUCKY_REWARDS) * REWARD_ATOMIC
     }
 
-    /// What the operator deposits beyond the advised reserve, and later withdraws.
+    /// A withdrawal that is paid in three daily parts.
     pub fn surplus_atomic(&self) -> u64 {
         self.daily_limit_atomic() * 5 / 4
     }
@@ -62,7 +62,8 @@ impl Month {
     }
 
     async fn offer_pps(&mut self) -> Result<()> {
-        let amount_atomic = RESERVE_REWARDS * REWARD_ATOMIC + self.profile.surplus_atomic();
+        let withdrawn_atomic = self.profile.surplus_atomic() + self.profile.approval_limit_atomic();
+        let amount_atomic = RESERVE_REWARDS * REWARD_ATOMIC + withdrawn_atomic;
         self.verdict.deposit_atomic = amount_atomic;
         self.stage.pool.network.fund_wallet(amount_atomic).await?;
         let amount = format!("--amount={amount_atomic}");

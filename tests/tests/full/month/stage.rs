@@ -1,8 +1,10 @@
 //! The cluster and its chain, and the passing of time.
 //!
-//! What this module reads from the nodes only decides when time may pass, and what the operator does.
+//! What this module reads from the nodes only decides when time may pass, what the operator does
+//! as routine, and whether an alarm is true.
 
 use std::cell::Cell;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,7 +19,6 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::NETWORK_DIFFICULTY;
-use super::miners::treasury;
 use crate::fixtures::mail::MailServer;
 
 /// The interval of the payout service, and of the nodes' samples for their reports.
@@ -90,6 +91,16 @@ impl Stage {
         self.hurried_ms.set(0);
         self.pool.run_duties(skipped_ms).await?;
         self.next_hour_ms = self.pool.now_ms()? + HOUR_MS;
+        self.finish_payouts().await
+    }
+
+    /// Returns the times of the current hour.
+    pub fn hour_ms(&self) -> Range<u64> {
+        self.began_ms..self.next_hour_ms
+    }
+
+    /// Lets the chain make the open payout final, and the next if that was already due.
+    pub async fn finish_payouts(&mut self) -> Result<()> {
         self.send_payout().await?;
         self.grow_chain().await?;
         self.outlast_findings().await?;
@@ -123,17 +134,14 @@ impl Stage {
         self.pool.pass(STEP_MS).await
     }
 
-    /// Waits until the open payout is in the mempool. Returns `false` if none is open.
+    /// Waits until the open payout is in the mempool. Returns `false` if none can be sent.
     async fn send_payout(&mut self) -> Result<bool> {
         let Some(payout) = self.open_payout().await? else {
             return Ok(false);
         };
         self.next_hour_ms = self.next_hour_ms.max(number(&payout["reserved_at_ms"])? + HOUR_MS);
         if payout["awaits_approval"] == true {
-            let payout = self.admin("payouts?limit=1&payees=1").await?;
-            let is_withdrawal = payout.to_string().contains(&treasury());
-            ensure!(is_withdrawal, "an ordinary payout needs approval: {payout}");
-            self.change("payout approve", &[]).await?;
+            return Ok(false);
         }
         self.hurry_leader(BACKUP_POLL_MS).await?;
         let stage = &*self;
@@ -144,6 +152,11 @@ impl Stage {
         })
         .await?;
         Ok(true)
+    }
+
+    pub async fn payout_awaiting_approval(&self) -> Result<Option<u64>> {
+        let payout = self.open_payout().await?.filter(|payout| payout["awaits_approval"] == true);
+        payout.map(|payout| number(&payout["id"])).transpose()
     }
 
     async fn open_payout(&self) -> Result<Option<Value>> {
@@ -171,10 +184,13 @@ impl Stage {
         Ok(())
     }
 
+    /// Leaves out approvals, which can last all night.
     async fn findings(&mut self) -> Result<Vec<Value>> {
         let mut status = self.admin("cluster").await?;
         self.leader_id = status["leader_id"].as_u64().unwrap_or(self.leader_id);
-        Ok(serde_json::from_value(status["findings"].take())?)
+        let mut findings: Vec<Value> = serde_json::from_value(status["findings"].take())?;
+        findings.retain(|finding| !finding["runbook"].to_string().contains("ApprovalWanted"));
+        Ok(findings)
     }
 
     pub async fn pass_minutes(&self, minutes: u64) -> Result<()> {

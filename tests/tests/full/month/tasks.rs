@@ -4,6 +4,7 @@ use anyhow::{Result, ensure};
 use raftpool_testkit::Random;
 
 use super::miners::{WITH_ALERTS, operator, treasury};
+use super::operator::is_bedtime;
 use super::stage::number;
 use super::verdict::{Change, DEFAULT_MINIMUM_ATOMIC};
 use super::{Month, Profile, XEL};
@@ -20,14 +21,32 @@ pub type Plan = Vec<(u64, Task)>;
 #[derive(Debug, Clone, Copy)]
 pub enum Task {
     PayLeaver,
-    SetMinimum { miner: usize, amount_atomic: u64 },
-    Hold { miner: usize, hours: u64 },
-    Release { miner: usize },
+    SetMinimum {
+        miner: usize,
+        amount_atomic: u64,
+    },
+    Hold {
+        miner: usize,
+        hours: u64,
+    },
+    Release {
+        miner: usize,
+    },
     WithdrawFees,
+    /// At bedtime, so that its payout awaits approval all night.
     WithdrawSurplus,
-    ChangeFee { key: &'static str, fee_bps: u64 },
-    Reboot { node_id: u64 },
-    StopFarm { miner: usize },
+    /// In the next morning, so that the payout after that one needs approval too.
+    WithdrawMore,
+    ChangeFee {
+        key: &'static str,
+        fee_bps: u64,
+    },
+    Reboot {
+        node_id: u64,
+    },
+    StopFarm {
+        miner: usize,
+    },
     Outage,
 }
 
@@ -51,21 +70,23 @@ pub fn draw(random: &mut Random, profile: &Profile, days: u64) -> Plan {
     tasks.extend((0..WITH_ALERTS).map(|miner| Task::StopFarm { miner }));
     // The last days show the consequences.
     let mut plan: Plan = tasks.into_iter().map(|it| (6 + random.below(days * 20), it)).collect();
-    plan.sort_by_key(|(hour, _)| *hour);
+    // A task that has only one possible hour a day comes first.
+    plan.sort_by_key(|(hour, task)| (!matches!(task, Task::WithdrawSurplus), *hour));
     plan
 }
 
 impl Month {
-    /// Does the first task that is due and possible.
-    pub async fn do_next_task(&mut self, hour: u64, plan: &mut Plan) -> Result<()> {
-        for (index, (from_hour, task)) in plan.clone().into_iter().enumerate() {
+    /// Does the first task that is due and possible. Returns `false` if there is none.
+    pub async fn do_next_task(&mut self, hour: u64, plan: &mut Plan) -> Result<bool> {
+        for index in 0..plan.len() {
+            let (from_hour, task) = plan.remove(index);
             if from_hour <= hour && self.attempt(task, hour, plan).await? {
                 println!("hour {hour}: {task:?}");
-                plan.remove(index);
-                break;
+                return Ok(true);
             }
+            plan.insert(index, (from_hour, task));
         }
-        Ok(())
+        Ok(false)
     }
 
     /// Returns `false` if the task is not possible yet.
@@ -95,12 +116,13 @@ impl Month {
                 }
                 self.withdraw(operator(), amount_atomic).await?;
             }
+            Task::WithdrawSurplus if !is_bedtime(hour) => return Ok(false),
             Task::WithdrawSurplus => {
-                let amount = format!("--amount={}", self.profile.surplus_atomic());
-                self.stage
-                    .change("pool move", &["--from=reserve", "--to=fees_pps", &amount])
-                    .await?;
-                self.withdraw(treasury(), self.profile.surplus_atomic()).await?;
+                self.withdraw_reserve(treasury(), self.profile.surplus_atomic()).await?;
+                plan.insert(0, (hour, Task::WithdrawMore));
+            }
+            Task::WithdrawMore => {
+                self.withdraw_reserve(operator(), self.profile.approval_limit_atomic()).await?;
             }
             Task::ChangeFee { key, fee_bps } => {
                 self.stage.change("pool set", &[key, &fee_bps.to_string(), "--yes"]).await?;
@@ -159,6 +181,12 @@ impl Month {
         }
         self.verdict.changes.entry(address.to_owned()).or_default().push((began_ms, change));
         Ok(())
+    }
+
+    async fn withdraw_reserve(&mut self, address: String, amount_atomic: u64) -> Result<()> {
+        let amount = format!("--amount={amount_atomic}");
+        self.stage.change("pool move", &["--from=reserve", "--to=fees_pps", &amount]).await?;
+        self.withdraw(address, amount_atomic).await
     }
 
     async fn withdraw(&mut self, address: String, amount_atomic: u64) -> Result<()> {

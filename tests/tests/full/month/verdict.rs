@@ -1,6 +1,7 @@
 //! Compares the chain with the exported files, and with what the operator has asked for.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
@@ -25,6 +26,8 @@ pub struct Verdict {
     pub changes: BTreeMap<String, Vec<(u64, Change)>>,
     pub deposit_atomic: u64,
     pub withdrawn_atomic: u64,
+    /// The hours in which a payout awaited the approval of a sleeping operator.
+    pub slept_ms: Vec<Range<u64>>,
     /// The times of the chain's transactions, in their order.
     executed_at_ms: Vec<u64>,
 }
@@ -83,7 +86,7 @@ impl Verdict {
             // The daily limit allows the large withdrawal one part a day.
             let wait_ms = TWO_INTERVALS_MS + if *address == treasury() { DAY_MS } else { 0 };
             let checks = [
-                check_payments(&statement, changes, &transfers, wait_ms, now_ms),
+                check_payments(&statement, changes, &transfers, &self.slept_ms, wait_ms, now_ms),
                 check_paid_total(&statement, &transfers),
                 files.check_tax_reports(&transfers).await,
             ];
@@ -156,12 +159,13 @@ impl Verdict {
     }
 }
 
-/// Checks that one address is paid within `wait_ms` of becoming due, never less than its minimum,
-/// and never during a hold.
+/// Checks that one address is paid within `wait_ms` of becoming due, apart from the excused times,
+/// never less than its minimum, and never during a hold.
 fn check_payments(
     statement: &[Entry],
     changes: &[(u64, Change)],
     transfers: &[Transfer],
+    excused_ms: &[Range<u64>],
     wait_ms: u64,
     now_ms: u64,
 ) -> Result<()> {
@@ -172,7 +176,7 @@ fn check_payments(
         .collect();
     events.sort_by_key(|(time_ms, _)| *time_ms);
     let check_wait = |since_ms: Option<u64>, until_ms: u64| {
-        let waited_ms = since_ms.map_or(0, |since_ms| until_ms.saturating_sub(since_ms));
+        let waited_ms = since_ms.map_or(0, |since_ms| unexcused_ms(since_ms..until_ms, excused_ms));
         ensure!(waited_ms <= wait_ms, "due for {} minutes at {until_ms}", waited_ms / MINUTE_MS);
         Ok(())
     };
@@ -209,6 +213,12 @@ fn check_payments(
         }
     }
     check_wait(due_since_ms, now_ms)
+}
+
+/// Returns how much of a wait lies outside the excused times, which do not overlap.
+fn unexcused_ms(wait: Range<u64>, excused_ms: &[Range<u64>]) -> u64 {
+    let overlap = |it: &Range<u64>| it.end.min(wait.end).saturating_sub(it.start.max(wait.start));
+    wait.end.saturating_sub(wait.start).saturating_sub(excused_ms.iter().map(overlap).sum())
 }
 
 fn check_paid_total(statement: &[Entry], transfers: &[Transfer]) -> Result<()> {
