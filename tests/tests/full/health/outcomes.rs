@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::try_join_all;
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::command::ensure_contains;
@@ -12,7 +12,7 @@ use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::{find_block, hashing_options, mine_until};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::fixtures::accounts::api;
 use crate::fixtures::health::run_command;
@@ -98,6 +98,20 @@ async fn status_has_a_note_while_no_operator_has_a_channel() -> Result<()> {
     pool.node.run_cli(&["account", "role"], &["heir", "owner"])?;
     pool.node.run_cli(&["account", "role"], &["boss", "none"])?;
     expect_status(&pool, 0, &format!("Note {NOTE}")).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_only_node_reports_that_it_crashes_every_half_minute() -> Result<()> {
+    const LIFE: Duration = Duration::from_secs(30);
+    let (pool, mut mail) = start(PoolOptions::default()).await?;
+    for _ in 0..8 {
+        if let Ok(mail) = timeout(LIFE, mail.mail(OPERATOR, "keeps crashing")).await {
+            return mail.map(drop);
+        }
+        pool.node.kill().await;
+        pool.node.start(&[]).await?;
+    }
+    bail!("no mail has arrived")
 }
 
 /// Starts a healthy pool whose operator receives mail.
