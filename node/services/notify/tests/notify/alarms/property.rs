@@ -18,6 +18,7 @@ use self::nodes::{Disk, Nodes};
 use self::truth::Truth;
 
 const CHANGES: u64 = 14;
+const KINDS: u64 = 16;
 const PAUSES_S: [u64; 10] = [20, 60, 150, 330, 600, 600, 1_000, 1_000, 5_400, 95_000];
 
 #[tokio::test]
@@ -36,8 +37,13 @@ async fn run(seed: u64) -> BTreeMap<&'static str, String> {
     let mut random = Random::new(seed);
     let mut nodes = Nodes::start(if seed.is_multiple_of(3) { 1 } else { 3 }).await;
     let mut truth = Truth::new(nodes.now_ms());
+    let mut kind = random.below(KINDS);
     for _ in 0..CHANGES {
-        let change = draw_change(&mut random, &mut nodes);
+        // Repeating a kind ends its fault, worsens it, or brings the next payout.
+        if random.chance(650) {
+            kind = random.below(KINDS);
+        }
+        let change = apply_change(kind, &mut random, &mut nodes);
         truth.note(&change, nodes.now_ms());
         let pause_ms =
             random.pick(&PAUSES_S[..if nodes.faults.is_crashing { 4 } else { 10 }]) * 1_000;
@@ -59,13 +65,13 @@ async fn run(seed: u64) -> BTreeMap<&'static str, String> {
 }
 
 /// Changes one thing, and returns its description.
-fn draw_change(random: &mut Random, nodes: &mut Nodes) -> String {
+fn apply_change(kind: u64, random: &mut Random, nodes: &mut Nodes) -> String {
     let (count, faults) = (nodes.count(), &mut nodes.faults);
     if std::mem::take(&mut faults.is_crashing) {
         return "the crashes end".into();
     }
     let id = 1 + random.below(count);
-    match random.below(16) {
+    match kind {
         0 => faults.are_daemons_down ^= true,
         1 => faults.are_wallets_down ^= true,
         2 => faults.has_theft ^= true,
@@ -84,7 +90,7 @@ fn draw_change(random: &mut Random, nodes: &mut Nodes) -> String {
         }
         8 | 9 if count == 1 => faults.is_crashing = true,
         8 => faults.are_links_down ^= true,
-        9 if !faults.are_links_down => {
+        9 => {
             nodes.elect(Some(id));
             return format!("node {id} is elected");
         }
@@ -92,17 +98,15 @@ fn draw_change(random: &mut Random, nodes: &mut Nodes) -> String {
             nodes.stop(id, random.pick(&[20_000, 60_000, 180_000]));
             return format!("node {id} restarts");
         }
+        13 => faults.is_mail_down ^= true,
+        // A failed uplink takes more than the mail with it.
+        14 if count > 1 => {
+            faults.is_mail_down ^= true;
+            faults.are_links_down = faults.is_mail_down;
+        }
         _ => {
             faults.is_mail_down ^= true;
-            // A failed uplink takes more than the mail with it.
-            if random.chance(500) {
-                let fault = if count > 1 && random.chance(500) {
-                    &mut faults.are_links_down
-                } else {
-                    &mut faults.are_daemons_down
-                };
-                *fault = faults.is_mail_down;
-            }
+            faults.are_daemons_down = faults.is_mail_down;
         }
     }
     format!("{:?}", nodes.faults)
