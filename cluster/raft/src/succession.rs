@@ -4,8 +4,10 @@
 //! can: the host is up and nothing is listening. A follower that misses a heartbeat, or loses a
 //! connection from the leader, therefore connects to it.
 //! If the connection is refused, it ends the lease and requests pre-votes.
-//! These succeed only once a majority has ended the lease, so one follower's broken route causes no
-//! disruption. Safety does not depend on leases, because reads are confirmed by a majority.
+//! These succeed only once a majority has ended the lease. openraft restores it when the vote
+//! changes, and not on a heartbeat, so refusals at different times within a term add up, and can
+//! replace a healthy leader. That costs an election, but not safety, which does not depend on
+//! leases, because reads are confirmed by a majority.
 
 use std::sync::Weak;
 use std::time::Duration;
