@@ -18,6 +18,7 @@ use bytes::Bytes;
 use prost::Message;
 use raftpool_api::cluster::types::MemberChange;
 use raftpool_api::{ClusterControl, MemberChangeStatus};
+use raftpool_leader::time;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{Command, InviteNode};
@@ -56,7 +57,7 @@ pub(super) struct ClusterAdmin {
     reporter: Arc<Reporter>,
     pub(super) coins: NodeCoins,
     acme_store: OnceLock<Arc<AcmeStore>>,
-    cached: Mutex<Option<(Instant, Statuses)>>,
+    cached: Mutex<Option<(time::Instant, Statuses)>>,
     config_file: PathBuf,
     /// `cluster.certificates`, or `None` on a standalone node.
     certificates: Option<PathBuf>,

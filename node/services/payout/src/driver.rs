@@ -31,7 +31,6 @@ use raftpool_leader::{ControlLoop, leading_term, time};
 use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
 use raftpool_ledger::text::pluralize;
 use raftpool_ledger::view::{Payout, PayoutStatus};
-use tokio::time::Instant;
 
 use crate::CrashPoint;
 use crate::alarm::{AlarmKind, Alarms};
@@ -76,7 +75,7 @@ struct VolatileState {
     /// Whether the balances that are still payable have missed a payout in the current step.
     has_missed_payout: bool,
     /// The earliest time for the next plan, and what prevented the last one.
-    plan_retry: Option<(Instant, WaitReason)>,
+    plan_retry: Option<(time::Instant, WaitReason)>,
 }
 
 impl VolatileState {

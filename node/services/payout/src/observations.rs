@@ -5,14 +5,13 @@ use std::hash::Hash;
 use std::time::Duration;
 
 use raftpool_leader::time;
-use tokio::time::Instant;
 
 /// Counts consecutive observations per key. Observations less than `gap` apart count once.
 ///
 /// This is derived state: a new leader starts from zero.
 #[derive(Debug)]
 pub(crate) struct ObservationCounter<K> {
-    seen: HashMap<K, (u32, Instant)>,
+    seen: HashMap<K, (u32, time::Instant)>,
     gap: Duration,
 }
 
@@ -26,7 +25,7 @@ impl<K: Eq + Hash + Clone> ObservationCounter<K> {
         let now = time::now();
         match self.seen.get_mut(key) {
             Some((count, last)) => {
-                if now.duration_since(*last) >= self.gap {
+                if now - *last >= self.gap {
                     *count = count.saturating_add(1);
                     *last = now;
                 }

@@ -12,7 +12,7 @@ mod payment;
 
 use std::sync::Arc;
 
-use raftpool_leader::{ControlLoop, leading_term};
+use raftpool_leader::{ControlLoop, leading_term, time};
 use raftpool_ledger::Rejection;
 use raftpool_ledger::command::{OrphanBlock, SettleBlock, command::Body};
 use raftpool_ledger::view::Block;
@@ -44,7 +44,7 @@ pub struct BlockSettler {
     /// Whether the last step made a block final, so that the next one looks for another.
     is_settling: bool,
     /// The end of the pause after a pass over the miners.
-    next_pass_at: Option<Instant>,
+    next_pass_at: Option<time::Instant>,
 }
 
 impl ControlLoop for BlockSettler {

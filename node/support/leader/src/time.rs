@@ -3,12 +3,12 @@
 //! It is the runtime's time, unless a test calls [`skip`] to live through days with the default
 //! intervals. Consensus and the timeouts of requests do not use it, because a skip would expire them.
 
+use std::ops::{Add, Sub};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::sync::{broadcast, mpsc};
-use tokio::time::Instant;
 
 static SKIPPED_MS: AtomicU64 = AtomicU64::new(0);
 static SKIPS: LazyLock<broadcast::Sender<Skip>> = LazyLock::new(|| broadcast::Sender::new(1));
@@ -16,9 +16,31 @@ static SKIPS: LazyLock<broadcast::Sender<Skip>> = LazyLock::new(|| broadcast::Se
 /// A call of [`skip`], which returns once every clone has been dropped.
 type Skip = mpsc::Sender<()>;
 
-/// Returns the current time. Compare it only with other results of this function.
+/// A reading of [`now`]. It does not convert to or from the runtime's instant, from which it differs
+/// by everything that was skipped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Instant(tokio::time::Instant);
+
+impl Add<Duration> for Instant {
+    type Output = Self;
+
+    fn add(self, duration: Duration) -> Self {
+        Self(self.0 + duration)
+    }
+}
+
+impl Sub for Instant {
+    type Output = Duration;
+
+    /// Returns zero if `earlier` is later.
+    fn sub(self, earlier: Self) -> Duration {
+        self.0.saturating_duration_since(earlier.0)
+    }
+}
+
+/// Returns the current time.
 pub fn now() -> Instant {
-    Instant::now() + Duration::from_millis(SKIPPED_MS.load(Ordering::Relaxed))
+    Instant(tokio::time::Instant::now()) + Duration::from_millis(SKIPPED_MS.load(Ordering::Relaxed))
 }
 
 /// Advances the time of this whole process, and waits until every [`Timer`] sleeps again. The
@@ -52,7 +74,7 @@ impl Timer {
                     self.woken_by = skip.ok();
                     return;
                 },
-                () = tokio::time::sleep(deadline.saturating_duration_since(now())) => return,
+                () = tokio::time::sleep(deadline - now()) => return,
             }
         }
     }

@@ -6,6 +6,7 @@
 
 use std::mem::replace;
 
+use raftpool_leader::time;
 use raftpool_ledger::view::Payout;
 use tokio::time::Instant;
 
@@ -52,7 +53,7 @@ pub(super) struct Lane {
     /// Observations of a slot used by an unknown transaction.
     pub(super) taken: ObservationCounter<PayoutSlot>,
     /// The earliest time for the next attempt, and the last error.
-    pub(super) retry: Option<(Instant, String)>,
+    pub(super) retry: Option<(time::Instant, String)>,
     /// The chain state of the payout's slot.
     pub(super) slot: Option<NonceInfo>,
     /// The time and result of the latest fee estimate for a stalled pending payout.
