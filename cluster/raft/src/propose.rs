@@ -21,6 +21,7 @@ use raftpool_ledger::COMMAND_FORMAT;
 use raftpool_ledger::cluster::{Committed, ProposeError};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Command;
+use raftpool_ledger::command::command::Body;
 use raftpool_store::{Proposal, TypeConfig};
 use tokio::time::Instant;
 
@@ -102,7 +103,7 @@ impl RaftNode {
             (route.origin, source) = (node_id, Source::MiningNode(node_id));
         }
         self.check(&command)?;
-        self.check_clock(&command)?;
+        self.limit_time(&mut command)?;
         let permit = Arc::new(self.admission.admit(source, command.encoded_len())?);
         let proposal = Proposal::new(command);
         let position = self.attempt(&proposal, &permit, deadline, route).await?;
@@ -257,17 +258,27 @@ impl RaftNode {
         matches!(tokio::time::timeout_at(deadline, reached).await, Ok(Ok(_)))
     }
 
-    fn check_clock(&self, command: &Command) -> Result<(), ChangeError> {
-        let Some(clock) = &self.config.clock else {
+    /// Keeps a command from advancing ledger time far beyond this node's clock.
+    ///
+    /// This clock may be the wrong one, so miners' work gets its time and is not lost (guarantee P6).
+    /// Other commands are rejected, because their bodies can hold times from the proposer's clock,
+    /// such as the end of a session or a ban.
+    fn limit_time(&self, command: &mut Command) -> Result<(), ChangeError> {
+        let Some(now_ms) = self.config.clock.as_ref().map(|clock| clock.now_ms()) else {
             return Ok(());
         };
-        match command.proposed_at_ms.saturating_sub(clock.now_ms()) {
-            0..=CLOCK_AHEAD_MAX_MS => Ok(()),
-            ahead_ms => Err(ChangeError::Rejected(format!(
+        let ahead_ms = command.proposed_at_ms.saturating_sub(now_ms);
+        if ahead_ms <= CLOCK_AHEAD_MAX_MS {
+            return Ok(());
+        }
+        if !matches!(command.body, Some(Body::CreditShares(_) | Body::RecordBlock(_))) {
+            return rejected(format!(
                 "the proposing node's clock is {} s ahead of the leader's: synchronize the clocks",
                 ahead_ms / 1_000
-            ))),
+            ));
         }
+        command.proposed_at_ms = now_ms;
+        Ok(())
     }
 
     /// Rejects commands that would stop every node when applied, or that exceed the size limit.

@@ -7,10 +7,11 @@ use std::time::{Duration, Instant};
 
 use crate::common::cluster::*;
 use crate::common::*;
-use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::Command;
+use raftpool_ledger::testing::{change_settings, record_block, sample_settings, sample_share};
 use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Cluster, Outcome};
 use raftpool_raft::{RaftNode, RaftNodeConfig, Role};
 use raftpool_testkit::{TestClock, assert_contains, eventually_async};
 
@@ -387,19 +388,29 @@ async fn node_that_lost_its_disk_cannot_rejoin_with_its_old_id() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn proposal_from_a_clock_far_ahead_is_rejected() {
+async fn clock_far_ahead_of_the_leader_adds_work_once_but_no_time_and_no_other_command() {
     let nodes = Nodes::form_with(&[1, 2, 3], |config| {
-        config.clock = Some(TestClock::at(1_000));
+        config.clock = Some(TestClock::at(1_000_000));
     })
     .await;
     let node = nodes.get(nodes.follower().await);
-    let at = |sequence, proposed_at_ms| Command { proposed_at_ms, ..batch(sequence) };
-    node.propose(at(1, 601_000)).await.unwrap();
-    let error = node.propose(at(2, 601_001)).await.unwrap_err();
+    let at = |proposed_at_ms, command| Command { proposed_at_ms, ..command };
+    let time_ms = || read(node.as_ref(), |state| LedgerView::new(state).time_ms()).unwrap();
+
+    for _ in 0..2 {
+        node.propose(at(1_600_001, batch(1))).await.unwrap();
+        assert_eq!(credited(&node, 1), 1);
+    }
+    let block = command(record_block([1; 32], 1, sample_share("finder", 10, 1_000_000)));
+    assert_eq!(node.propose(at(1_600_001, block)).await.unwrap().outcome, Outcome::Done);
+    let settings = command(change_settings(sample_settings()));
+    let error = node.propose(at(1_600_001, settings.clone())).await.unwrap_err();
     assert!(
         matches!(&error, ProposeError::NotAccepted(reason) if reason.contains("600 s ahead")),
         "{error}"
     );
-    let time_ms = read(node.as_ref(), |state| LedgerView::new(state).time_ms());
-    assert_eq!(time_ms.unwrap(), 601_000);
+    assert_eq!(time_ms(), 1_000_000);
+
+    node.propose(at(1_600_000, settings)).await.unwrap();
+    assert_eq!(time_ms(), 1_600_000);
 }
