@@ -14,6 +14,7 @@ use raftpool_api::cluster::node_types::Daemon;
 use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_base::time::DAY_MS;
 use raftpool_health::{Fault, NodeHealth};
+use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, NotificationChannels, PublicInfo};
 use raftpool_raft::{PeerStatus, RaftNode, RaftStatus};
@@ -194,9 +195,10 @@ impl Reporter {
         let (level, free_bytes) = *self.observed.disk.lock();
         let disk = |at| (level == at).then(|| disk_error(free_bytes));
         let channels = self.observed.notifications.get();
+        let ahead = clock_error(ledger_time_ms(&self.raft), now_ms, &status.leadership);
         let mut alarms = Alarm::active([
             (AlarmKind::ClockOffset, self.observed.clock_offset_ms.lock().map(offset_error)),
-            (AlarmKind::LedgerTimeAhead, clock_error(ledger_time_ms(&self.raft), now_ms)),
+            (AlarmKind::LedgerTimeAhead, ahead),
             (AlarmKind::DiskLow, disk(Level::Low)),
             (AlarmKind::DiskFull, disk(Level::Full)),
             (AlarmKind::DryRunFailed, status.failed_dry_run),
@@ -333,10 +335,10 @@ fn certificate_error(peer: &PeerStatus, now_ms: u64) -> Option<String> {
 }
 
 /// Reports a ledger time that is ahead of the clock, which happens after a node proposes with a
-/// wrong clock.
-fn clock_error(ledger_ms: u64, now_ms: u64) -> Option<String> {
+/// wrong clock. Only the leader's clock schedules payouts.
+fn clock_error(ledger_ms: u64, now_ms: u64, leadership: &Leadership) -> Option<String> {
     let ahead_ms = ledger_ms.saturating_sub(now_ms);
-    (ahead_ms > CLOCK_AHEAD_MAX_MS).then(|| {
+    (leadership.is_leader() && ahead_ms > CLOCK_AHEAD_MAX_MS).then(|| {
         format!(
             "the ledger's time is {} ahead of this node's clock, which delays payouts by the same \
              amount: reset it with `raftpool cluster set-time`",
@@ -406,10 +408,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ledger_time_ahead_of_clock_is_an_error() {
-        assert_eq!(clock_error(CLOCK_AHEAD_MAX_MS, 0), None);
-        assert_eq!(clock_error(0, 9_999_999), None);
-        let error = clock_error(CLOCK_AHEAD_MAX_MS + 7_001, 7_000).unwrap();
+    fn ledger_time_ahead_of_clock_is_an_error_only_on_the_leader() {
+        let leader = Leadership { node_id: 1, leader_id: Some(1), ..Leadership::default() };
+        let follower = Leadership { node_id: 2, ..leader };
+        assert_eq!(clock_error(CLOCK_AHEAD_MAX_MS, 0, &leader), None);
+        assert_eq!(clock_error(0, 9_999_999, &leader), None);
+        assert_eq!(clock_error(9_999_999, 0, &follower), None);
+        let error = clock_error(CLOCK_AHEAD_MAX_MS + 7_001, 7_000, &leader).unwrap();
         assert!(error.contains("1 minute ahead"), "{error}");
     }
 
