@@ -1,6 +1,7 @@
 //! One test of real processes for each main job of a pool. Every merge waits for them, so they stay
 //! about ten.
 
+mod clock;
 mod crash;
 mod failover;
 mod health;

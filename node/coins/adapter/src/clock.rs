@@ -1,7 +1,5 @@
 //! The chain as a time source, and timestamps that survive a correction of the node's time.
 
-use std::time::Duration;
-
 use raftpool_ledger::cluster::BoxFuture;
 use tokio::time::Instant;
 
@@ -18,10 +16,13 @@ pub struct ChainTime {
     pub block_time_ms: u64,
 }
 
-/// Reads block timestamps from this node's own daemons.
+/// Reads block timestamps from one of this node's own daemons.
 pub trait ChainClock: Send + Sync {
-    /// Returns the time according to the first daemon that responds within `timeout`.
-    fn time(&self, timeout: Duration) -> BoxFuture<'_, Option<ChainTime>>;
+    /// Returns the daemon's name in [`crate::Chain::daemons`].
+    fn name(&self) -> String;
+
+    /// Returns `None` if a request fails.
+    fn time(&self) -> BoxFuture<'_, Option<ChainTime>>;
 }
 
 /// A past instant in this process, whose timestamp follows later corrections of the node's time.

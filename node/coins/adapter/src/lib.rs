@@ -119,8 +119,8 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
     /// changing anything. `config` has no secrets, and subjects are relative to the coin's section.
     fn diagnose<'a>(&'a self, config: &'a ChainConfig) -> BoxFuture<'a, Vec<Finding>>;
 
-    /// Returns a time source that reads the configured daemons. Used only for the default coin.
-    fn clock(&self, config: &ChainConfig) -> anyhow::Result<Box<dyn ChainClock>>;
+    /// Returns a time source for each configured daemon. Used only for the default coin.
+    fn clocks(&self, config: &ChainConfig) -> anyhow::Result<Vec<Box<dyn ChainClock>>>;
 
     /// Starts following the chain, without waiting for a daemon. A node without the coin's section
     /// has no daemon URLs and no wallet, and relies on its peers.

@@ -47,7 +47,8 @@ impl Background {
         }
         let time = ClockMonitor::new(
             raft.clone(),
-            config.raw.default_kind().clock(&config.coin(None)?.chain())?,
+            admin.coins[0].clone(),
+            config.raw.default_kind().clocks(&config.coin(None)?.chain())?,
             observed.clone(),
             registry,
         )?;

@@ -7,7 +7,8 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use prometheus::{IntGauge, Registry};
 use prost::Message;
-use raftpool_adapter::clock::{ChainClock, TOLERANCE_MS, agree};
+use raftpool_adapter::clock::{ChainClock, ChainTime, TOLERANCE_MS, agree};
+use raftpool_coin_traits::DaemonState;
 use raftpool_leader::time::Timer;
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::RewindTime;
@@ -18,8 +19,9 @@ use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{ClockRequest, NodeRequest, NodeResponse};
 use raftpool_raft::{ChangeError, RaftNode};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
+use super::coin::NodeCoin;
 use super::sampler::Observations;
 use crate::clock::{ClockGuard, confirmed_time, majority_time};
 use crate::system::{guard_clock, now_ms, wall_ms};
@@ -39,7 +41,11 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) struct ClockMonitor {
     guard: &'static ClockGuard,
     raft: Arc<RaftNode>,
-    chain: Box<dyn ChainClock>,
+    /// The default coin.
+    coin: Arc<NodeCoin>,
+    /// Separate from the coin's chain, whose start can wait for peers, and so for a time at which
+    /// their certificates are valid.
+    clocks: Vec<Box<dyn ChainClock>>,
     observed: Arc<Observations>,
     offset: IntGauge,
 }
@@ -52,7 +58,8 @@ pub(super) fn ledger_time_ms(raft: &RaftNode) -> u64 {
 impl ClockMonitor {
     pub(super) fn new(
         raft: Arc<RaftNode>,
-        chain: Box<dyn ChainClock>,
+        coin: Arc<NodeCoin>,
+        clocks: Vec<Box<dyn ChainClock>>,
         observed: Arc<Observations>,
         registry: &Registry,
     ) -> prometheus::Result<Self> {
@@ -62,12 +69,13 @@ impl ClockMonitor {
              agree",
         )?;
         registry.register(Box::new(offset.clone()))?;
-        Ok(Self { guard: guard_clock(ledger_time_ms(&raft)), raft, chain, observed, offset })
+        Ok(Self { guard: guard_clock(ledger_time_ms(&raft)), raft, coin, clocks, observed, offset })
     }
 
     /// Never returns.
     pub(super) async fn run(self) {
         let (mut queried_at, mut agreed_at) = (None::<Instant>, Instant::now());
+        let (mut has_agreed, mut is_contradicted) = (false, false);
         let mut timer = Timer::default();
         loop {
             let wall = wall_ms();
@@ -76,13 +84,16 @@ impl ClockMonitor {
             if offset_ms == 0 {
                 // Follow the slewing of the system clock.
                 self.guard.set(wall);
-                agreed_at = Instant::now();
+                (agreed_at, has_agreed) = (Instant::now(), true);
             }
             let is_persistent = agreed_at.elapsed() > GRACE_PERIOD;
-            *self.observed.clock_offset_ms.lock() = is_persistent.then_some(offset_ms);
+            // A correct clock is also ahead of the ledger after a downtime.
+            let may_be_downtime = offset_ms > 0 && !has_agreed && !is_contradicted;
+            *self.observed.clock_offset_ms.lock() =
+                (is_persistent && !may_be_downtime).then_some(offset_ms);
             let is_due = queried_at.is_none_or(|at| at.elapsed() > QUERY_INTERVAL);
             if is_due || offset_ms != 0 && !is_persistent {
-                self.confirm_time(offset_ms != 0).await;
+                is_contradicted = self.confirm_time(offset_ms != 0).await;
                 queried_at = Some(Instant::now());
             }
             timer.sleep(TICK).await;
@@ -91,13 +102,16 @@ impl ClockMonitor {
 
     /// Adopts a time that the chain or the voters confirm. The voters are queried even without a
     /// clock jump, because the clock may have been wrong from the start.
-    async fn confirm_time(&self, has_jumped: bool) {
+    ///
+    /// Returns whether a remaining offset contradicts the voters or a daemon in use.
+    async fn confirm_time(&self, has_jumped: bool) -> bool {
         let majority_ms = self.majority_time_ms().await;
         if !has_jumped && majority_ms.is_none_or(|time_ms| agree(time_ms, now_ms())) {
-            return;
+            return false;
         }
         let queried_at = Instant::now();
-        let chain = self.chain.time(QUERY_TIMEOUT).await;
+        let daemons = self.coin.serving.inspect(|it| it.chain.daemons()).unwrap_or_default();
+        let chain = self.chain_time(&daemons).await;
         let waited_ms = u64::try_from(queried_at.elapsed().as_millis()).unwrap_or(0);
         let majority_ms = majority_ms.map(|time_ms| time_ms + waited_ms);
         let trusted_ms = now_ms();
@@ -111,6 +125,21 @@ impl ClockMonitor {
             }
             self.guard.set(time_ms);
         }
+        let has_chain = chain.is_some() && daemons.iter().any(|daemon| daemon.healthy);
+        has_chain || majority_ms.is_some_and(|time_ms| !agree(time_ms, wall_ms()))
+    }
+
+    /// Queries the daemons in order, except those that are not in use: one that stopped with this
+    /// node looks like a live chain until it catches up. One that has not been checked yet counts,
+    /// or hosts that start with the same wrong clock would confirm each other.
+    async fn chain_time(&self, daemons: &[DaemonState]) -> Option<ChainTime> {
+        for clock in &self.clocks {
+            let is_unused = daemons.iter().any(|it| !it.healthy && it.name == clock.name());
+            if !is_unused && let Ok(Some(time)) = timeout(QUERY_TIMEOUT, clock.time()).await {
+                return Some(time);
+            }
+        }
+        None
     }
 
     async fn majority_time_ms(&self) -> Option<u64> {

@@ -213,7 +213,7 @@ impl Pool {
         }
 
         let coin = Config::load(&file, [])?.coin(None)?;
-        let time = coin.kind.clock(&coin.chain())?.time(DEADLINE).await.context("no chain time")?;
+        let time = coin.kind.clocks(&coin.chain())?[0].time().await.context("no chain time")?;
         let tip = self.daemon.client().tip().await?;
         ensure!(time.top_ms == tip.timestamp * 1_000 && time.stable_ms <= time.top_ms, "{time:?}");
         Ok(())

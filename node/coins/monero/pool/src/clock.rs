@@ -1,7 +1,5 @@
 //! Uses the Monero chain as a time source.
 
-use std::time::Duration;
-
 use raftpool_adapter::clock::{ChainClock, ChainTime};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_monero_chain::{Daemon, TARGET_BLOCK_TIME};
@@ -10,18 +8,15 @@ use raftpool_monero_chain::{Daemon, TARGET_BLOCK_TIME};
 /// be too old to confirm the current time.
 const STABLE_DEPTH: u64 = 2;
 
-pub(super) struct MoneroClock(pub(super) Vec<Daemon>);
+pub(super) struct MoneroClock(pub(super) Daemon);
 
 impl ChainClock for MoneroClock {
-    fn time(&self, timeout: Duration) -> BoxFuture<'_, Option<ChainTime>> {
-        Box::pin(async move {
-            for daemon in &self.0 {
-                if let Ok(Some(time)) = tokio::time::timeout(timeout, read(daemon)).await {
-                    return Some(time);
-                }
-            }
-            None
-        })
+    fn name(&self) -> String {
+        self.0.name().to_owned()
+    }
+
+    fn time(&self) -> BoxFuture<'_, Option<ChainTime>> {
+        Box::pin(read(&self.0))
     }
 }
 

@@ -143,8 +143,8 @@ impl CoinKind for Monero {
         Box::pin(doctor::diagnose(config, self.now_ms))
     }
 
-    fn clock(&self, config: &ChainConfig) -> anyhow::Result<Box<dyn ChainClock>> {
-        Ok(Box::new(MoneroClock(config::daemons(config)?)))
+    fn clocks(&self, config: &ChainConfig) -> anyhow::Result<Vec<Box<dyn ChainClock>>> {
+        Ok(config::daemons(config)?.into_iter().map(|it| Box::new(MoneroClock(it)) as _).collect())
     }
 
     fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>> {

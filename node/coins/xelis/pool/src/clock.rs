@@ -1,24 +1,20 @@
 //! Uses the XELIS chain as a time source.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use raftpool_adapter::clock::{ChainClock, ChainTime};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_xelis_chain::{BLOCK_TIME_MS, Daemon};
 
-pub(super) struct XelisClock(pub(super) Vec<Arc<dyn Daemon>>);
+pub(super) struct XelisClock(pub(super) Arc<dyn Daemon>);
 
 impl ChainClock for XelisClock {
-    fn time(&self, timeout: Duration) -> BoxFuture<'_, Option<ChainTime>> {
-        Box::pin(async move {
-            for daemon in &self.0 {
-                if let Ok(Some(time)) = tokio::time::timeout(timeout, read(&**daemon)).await {
-                    return Some(time);
-                }
-            }
-            None
-        })
+    fn name(&self) -> String {
+        self.0.name()
+    }
+
+    fn time(&self) -> BoxFuture<'_, Option<ChainTime>> {
+        Box::pin(read(&*self.0))
     }
 }
 

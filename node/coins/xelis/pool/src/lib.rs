@@ -154,8 +154,8 @@ impl CoinKind for Xelis {
         Box::pin(doctor::diagnose(config, self.now_ms))
     }
 
-    fn clock(&self, config: &ChainConfig) -> anyhow::Result<Box<dyn ChainClock>> {
-        Ok(Box::new(XelisClock(daemon_clients(config)?)))
+    fn clocks(&self, config: &ChainConfig) -> anyhow::Result<Vec<Box<dyn ChainClock>>> {
+        Ok(daemon_clients(config)?.into_iter().map(|it| Box::new(XelisClock(it)) as _).collect())
     }
 
     fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>> {
