@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs a new binary on every node of a running cluster, one at a time: followers first, the
-# leader last. Stops at the first problem and reports it; run it again to resume.
+# leader last. Stops if a step fails, or if `cluster check` objects or gives no response; run it
+# again to resume. Warnings do not stop it, because some of them call for an upgrade.
 set -euo pipefail
 
 usage() {
@@ -11,7 +12,7 @@ usage: rolling-upgrade.sh --binary FILE NODE=HOST NODE=HOST ...
   --config FILE        configuration file on the hosts (default: /etc/raftpool/raftpool.toml)
   --program FILE       path of the binary on the hosts (default: /usr/local/bin/raftpool)
   --restart COMMAND    command that restarts a node (default: systemctl restart raftpool)
-  --timeout SECONDS    time allowed for a node to restart and catch up (default: 300)
+  --timeout SECONDS    time allowed for a node to become safe to stop, and to return (default: 300)
   --no-drain           restart without draining, for versions that lack `raftpool node drain`
 Environment: RAFTPOOL_SSH, the command that runs a shell command on a host (default: ssh -o BatchMode=yes).
 Requires jq on this machine and root access on the hosts.
@@ -56,89 +57,111 @@ on() {
   "${remote[@]}" "${host_of[$node]}" "$*"
 }
 
-# Prints a node's cluster status as JSON. The exit code reflects cluster health, so it is ignored.
-status_of() {
-  on "$1" "'$program' cluster status '$config' --output json" </dev/null 2>/dev/null || true
+# Prints the JSON output of `cluster status` or `cluster check` on a node, or `null` without a
+# response. The exit code reflects every warning, so it is ignored.
+query() {
+  local json
+  json=$(on "$1" "'$program' cluster $2 '$config' --output json" </dev/null 2>/dev/null | jq --compact-output . 2>/dev/null) || true
+  echo "${json:-null}"
 }
 
-# Prints the problems that one node reports; nothing if the cluster is healthy.
-problems_of() {
-  jq --raw-output '
-    (if .health != "healthy" then "the cluster is \(.health)" else empty end),
-    (.problems[]?),
-    (.nodes[] | select(.is_voter and (.reachable and .serving | not)) | "node \(.id) is not serving miners"),
-    (.nodes[] | select(.is_voter and (.lag == null or .lag > 100)) | "node \(.id) is lagging (lag: \(.lag))")' 2>/dev/null ||
-    echo "no response"
+# Prints a node's entry in its own status, or `null` without a response.
+state_of() { query "$1" status | jq --argjson id "$1" '[.nodes[]? | select(.id == $id)][0]'; }
+
+# These print a version as `0.9.0 (1a2b3c4d5)`.
+installed_version() { on "$1" "'$program' --version" </dev/null | cut -d' ' -f2-; }
+running_version() { state_of "$1" | jq --raw-output '(.version // "nothing") + if .revision then " (\(.revision))" else "" end'; }
+
+# The file alone does not tell, because a restart may have failed. Neither does the version, which
+# two builds can share.
+is_upgraded() {
+  [ "$(on "$1" "sha256sum '$program'" </dev/null | cut -d' ' -f1)" = "$digest" ] &&
+    [ "$(running_version "$1")" = "$(installed_version "$1")" ]
 }
 
-# Waits until this node reports that every node is healthy and up to date.
-wait_well() {
-  local node=$1 deadline=$((SECONDS + timeout_seconds)) problems status
+# Prints why a node must not be stopped, if anything.
+stop_blocker() {
+  query "$1" check | jq --raw-output --arg id "$1" '.obstacles_to_stopping // {} |
+    if has($id) then .[$id] // empty else "cluster check gives no response" end'
+}
+
+# Prints what a restarted node still lacks, if anything. It must serve miners if it did before.
+return_blocker() {
+  local node=$1 version=$2 was_serving=$3 running
+  running=$(running_version "$node")
+  if [ "$running" != "$version" ]; then
+    echo "it runs $running instead of $version"
+    return
+  fi
+  state_of "$node" | jq --raw-output --argjson was_serving "$was_serving" '
+    if .lag == null or .lag > 100 then "it is lagging (lag: \(.lag))"
+    elif $was_serving and (.serving | not) then "it is not serving miners"
+    else empty end'
+}
+
+# Repeats a command until it prints nothing, or fails with the given words and its last output.
+wait_until_clear() {
+  local failure=$1 deadline=$((SECONDS + timeout_seconds)) blocker
+  shift
   while :; do
-    status=$(status_of "$node")
-    problems=$(problems_of <<<"${status:-none}")
-    [ -z "$problems" ] && return
-    [ "$SECONDS" -lt "$deadline" ] || fail "node $node: not healthy after $timeout_seconds s: ${problems//$'\n'/; }"
+    blocker=$("$@")
+    [ -n "$blocker" ] || return 0
+    [ "$SECONDS" -lt "$deadline" ] || fail "$failure after $timeout_seconds s: $blocker"
     sleep 1
   done
 }
 
+# Prints the voters in the order of their upgrade, from the first node that responds. One that an
+# earlier run left drained comes first, because no other may stop until it is back.
+upgrade_order() {
+  local node order
+  for node in "${!host_of[@]}"; do
+    order=$(query "$node" status | jq --raw-output '.leader_id as $leader | [.nodes[]? | select(.is_voter)] |
+      sort_by(.drain_phase == null, .id == $leader, .id) | .[].id')
+    [ -z "$order" ] || break
+  done
+  echo "$order"
+}
+
 check_members() {
-  local node=$1 voters named
-  voters=$(status_of "$node" | jq --raw-output '[.nodes[] | select(.is_voter) | .id] | sort | join(" ")')
+  local voters named
+  voters=$(printf '%s\n' "$@" | sort -n | paste -sd' ')
   named=$(printf '%s\n' "${!host_of[@]}" | sort -n | paste -sd' ')
+  [ -n "$voters" ] || fail "no node responds to cluster status"
   [ "$voters" = "$named" ] || fail "invalid node list: expected the voters $voters, got $named"
 }
 
-leader_by() { status_of "$1" | jq --raw-output '.leader_id // empty'; }
-digest_on() { on "$1" "sha256sum '$program'" </dev/null | cut -d' ' -f1; }
-
-may_stop() {
-  local node=$1 obstacle
-  obstacle=$(on "$node" "'$program' cluster check '$config' --output json" </dev/null 2>/dev/null |
-    jq --raw-output ".obstacles_to_stopping[\"$node\"] // empty") || true
-  [ -z "$obstacle" ] || fail "cannot safely stop node $node: $obstacle"
-}
-
 upgrade() {
-  local node=$1
-  if [ "$(digest_on "$node")" = "$digest" ]; then
-    say "node $node already has this binary"
+  local node=$1 version was_serving
+  if is_upgraded "$node"; then
+    say "node $node already runs this binary"
     return
   fi
-  wait_well "$node"
-  may_stop "$node"
   say "node $node: copying the binary"
   on "$node" "cat >'$program.new' && chmod 0755 '$program.new'" <"$binary" || fail "node $node: cannot copy the binary"
   # The new binary must accept the existing configuration before the node is touched.
-  on "$node" "'$program.new' --version && '$program.new' config check '$config'" </dev/null >/dev/null ||
+  version=$(on "$node" "'$program.new' --version && '$program.new' config check '$config' >/dev/null" </dev/null | cut -d' ' -f2-) ||
     fail "node $node: the new binary does not run on this host, or rejects $config"
+  wait_until_clear "cannot safely stop node $node" stop_blocker "$node"
+  was_serving=$(state_of "$node" | jq '.serving != false')
   if [ "$must_drain" = yes ]; then
     say "node $node: draining"
     on "$node" "'$program' node drain '$config'" </dev/null || fail "node $node: cannot drain the node"
   fi
   say "node $node: restarting"
   on "$node" "mv -f '$program.new' '$program' && $restart" </dev/null || fail "node $node: cannot restart the node"
-  wait_well "$node"
+  wait_until_clear "node $node is not back" return_blocker "$node" "$version" "$was_serving"
   if [ "$must_drain" = yes ]; then
     on "$node" "'$program' node undrain '$config'" </dev/null || fail "node $node: cannot undrain the node"
   fi
-  wait_well "$node"
   say "node $node is back online and up to date"
 }
 
 parse "$@"
 digest=$(sha256sum "$binary" | cut -d' ' -f1)
-mapfile -t nodes < <(printf '%s\n' "${!host_of[@]}" | sort -n)
-for node in "${nodes[@]}"; do wait_well "$node"; done
-check_members "${nodes[0]}"
-leader=$(leader_by "${nodes[0]}")
-[ -n "$leader" ] || fail "the cluster has no leader"
-say "node $leader is the leader and will be upgraded last"
-for node in "${nodes[@]}"; do
-  [ "$node" = "$leader" ] || upgrade "$node"
-done
-# The leader may have changed to a node that is already upgraded.
-upgrade "$leader"
-say "all voters have the new binary (SHA-256 $digest)"
+mapfile -t nodes < <(upgrade_order)
+check_members "${nodes[@]}"
+say "upgrading the nodes in this order: ${nodes[*]}"
+for node in "${nodes[@]}"; do upgrade "$node"; done
+say "all voters run the new binary (SHA-256 $digest)"
 say "next: upgrade any learners, then run 'raftpool cluster finalize' when you no longer need to roll back"

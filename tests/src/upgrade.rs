@@ -227,7 +227,8 @@ impl UpgradeBinaries {
 }
 
 /// Replacement for ssh that treats a node's directory as its host and runs the command there.
-const FAKE_SSH: &str = "#!/bin/sh\ncd \"$RAFTPOOL_TEST_HOSTS/$1\" && shift && exec sh -c \"$*\"\n";
+pub const FAKE_SSH: &str =
+    "#!/bin/sh\ncd \"$RAFTPOOL_TEST_HOSTS/$1\" && shift && exec sh -c \"$*\"\n";
 /// Restart command that signals the test to restart the node, in place of systemd, and waits until
 /// it has.
 const RESTART: &str = "touch restart && while [ -e restart ]; do sleep 0.1; done";

@@ -135,7 +135,7 @@ fn is_ready(node: &ClusterNode) -> bool {
 }
 
 /// Returns the serving members that have no address. Those of another release are skipped: they may
-/// be unable to announce one, and a warning would halt the rolling upgrade that corrects this.
+/// be unable to announce one until they are upgraded.
 fn unlisted_ids(section: &DnsSection, status: &ClusterStatus) -> Vec<u64> {
     status
         .trusted_nodes()
