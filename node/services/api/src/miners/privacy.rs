@@ -3,6 +3,8 @@
 //! Lists omit these miners instead of giving them pseudonyms, so neither a row, its position nor a cursor
 //! can be traced to an address. A request that names the address still gets that miner's own data.
 
+use std::cmp::Reverse;
+
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{BlockPart, LedgerView, Payout, PayoutStatus};
 
@@ -12,8 +14,9 @@ use crate::payouts::types::PayoutSummary;
 const PLACEHOLDER: &str = "[hidden]";
 /// Shorter words are not looked up, because no coin has such short addresses.
 const ADDRESS_BYTES_MIN: usize = 8;
-/// Length of a transaction hash in hexadecimal. Only addresses are longer.
-const HASH_CHARS: usize = 64;
+/// Longer than any ordinary word or number. The errors of wallets are truncated, so such a
+/// word can also be the start of an address or a hash.
+const IDENTIFIER_CHARS_MIN: usize = 24;
 
 /// Which miners a list of block portions includes.
 pub(crate) enum Selection {
@@ -101,7 +104,8 @@ pub(crate) fn redact(view: &LedgerView<'_>, text: &mut String) -> Result<(), Sta
     let are_all_hidden = view.are_miners_hidden()?;
     let is_private = |word: &str| {
         if are_all_hidden {
-            Ok(word.len() >= HASH_CHARS || view.miner_number(word)?.is_some())
+            let is_identifier = word.split(':').any(|it| it.len() >= IDENTIFIER_CHARS_MIN);
+            Ok(is_identifier || view.miner_number(word)?.is_some())
         } else {
             view.is_hidden_by_owner(word)
         }
@@ -118,6 +122,8 @@ pub(crate) fn redact(view: &LedgerView<'_>, text: &mut String) -> Result<(), Sta
             }
         }
     }
+    // Replacing a truncated address first would leave the rest of the whole one.
+    hidden.sort_unstable_by_key(|address| Reverse(address.len()));
     for address in hidden {
         *text = text.replace(&address, PLACEHOLDER);
     }

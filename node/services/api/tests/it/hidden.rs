@@ -309,3 +309,17 @@ async fn transaction_with_one_payee_is_shown_only_with_that_payees_address() -> 
     assert!(status.contains("transaction [hidden]: unstable"), "{status}");
     Ok(())
 }
+
+#[tokio::test]
+async fn pool_that_hides_its_miners_hides_truncated_addresses() -> Result<()> {
+    const ADDRESS: &str = "42ey1afDFnn4886T7196doS9GPMzexD9gXpsZJDwVjeRVdFCSoHnv7KPbBeGpzJBzHRCAs9UxqeoyFQMYbqSWYTfJJQAWDm";
+    let pool = TestPool::with_accounts().await?;
+    hide_everyone(&pool)?;
+    let reason = |start: &str, whole: &str| {
+        format!("poolwalletserver:18083 rejects {start}, so {whole} waits for 10000000000 units")
+    };
+    pool.propose(set_paused(true, &reason(&ADDRESS[..50], ADDRESS)))?;
+    let payouts = pool.json("/api/v1/pool").await?["payouts"].take();
+    assert_eq!(payouts["paused_reason"], reason("[hidden]", "[hidden]"));
+    Ok(())
+}
