@@ -130,7 +130,16 @@ pub(crate) fn close(
     for session in &mut owner.sessions {
         session.is_closed |= session.hash == command.session_hash;
     }
-    draft.put(key::owner(&command.miner), &owner);
+    // No account has accepted a signature of an address without a record, so none can be replayed,
+    // and nothing would limit the number of such addresses.
+    if owner.sessions.iter().all(|session| session.is_closed)
+        && draft.has_rule(Rule::Promoters)?
+        && draft.get(&key::miner(&command.miner))?.is_none()
+    {
+        draft.delete(key::owner(&command.miner));
+    } else {
+        draft.put(key::owner(&command.miner), &owner);
+    }
     Ok(Outcome::Done)
 }
 

@@ -26,7 +26,7 @@ pub(crate) mod store;
 pub(crate) mod verify;
 mod view;
 
-pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX};
+pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX, UNMINED_PER_USER_MAX};
 pub use changes::by_user;
 pub(crate) use changes::{change, concerns_destination};
 pub use check::{LABEL_BYTES_MAX, SEALED_BYTES_MAX, normalize_user_name};

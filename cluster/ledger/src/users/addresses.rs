@@ -5,11 +5,12 @@
 
 use raftpool_proto::ledger::{FollowedAddress, FormerAddress, Pending, User};
 
-use super::check::{check_count, check_label};
+use super::check::{check_count, check_label, check_total};
 use super::following::{check_coin, check_followed, coin_of, followed, owns};
 use super::policy::{self, Subject};
 use super::recovery_methods::{check_wallet, remove_expired};
 use super::{credentials, store};
+use crate::check::check_address;
 use crate::command::{
     AddressProof, ChangeByOwner, CloseOwnerSession, CredentialKind, FollowAddress, SecurityEvent,
 };
@@ -25,6 +26,11 @@ use crate::{Rejection, Rule, UserRejection, groups, key, owners, quota};
 pub const ADDRESSES_MAX: usize = 100;
 /// Maximum number of users who follow an address without owning it.
 pub const FOLLOWERS_MAX: usize = 20;
+/// Maximum number of addresses that a user can ever prove before they have mined. Each creates a
+/// permanent record, and costs no work.
+pub const UNMINED_PER_USER_MAX: u64 = 5;
+/// The same for all users, including deleted ones.
+const UNMINED_MAX: u64 = 500_000;
 
 pub(super) fn follow(
     draft: &Draft<'_>,
@@ -84,15 +90,13 @@ pub(super) fn claim_ownership(
     session_id: u64,
 ) -> Result<(), CommandError> {
     let miner = &proof.miner;
+    if draft.has_rule(Rule::Promoters)? && draft.get(&key::miner(miner))?.is_none() {
+        record_unmined(draft, user, miner)?;
+    }
     match use_proof(draft, proof) {
         // A retry after a lost response.
         Ok(()) | Err(CommandError::Rejected(_)) if owns(user, miner) => return Ok(()),
         used => used?,
-    }
-    if draft.has_rule(Rule::Promoters)? && draft.get(&key::miner(miner))?.is_none() {
-        // Every address of an account has a record, even if it only receives commissions.
-        let open = draft.open_miner(miner)?;
-        draft.close_miner(open)?;
     }
     let is_follower_count_unchanged = followed(user, miner).is_some();
     disown(draft, miner, SecurityEvent::OwnershipLost, is_follower_count_unchanged)?;
@@ -107,6 +111,21 @@ pub(super) fn claim_ownership(
         effective_at_ms,
     );
     policy::report(draft, user, payload)
+}
+
+/// Creates the record that every address of an account has, even if it only receives commissions.
+fn record_unmined(draft: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), CommandError> {
+    check_address(draft, "miner", miner)?;
+    user.unmined_addresses = user.unmined_addresses.saturating_add(1);
+    let description = "addresses per account that are proved before their first share";
+    check_total(description, user.unmined_addresses, UNMINED_PER_USER_MAX)?;
+    draft.change(key::user_totals(), |totals| {
+        totals.unmined_addresses = totals.unmined_addresses.saturating_add(1);
+        let description = "addresses in this pool that are proved before their first share";
+        Ok(check_total(description, totals.unmined_addresses, UNMINED_MAX)?)
+    })?;
+    let open = draft.open_miner(miner)?;
+    draft.close_miner(open)
 }
 
 /// Revokes ownership of an address on its wallet's authority. The former owner keeps following it
@@ -229,4 +248,22 @@ fn entry<'u>(
         });
     }
     Ok(&mut addresses[position])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::EntryContext;
+    use crate::state::MemoryState;
+
+    #[test]
+    fn unmined_addresses_of_all_users_are_limited() {
+        let state = MemoryState::default();
+        let mut draft = Draft::new(&state, EntryContext { index: 1, term: 1 }, 1, "test").unwrap();
+        let mut totals = draft.get_or_default(&key::user_totals()).unwrap();
+        totals.unmined_addresses = UNMINED_MAX - 1;
+        draft.put(key::user_totals(), &totals);
+        let results = ["a", "b"].map(|it| record_unmined(&mut draft, &mut User::default(), it));
+        assert!(matches!(results, [Ok(()), Err(CommandError::Rejected(_))]));
+    }
 }

@@ -9,7 +9,8 @@ use crate::{StateError, key, notifications, sales};
 
 pub(crate) fn check(scan: &mut Scan<'_>) -> Result<(), StateError> {
     let stored = scan.load(key::user_totals())?;
-    let mut found = UserTotals { generation: stored.generation, ..UserTotals::default() };
+    let UserTotals { generation, unmined_addresses, .. } = stored;
+    let mut found = UserTotals { generation, unmined_addresses, ..UserTotals::default() };
     let mut expected = Vec::new();
     let mut sealed = Vec::new();
     scan.each(key::users(), |_, user| {

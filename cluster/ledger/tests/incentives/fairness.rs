@@ -3,6 +3,7 @@
 use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::Rule;
 use raftpool_ledger::command::BonusPeriod::{Month, Week};
+use raftpool_ledger::users::UNMINED_PER_USER_MAX;
 
 use super::pool::*;
 
@@ -108,4 +109,33 @@ fn promoter_who_never_mines_earns_at_a_proved_address_and_is_not_idle() {
         ledger.end_day();
     }
     assert_eq!(ledger.incentive_totals("blog"), [0, 400, 0]);
+}
+
+#[test]
+fn account_proves_a_limited_number_of_unmined_addresses_even_if_it_removes_them() {
+    let mut ledger = TestLedger::on(MONDAY, rules());
+    let session = ledger.session(1);
+    let proved = ledger.count_until_limit(|ledger, number| {
+        ledger.run(as_user(&session, Change::UnfollowAddress(format!("blog{}", number - 1))));
+        as_user(&session, Change::OwnAddress(ledger.sign(&format!("blog{number}"))))
+    });
+    assert_eq!(proved, UNMINED_PER_USER_MAX);
+    assert_eq!(ledger.view().totals().unwrap().miners, proved);
+    ledger.mine("rig", 1);
+    ledger.own(&session, "rig");
+    ledger.own_all(2, &["another blog"]);
+}
+
+#[test]
+fn signature_of_an_unmined_address_is_remembered_only_if_an_account_accepted_it() {
+    let mut ledger = TestLedger::on(MONDAY, rules());
+    let (session, session_hash) = (ledger.session(1), vec![1; 32]);
+    let opening = open_owner_session("blog", &session_hash, ledger.now_ms + HOUR_MS);
+    ledger.apply_ok(opening.clone());
+    let closing = CloseOwnerSession { miner: "blog".into(), session_hash: session_hash.clone() };
+    ledger.apply_ok(Body::CloseOwnerSession(closing));
+    ledger.apply_ok(opening.clone());
+    let proof = AddressProof { miner: "blog".into(), owner_session_hash: session_hash };
+    ledger.apply_ok(as_user(&session, Change::OwnAddress(proof)));
+    ledger.assert_rejected(opening, Rejection::ChallengeUsed);
 }

@@ -391,7 +391,7 @@ fn bearer(header: &str) -> Option<&str> {
 }
 
 /// Returns the pool's identity for challenges. Fails if the miner is unknown to the pool, unless
-/// an account is proving it, whose quotas bound the new records.
+/// an account is proving it, whose limit bounds the new records.
 async fn pool_identity(
     app: &App,
     miner: &str,

@@ -90,3 +90,16 @@ async fn challenge_with_longest_name_and_site_fits_wallet_limit() -> Result<()> 
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn promoter_proves_a_few_unmined_addresses_and_further_proofs_store_nothing() -> Result<()> {
+    let (pool, browser) = setup().await?;
+    for number in 0..raftpool_ledger::users::UNMINED_PER_USER_MAX {
+        browser.own(NAME, &format!("xet:blog{number}")).await?;
+    }
+    let index = async || anyhow::Ok(pool.json("/api/v1/pool").await?["index"].take());
+    let (proof, before) = (browser.sign("own", NAME, "xet:more").await?, index().await?);
+    browser.put(&path("addresses/xet:more/ownership"), proof).await?.expect(409)?;
+    assert_eq!(index().await?, before);
+    browser.post("/api/v1/miners/xet:more/challenge", Value::Null).await?.expect(404).map(drop)
+}
