@@ -68,3 +68,26 @@ async fn documented_queries_and_views_read_both_layouts_together() -> Result<()>
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn documented_query_counts_a_growing_farms_active_days_under_both_rules() -> Result<()> {
+    let (miner, day) = (address(0), NEW_YEAR + 28);
+    let mut counts = Vec::new();
+    for version in [Rule::LastingLoyalty.version() - 1, Rule::LastingLoyalty.version()] {
+        let (cluster, root) = (Arc::new(MemoryCluster::new()), tempfile::tempdir()?);
+        cluster.propose_now(compose("test", 0, finalize_at(version, cluster.leadership().term)))?;
+        let settings = Settings { history_days: 100, ..sample_settings() };
+        let mut history = History::begin(cluster.clone(), settings, NEW_YEAR, (3, 1)).await?;
+        history.advance_quiet_days(10).await?;
+        history.advance_days(123).await?;
+        let credits = read(&*cluster, |state| LedgerView::new(state).credits(&miner, None, 200))?;
+        let credit = credits.iter().find(|it| it.day == day).context("no credit")?;
+        archive_due_months(cluster.clone(), root.path()).await?;
+        let is_lasting = Rule::LastingLoyalty.applies_at(version);
+        let row = queries::rebate(&root.path().join("xelis"), &miner, day, is_lasting)?;
+        ensure!(row["loyal_days"] == credit.loyal_days, "{row} instead of {credit:?}");
+        counts.push(credit.loyal_days);
+    }
+    ensure!(counts[0] < counts[1], "{counts:?}");
+    Ok(())
+}
