@@ -56,9 +56,12 @@ fn is_signed_and_confirmed(ledger: &mut TestLedger, payout_id: u64) -> bool {
 fn holds_do_not_split_a_payout_into_unapproved_ones() {
     assert_fixed_in_v6(|version| {
         let mut ledger = with_operators(version, 3_000);
-        assert!(act(&mut ledger, "bob", hold("b", true)) && is_paid(&mut ledger, 1));
+        assert!(act(&mut ledger, "bob", hold("b", true)));
+        let is_first_paid = is_paid(&mut ledger, 1);
+        // Later versions count the payee's whole balance, which exceeds the limit.
+        assert_eq!(is_first_paid, version <= 6);
         assert!(act(&mut ledger, "bob", hold("b", false)));
-        is_paid(&mut ledger, 2)
+        is_first_paid && is_paid(&mut ledger, 2)
     });
 }
 

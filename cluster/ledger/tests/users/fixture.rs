@@ -309,7 +309,7 @@ pub fn change_terms(session: &str, miner: &str) -> ChangeByOwner {
 /// Asserts that a flaw occurs under command version 5 but not under version 6.
 #[track_caller]
 pub fn assert_fixed_in_v6(happens: impl Fn(u32) -> bool) {
-    assert_eq!([5, 6].map(happens), [true, false]);
+    assert_eq!([5, 6, raftpool_ledger::COMMAND_VERSION].map(happens), [true, false, false]);
 }
 
 pub fn create_credential(kind: CredentialKind, text: &str) -> Body {

@@ -2,7 +2,7 @@
 
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::users::DELAY_MS;
-use raftpool_ledger::{Rule, version_needed};
+use raftpool_ledger::{COMMAND_VERSION, Rule, version_needed};
 
 use super::fixture::*;
 
@@ -69,7 +69,7 @@ fn earn(ledger: &mut TestLedger) -> String {
 
 #[test]
 fn a_password_alone_redirects_commissions_only_before_the_upgrade() {
-    let paid = [RELEASED, Rule::PayeeSignatures.version()].map(|version| {
+    let paid = [RELEASED, Rule::PayeeSignatures.version(), COMMAND_VERSION].map(|version| {
         let mut ledger = TestLedger::established(version);
         ledger.log_in("intruder");
         ledger.own("intruder", "b");
@@ -79,14 +79,14 @@ fn a_password_alone_redirects_commissions_only_before_the_upgrade() {
         ledger.advance(30 * DAY_MS);
         earn(&mut ledger)
     });
-    assert_eq!(paid, ["b", "a"]);
+    assert_eq!(paid, ["b", "a", "a"]);
 }
 
 #[test]
 fn removing_the_payee_or_securing_a_new_one_does_not_avoid_its_signature() {
     let routes: [fn(&mut TestLedger); 2] = [|ledger| remove(ledger, "a"), secure];
     for route in routes {
-        for (version, expected) in [(RELEASED, "b"), (Rule::PayeeSignatures.version(), "")] {
+        for (version, expected) in [(RELEASED, "b"), (RELEASED + 1, ""), (COMMAND_VERSION, "")] {
             let mut ledger = without_code(version);
             ledger.advance(DAY_MS);
             choose(&mut ledger, "a");
@@ -94,12 +94,23 @@ fn removing_the_payee_or_securing_a_new_one_does_not_avoid_its_signature() {
             secure(&mut ledger);
             choose(&mut ledger, "b");
             assert_eq!(payee_after_delay(&mut ledger), expected);
-            if version == Rule::PayeeSignatures.version() {
+            if version > RELEASED {
                 ledger.apply_ok(sign_payee(1, "a", "b"));
                 assert_eq!(ledger.payee(), "b");
             }
         }
     }
+}
+
+#[test]
+fn an_unmined_address_needs_the_previous_payees_signature_too() {
+    let mut ledger = TestLedger::established(COMMAND_VERSION);
+    ledger.log_in("intruder");
+    ledger.own("intruder", "unmined");
+    ledger.advance(DELAY_MS);
+    choose(&mut ledger, "unmined");
+    ledger.advance(30 * DAY_MS);
+    assert_eq!(earn(&mut ledger), "a");
 }
 
 #[test]

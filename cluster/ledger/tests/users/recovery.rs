@@ -2,7 +2,7 @@
 //! (guarantee P13).
 
 use raftpool_base::time::{DAY_MS, HOUR_MS};
-use raftpool_ledger::users::{DELAY_MS, FOLLOWERS_MAX, followed};
+use raftpool_ledger::users::{DELAY_MS, FOLLOWERS_MAX, PartOutcome, followed};
 use raftpool_ledger::{COMMAND_VERSION, Rule};
 use reset_password::By;
 
@@ -168,6 +168,27 @@ fn securing_removes_the_factors_that_a_thief_added_before_or_after_the_upgrade()
         ledger.apply_ok(as_user("owner", Passkey("second").addition()));
         ledger.apply_ok(securing("owner"));
         assert!(own.works(&ledger) && !thiefs.iter().any(|it| it.works(&ledger)));
+    }
+}
+
+#[test]
+fn new_login_or_reset_removes_a_factor_that_a_thief_added_with_a_copied_session() {
+    let (own, thiefs) = (App("own"), Passkey("thief"));
+    let mut ledger = protected_by(own, COMMAND_VERSION);
+    assert!(own.logs_in(&mut ledger, "copied"));
+    ledger.apply_ok(as_user("copied", thiefs.addition()));
+    let mut secured = ledger.clone();
+    secured.apply_ok(securing("copied"));
+    let mut kept = secured.notifications().into_iter().flat_map(|it| it.effects);
+    assert!(kept.any(|it| it.name == "thief" && it.outcome() == PartOutcome::Kept));
+    for ledger in [ledger, secured] {
+        let (mut by_login, mut by_reset) = (ledger.clone(), ledger);
+        assert!(own.logs_in(&mut by_login, "new"));
+        by_login.apply_ok(securing("new"));
+        by_reset.apply_ok(own.reset(&by_reset));
+        for ledger in [by_login, by_reset] {
+            assert_eq!([own, thiefs].map(|it| it.works(&ledger)), [true, false]);
+        }
     }
 }
 

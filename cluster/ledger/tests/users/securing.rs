@@ -11,7 +11,8 @@ use super::fixture::*;
 
 #[track_caller]
 fn happens_only_before_version_12(happens: impl Fn(u32) -> bool) {
-    assert_eq!([11, Rule::SecuredAccounts.version()].map(happens), [true, false]);
+    let versions = [11, Rule::SecuredAccounts.version(), COMMAND_VERSION];
+    assert_eq!(versions.map(happens), [true, false, false]);
 }
 
 fn secure(ledger: &mut TestLedger) {
