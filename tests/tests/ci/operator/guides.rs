@@ -5,8 +5,12 @@ use raftpool_ledger::incentives::{date_of, day_of};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::files::{files_under, read, repository};
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
+use raftpool_tests::scenario::{
+    audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
+};
 
 const SET: &[&str] = &["pool", "set"];
+const XEL: u64 = 100_000_000;
 const LIMITS: [[&str; 2]; 4] = [
     ["pplns_fee", "0.9%"],
     ["schemes", "pplns,solo,pps"],
@@ -64,24 +68,27 @@ async fn each_guide_changes_only_the_settings_that_it_names() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn example_incentives_suit_the_advised_reserve_and_previews_name_the_effects() -> Result<()> {
-    let pool = Pool::start(PoolOptions::default()).await?;
+    let pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
     let set = |arguments: &[&str]| node.run_cli(SET, &[arguments, &["--yes"]].concat());
-    let deposit = |account: &str, amount: &str| {
+    let deposit = async |account: &str, amount_atomic: u64| {
+        pool.network.fund_wallet(amount_atomic).await?;
+        let amount = &amount_atomic.to_string();
         let options =
             ["--from=deposits", "--to", account, "--amount", amount, "--force", "--reason=test"];
         node.run_cli(&["pool", "move"], &options)
     };
     set(&["schemes", "pplns,pps"])?;
     set(&["network_fee_payer", "pool"])?;
-    deposit("reserve", "1 XEL")?;
-    deposit("bonus", "50 XEL")?;
+    deposit("reserve", XEL).await?;
+    deposit("bonus", 50 * XEL).await?;
     pool.network.produce_blocks(2).await?;
-    node.connect_miner(MINERS[0], "rig", "scheme=pps").await?.submit_and_wait(1).await?;
+    let mut rig = node.connect_miner(MINERS[1], "rig", "scheme=pps").await?;
+    rig.withhold_blocks(hashing_options().network_difficulty).await?;
     let reserve = node.run_cli_json(&["pool", "accounts"], &[])?["reserve"].take();
     let atomic = |key: &str| reserve[key].as_str().unwrap().parse::<u64>();
     let missing_atomic = 520 * atomic("expected_income_atomic")? - atomic("held_atomic")?;
-    deposit("reserve", &missing_atomic.to_string())?;
+    deposit("reserve", missing_atomic).await?;
 
     let mut output = String::new();
     let guide = read("docs/features/incentives.md")?;
@@ -94,6 +101,15 @@ async fn example_incentives_suit_the_advised_reserve_and_previews_name_the_effec
     let bonus = pool.api("/api/v1/incentives").await?["bonus"].take();
     let paid_on = date_of(day_of(bonus["ends_at_ms"].as_u64().unwrap())).unwrap();
     ensure_contains(&output, &format!("is paid on {paid_on}"))?;
+
+    // The new pool pays the network fee from this block's fee, before any daily run.
+    find_block(&pool).await?;
+    mine_until_paid(&pool).await?;
+    ensure!(audit_payouts(&pool).await? > 0);
+    mine_until(&pool, "no alarm is raised", "/api/v1/pool", |response| {
+        response["node"]["payout_alarms"].as_array()?.is_empty().then_some(())
+    })
+    .await?;
 
     let rebate = format!("incentives.address_rebates.{}", MINERS[0]);
     for (key, value, effect) in [
