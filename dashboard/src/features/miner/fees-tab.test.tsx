@@ -45,6 +45,7 @@ test("a miner sees the effective fee and the progress to the bonus and each next
   show();
   expect(await goals()).toEqual([tiers.next("15%"), tiers.next("20%")]);
   screen.getByText("0.875%");
+  screen.getByText(/^12\.5% of this is returned/);
   screen.getByText("1.50 kH/s of 4.00 kH/s: 2.50 kH/s to go");
   screen.getByText("12 days of 60 days: 48 days to go");
   screen.getByText(bonus.isNotReached);
