@@ -3,6 +3,7 @@
 use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::Rule;
 use raftpool_ledger::command::BonusPeriod::{Month, Week};
+use raftpool_ledger::users::UNMINED_PER_USER_MAX;
 
 use super::pool::*;
 
@@ -71,12 +72,12 @@ fn miner_who_joins_at_the_announcement_shares_the_first_bonus() {
 
 #[test]
 fn growing_farm_keeps_its_active_days_and_its_rebate() {
-    for factor in [3, 20, 1_000] {
+    for factor in [3, 20, 100_000] {
         let [before, after] = before_and_after(Rule::LastingLoyalty, |version| {
             let rules = only_tiers(&[tier(0, 60, 1_000)]);
             let mut ledger = TestLedger::finalized_on(MONDAY, rules, version);
             for day in 0..110 {
-                ledger.mine("farm", if day < 62 { 1_000 } else { 1_000 * factor });
+                ledger.mine("farm", if day < 62 { 10 } else { 10 * factor });
                 ledger.end_day();
             }
             let credits = ledger.credits("farm");
@@ -108,4 +109,33 @@ fn promoter_who_never_mines_earns_at_a_proved_address_and_is_not_idle() {
         ledger.end_day();
     }
     assert_eq!(ledger.incentive_totals("blog"), [0, 400, 0]);
+}
+
+#[test]
+fn account_proves_a_limited_number_of_unmined_addresses_even_if_it_removes_them() {
+    let mut ledger = TestLedger::on(MONDAY, rules());
+    let session = ledger.session(1);
+    let proved = ledger.count_until_limit(|ledger, number| {
+        ledger.run(as_user(&session, Change::UnfollowAddress(format!("blog{}", number - 1))));
+        as_user(&session, Change::OwnAddress(ledger.sign(&format!("blog{number}"))))
+    });
+    assert_eq!(proved, UNMINED_PER_USER_MAX);
+    assert_eq!(ledger.view().totals().unwrap().miners, proved);
+    ledger.mine("rig", 1);
+    ledger.own(&session, "rig");
+    ledger.own_all(2, &["another blog"]);
+}
+
+#[test]
+fn signature_of_an_unmined_address_is_remembered_only_if_an_account_accepted_it() {
+    let mut ledger = TestLedger::on(MONDAY, rules());
+    let (session, session_hash) = (ledger.session(1), vec![1; 32]);
+    let opening = open_owner_session("blog", &session_hash, ledger.now_ms + HOUR_MS);
+    ledger.apply_ok(opening.clone());
+    let closing = CloseOwnerSession { miner: "blog".into(), session_hash: session_hash.clone() };
+    ledger.apply_ok(Body::CloseOwnerSession(closing));
+    ledger.apply_ok(opening.clone());
+    let proof = AddressProof { miner: "blog".into(), owner_session_hash: session_hash };
+    ledger.apply_ok(as_user(&session, Change::OwnAddress(proof)));
+    ledger.assert_rejected(opening, Rejection::ChallengeUsed);
 }
