@@ -112,6 +112,20 @@ test("accounts and the panel are loaded only where they are opened", () => {
   ).toEqual([]);
 });
 
+test("every query beside an authenticated request is private", () => {
+  const isAuthenticated = /privateClient|panelRequest|fetchPrivately|@\/api\/(account|panel)/;
+  const count = (text: string, pattern: RegExp) => text.match(pattern)?.length ?? 0;
+  const files = Object.entries(sources)
+    .filter(([file, text]) => !/\.test\./.test(file) && isAuthenticated.test(text))
+    .map(([file, text]) => ({
+      file,
+      queries: count(text, /\bqueryFn\b|\bhistoryQuery\(/g),
+      marked: count(text, /\bmeta: PRIVATE\b/g),
+    }));
+  expect(files.find(({ file }) => file === "./api/panel.ts")?.queries).toBeGreaterThan(0);
+  expect(files.filter(({ queries, marked }) => queries !== marked)).toEqual([]);
+});
+
 test("only a coin's own folder names the coin", () => {
   const NAMES = { xelis: /xelis|xswd|\bxe[lt]\b|XEL|Xel|_xel\b/, monero: /monero|xmr/i };
   // Two files name the default coin, and the API's types are generated.

@@ -2,6 +2,7 @@
 
 import { queryOptions } from "@tanstack/react-query";
 import { dataOf, doneOf } from "./client";
+import { PRIVATE } from "./privacy";
 import { privateClient as client } from "./private";
 import { historyQuery } from "./queries";
 import type { ResponseOf } from "./types";
@@ -13,18 +14,24 @@ export type Owned = AccountIncentives["addresses"][number];
 
 export const accountIncentivesQuery = queryOptions({
   queryKey: ["account", "incentives"],
+  meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/incentives`, { signal })),
 });
 
-export const commissionsQuery = historyQuery(["account", "commissions"], (query, signal) =>
-  dataOf(client.GET(`${ACCOUNT}/commissions`, { params: { query }, signal })),
-);
+export const commissionsQuery = {
+  ...historyQuery(["account", "commissions"], (query, signal) =>
+    dataOf(client.GET(`${ACCOUNT}/commissions`, { params: { query }, signal })),
+  ),
+  meta: PRIVATE,
+};
 
-export const fullCreditsQuery = (address: string) =>
-  historyQuery(["account", "credits", address], (query, signal) => {
+export const fullCreditsQuery = (address: string) => ({
+  ...historyQuery(["account", "credits", address], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${ACCOUNT}/addresses/{address}/credits`, { params, signal }));
-  });
+  }),
+  meta: PRIVATE,
+});
 
 /** The first call creates the account's referral code. */
 export function choosePayee(payee: string) {

@@ -3,6 +3,7 @@
 import { keepPreviousData, queryOptions } from "@tanstack/react-query";
 import { poolNow } from "@/lib/clock";
 import { dataOf, client as publicClient } from "./client";
+import { PRIVATE } from "./privacy";
 import { privateClient as client } from "./private";
 import type { SeriesStep } from "./queries";
 
@@ -11,6 +12,7 @@ const ACCOUNT = "/api/v1/account";
 export const accountSeriesQuery = (step: SeriesStep, length_ms: number) =>
   queryOptions({
     queryKey: ["account", "series", step, length_ms],
+    meta: PRIVATE,
     queryFn: ({ signal }) => {
       const query = { step, since_ms: Math.floor(poolNow() - length_ms) };
       return dataOf(client.GET(`${ACCOUNT}/series`, { params: { query }, signal }));
@@ -20,11 +22,13 @@ export const accountSeriesQuery = (step: SeriesStep, length_ms: number) =>
 
 export const accountEarningsQuery = queryOptions({
   queryKey: ["account", "earnings"],
+  meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/earnings`, { signal })),
 });
 
 export const accountPayoutsQuery = queryOptions({
   queryKey: ["account", "payouts"],
+  meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/payouts`, { signal })),
 });
 
@@ -32,6 +36,7 @@ export const accountPayoutsQuery = queryOptions({
 export const recentSalesQuery = (address: string, limit: number) =>
   queryOptions({
     queryKey: ["account", "recent-sales", address, limit],
+    meta: PRIVATE,
     queryFn: ({ signal }) => {
       const params = { path: { address }, query: { limit } };
       return dataOf(publicClient.GET("/api/v1/miners/{address}/sales", { params, signal }));

@@ -2,6 +2,7 @@
 
 import { queryOptions } from "@tanstack/react-query";
 import { dataOf, doneOf } from "./client";
+import { PRIVATE } from "./privacy";
 import { privateClient as client } from "./private";
 import { historyQuery } from "./queries";
 import type { components } from "./schema";
@@ -17,6 +18,7 @@ export type Sale = Schemas["SaleReceipt"];
 
 export const payoutMethodsQuery = queryOptions({
   queryKey: ["account", "payout-methods"],
+  meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/payout-methods`, { signal })),
   refetchInterval: REFRESH_MS,
 });
@@ -25,12 +27,14 @@ export const salesQuery = (address: string) => ({
   ...historyQuery(["account", "sales", address], (query, signal) =>
     dataOf(client.GET(`${ADDRESS}/sales`, { params: { path: { address }, query }, signal })),
   ),
+  meta: PRIVATE,
   refetchInterval: REFRESH_MS,
 });
 
 export const saleQuery = (id: number) =>
   queryOptions({
     queryKey: ["account", "sale", id],
+    meta: PRIVATE,
     queryFn: ({ signal }) =>
       dataOf(client.GET(`${ACCOUNT}/sales/{id}`, { params: { path: { id } }, signal })),
     refetchInterval: ({ state }) => (state.data ? REFRESH_MS : false),

@@ -3,6 +3,7 @@
 import { queryOptions } from "@tanstack/react-query";
 import { createPasskey } from "@/lib/passkey";
 import { dataOf, doneOf } from "./client";
+import { PRIVATE } from "./privacy";
 import { privateClient as client } from "./private";
 import type { ResponseOf } from "./types";
 
@@ -17,6 +18,7 @@ const byId = (id: string) => ({ params: { path: { id } } });
 
 export const securityQuery = queryOptions({
   queryKey: ["account", "security"],
+  meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/security`, { signal })),
 });
 

@@ -3,6 +3,7 @@
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
 import { authResultOf, type SecondFactor } from "./auth";
 import { dataOf, doneOf } from "./client";
+import { clearPrivateData, PRIVATE } from "./privacy";
 import { privateClient as client, isLoggedOut } from "./private";
 import { serviceQuery } from "./service";
 import type { ResponseOf } from "./types";
@@ -18,6 +19,7 @@ export type ResetProof = { token: string } | { wallet: Signed & { name: string; 
 /** The logged-in account, or null. Null is data, so it stays in place during a refetch. */
 export const accountQuery = queryOptions({
   queryKey: ["account", "self"],
+  meta: PRIVATE,
   queryFn: ({ signal }) =>
     dataOf(client.GET(ACCOUNT, { signal })).catch((error: unknown) => {
       if (isLoggedOut(error)) return null;
@@ -27,6 +29,7 @@ export const accountQuery = queryOptions({
 
 export const addressesQuery = queryOptions({
   queryKey: ["account", "addresses"],
+  meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/addresses`, { signal })),
 });
 
@@ -39,11 +42,9 @@ export async function handleLogin(queryClient: QueryClient): Promise<void> {
 /** Clears the session's data, so that the next user of this machine cannot see it. */
 export function handleLogout(queryClient: QueryClient): void {
   updateSession(queryClient, false);
+  // The frame observes this query, and would not notice its removal.
   queryClient.setQueryData(accountQuery.queryKey, null);
-  queryClient.removeQueries({
-    predicate: ({ queryKey: [subject, part] }) =>
-      subject === "ownership" || (subject === "account" && part !== "self"),
-  });
+  clearPrivateData(queryClient, accountQuery.queryKey);
 }
 
 function updateSession(queryClient: QueryClient, is_logged_in: boolean): void {

@@ -3,6 +3,7 @@
 import { infiniteQueryOptions, keepPreviousData, queryOptions } from "@tanstack/react-query";
 import { poolNow } from "@/lib/clock";
 import { dataOf, doneOf } from "./client";
+import { PRIVATE } from "./privacy";
 import { privateClient as client } from "./private";
 import type { SeriesStep } from "./queries";
 import type { components, operations } from "./schema";
@@ -31,6 +32,7 @@ const HISTORY_EVERY_MS = 300_000;
 export const groupsQuery = (within: AddressScope = {}) =>
   queryOptions({
     queryKey: ["account", "groups", within],
+    meta: PRIVATE,
     queryFn: ({ signal }) => dataOf(client.GET(GROUPS, { params: { query: within }, signal })),
     refetchInterval: FIGURES_EVERY_MS,
   });
@@ -43,6 +45,7 @@ export const groupSeriesQuery = (
 ) =>
   queryOptions({
     queryKey: ["account", "group", id, within, "series", step, length_ms],
+    meta: PRIVATE,
     queryFn: ({ signal }) => {
       const query = { ...within, step, since_ms: Math.floor(poolNow() - length_ms) };
       return dataOf(
@@ -56,6 +59,7 @@ export const groupSeriesQuery = (
 export const groupEarningsQuery = (id: number, within: AddressScope) =>
   queryOptions({
     queryKey: ["account", "group", id, within, "earnings"],
+    meta: PRIVATE,
     queryFn: ({ signal }) => {
       const params = { path: { id }, query: within };
       return dataOf(client.GET(`${GROUPS}/{id}/earnings`, { params, signal }));
@@ -66,6 +70,7 @@ export const groupEarningsQuery = (id: number, within: AddressScope) =>
 export const accountWorkersQuery = (wanted: WorkersFilter) =>
   infiniteQueryOptions({
     queryKey: ["account", "workers", wanted],
+    meta: PRIVATE,
     initialPageParam: null as string | null,
     queryFn: ({ pageParam, signal }) => {
       const query = { limit: 100, ...wanted, ...(pageParam !== null && { after: pageParam }) };

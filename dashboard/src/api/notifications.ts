@@ -2,6 +2,7 @@
 
 import { infiniteQueryOptions, queryOptions } from "@tanstack/react-query";
 import { dataOf, doneOf } from "./client";
+import { PRIVATE } from "./privacy";
 import { privateClient as client } from "./private";
 import { PAGE_ROWS } from "./queries";
 import type { components } from "./schema";
@@ -26,6 +27,7 @@ const UNVERIFIED_EVERY_MS = 3_000;
 
 export const contactsQuery = queryOptions({
   queryKey: ["account", "contacts"],
+  meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(CONTACTS, { signal })),
   // A link verifies a contact in another tab or app.
   refetchInterval: ({ state }) =>
@@ -36,11 +38,13 @@ export const contactsQuery = queryOptions({
 
 export const notificationSettingsQuery = queryOptions({
   queryKey: ["account", "notices", "settings"],
+  meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${NOTIFICATIONS}/settings`, { signal })),
 });
 
 export const notificationsQuery = infiniteQueryOptions({
   queryKey: ["account", "notices", "history"],
+  meta: PRIVATE,
   initialPageParam: null as number | null,
   queryFn: ({ pageParam, signal }) => {
     const query = { limit: PAGE_ROWS, ...(pageParam !== null && { before: pageParam }) };

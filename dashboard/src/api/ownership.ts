@@ -4,6 +4,7 @@
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
 import { poolNow } from "@/lib/clock";
 import { ApiError, client, dataOf, doneOf, type fetchFromAnyNode } from "./client";
+import { PRIVATE } from "./privacy";
 import type { components } from "./schema";
 import { beginSession, endSession, sessionOf } from "./session";
 
@@ -76,6 +77,7 @@ const settingsKey = (address: string) => ["ownership", address];
 export const settingsQuery = (address: string) =>
   queryOptions({
     queryKey: settingsKey(address),
+    meta: PRIVATE,
     queryFn: ({ signal }) =>
       asOwner(address, (proof) => {
         const params = { path: { address } };
@@ -98,6 +100,7 @@ export function changeSettings(address: string, body: SettingsChange) {
 export const referralQuery = (address: string) =>
   queryOptions({
     queryKey: [...settingsKey(address), "referral"],
+    meta: PRIVATE,
     queryFn: ({ signal }) =>
       asOwner(address, (proof) => {
         const params = { path: { address } };
@@ -109,6 +112,7 @@ export const referralQuery = (address: string) =>
 export const paymentProofQuery = (address: string, id: number) =>
   queryOptions({
     queryKey: [...settingsKey(address), "payment", id],
+    meta: PRIVATE,
     queryFn: async ({ signal }) => {
       try {
         const proof = await asOwner(address, (session) => {

@@ -4,6 +4,7 @@ import { keepPreviousData, queryOptions, useInfiniteQuery, useQuery } from "@tan
 import { useEffect, useState } from "react";
 import { coin } from "@/lib/coin";
 import type { components, paths } from "./panel-schema";
+import { PRIVATE } from "./privacy";
 import { panelRequest } from "./private";
 
 export const ADMIN = "/admin/v1";
@@ -45,6 +46,7 @@ export function readQuery<P extends ReadPath>(
   const url = query ? `${resource}?${textOf(query)}` : resource;
   return queryOptions({
     queryKey: [...PANEL_KEY, url],
+    meta: PRIVATE,
     queryFn: ({ signal }) => panelRequest<Read<P>>("GET", url, undefined, signal),
     refetchInterval: ({ state }) => (isOnce || state.data === undefined ? false : REFRESH_MS),
     refetchOnWindowFocus: ({ state }) => !isOnce && state.data !== undefined,
@@ -65,6 +67,7 @@ export function useList<P extends ReadPath, Row>(
   const resource = resourceOf(path, of);
   const list = useInfiniteQuery({
     queryKey: [...PANEL_KEY, resource, query],
+    meta: PRIVATE,
     initialPageParam: {} as Query,
     queryFn: ({ pageParam, signal }) =>
       panelRequest<Read<P>>(
@@ -95,6 +98,7 @@ export function useForecast(settings: Schemas["AdminSettings"]) {
   const query = useQuery({
     // Outside PANEL_KEY, or every change would wait until it is recomputed.
     queryKey: [path, settings],
+    meta: PRIVATE,
     gcTime: 0,
     staleTime: Number.POSITIVE_INFINITY,
     queryFn: async ({ signal }) => {
@@ -118,6 +122,7 @@ export function useSettingsReview(settings: Schemas["AdminSettings"], enabled = 
   const path = "/settings/review";
   return useQuery({
     queryKey: [path, settings],
+    meta: PRIVATE,
     enabled,
     gcTime: 0,
     staleTime: Number.POSITIVE_INFINITY,
@@ -137,6 +142,7 @@ export function useIncome(since_ms: number, lastDay: number | null, coinName?: s
   return useQuery({
     // Outside PANEL_KEY, or every change would wait until the journal is read again.
     queryKey: [resource, since_ms, lastDay],
+    meta: PRIVATE,
     refetchInterval: lastDay === null && INCOME_REFRESH_MS,
     refetchOnWindowFocus: false,
     queryFn: async ({ signal }) => {
@@ -170,6 +176,7 @@ export async function exportSales(month: string): Promise<string> {
 /** Outside PANEL_KEY, because no change in the panel affects it. */
 export const panelCoinsQuery = queryOptions({
   queryKey: ["/coins"],
+  meta: PRIVATE,
   queryFn: () => readOnce("/coins"),
   staleTime: 300_000,
 });

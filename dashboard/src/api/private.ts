@@ -2,7 +2,6 @@
 // host name, which resolves to another node when one dies. A mutation is sent once, and repeated
 // only after a rejection that requires step-up authentication.
 
-import type { QueryClient } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
 import { useEffect, useEffectEvent } from "react";
 import { forCoin } from "@/lib/coin";
@@ -15,7 +14,6 @@ import { createStore, useStore } from "./store";
 const RESPONSE_TIMEOUT_MS = 35_000;
 const STEP_UP_REQUIRED = "step_up_required";
 const LOGIN_REQUIRED = "login_required";
-const PRIVATE_KEYS = new Set<unknown>(["account", "panel", "ownership"]);
 
 /** Requests that are waiting for step-up authentication. */
 export type StepUpRequest = { answer: Promise<boolean>; settle: (isProved: boolean) => void };
@@ -74,11 +72,6 @@ export function useStepUp(): StepUpRequest | null {
 export function useSessionLost(onLost: () => void): void {
   const notify = useEffectEvent(onLost);
   useEffect(() => lostSessions.subscribe(() => notify()), []);
-}
-
-/** Clears private data, so that the next user of this machine cannot see it. */
-export function clearPrivateData(queryClient: QueryClient): void {
-  queryClient.removeQueries({ predicate: ({ queryKey }) => PRIVATE_KEYS.has(queryKey[0]) });
 }
 
 export async function fetchPrivately(request: Request): Promise<Response> {

@@ -40,7 +40,8 @@ export function useChange<V, R>(
     mutationFn: send,
     onSuccess: (response) => {
       const isWhole = isSettings(response);
-      if (isWhole) queryClient.setQueryData(queryKey, response);
+      // A response that arrives after a logout must not bring the settings back.
+      if (isWhole) queryClient.setQueryData(queryKey, (old) => old && response);
       onOver(response);
       // Labels, thresholds and finders also appear elsewhere on the page.
       void refresh(["miner", address], ["blocks"], ["block"]);

@@ -8,6 +8,7 @@ import { useAction } from "@/api/action";
 import { authApi } from "@/api/auth";
 import { isMissing } from "@/api/client";
 import { ADMIN, type Schemas } from "@/api/panel";
+import { PRIVATE } from "@/api/privacy";
 import { panelRequest, useStepUp } from "@/api/private";
 import { entry } from "@/lib/messages/account";
 import { roles } from "@/lib/messages/panel";
@@ -38,6 +39,7 @@ export function Invitee() {
   const [isAccepted, setAccepted] = useState(false);
   const query = useQuery({
     queryKey: ["invitation", secret],
+    meta: PRIVATE,
     queryFn: ({ signal }) => panelRequest<Offer>("POST", `${ADMIN}/invitation`, { secret }, signal),
     // It is gone once it is accepted.
     enabled: !isAccepted,

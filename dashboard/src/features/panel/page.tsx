@@ -6,7 +6,8 @@ import { lazy, type ReactNode, Suspense, useEffect, useState } from "react";
 import { authApi } from "@/api/auth";
 import { ApiError, isMissing } from "@/api/client";
 import { PANEL_KEY, panelCoinsQuery, useRead } from "@/api/panel";
-import { clearPrivateData, useSessionLost } from "@/api/private";
+import { clearPrivateData, PRIVATE } from "@/api/privacy";
+import { useSessionLost } from "@/api/private";
 import { serviceQuery } from "@/api/service";
 import { setPoolTime } from "@/lib/clock";
 import { coin, loadAdapter, samePageIn, selectCoin, splitPath } from "@/lib/coin";
@@ -69,6 +70,7 @@ function WithCoin({ children }: { children: ReactNode }) {
   const { name } = splitPath(location.pathname);
   const query = useQuery({
     queryKey: [...PANEL_KEY, "coin", name],
+    meta: PRIVATE,
     enabled: name !== coin.name,
     queryFn: async () => {
       const [{ coins }, adapter] = await Promise.all([

@@ -9,6 +9,7 @@ import {
 } from "@/api/account";
 import { type AuthResult, authApi, type SecondFactor } from "@/api/auth";
 import { ApiError } from "@/api/client";
+import { PRIVATE } from "@/api/privacy";
 import { entry as messages } from "@/lib/messages/account";
 import { securing } from "@/lib/messages/securing";
 import { Card } from "@/ui/card";
@@ -63,6 +64,7 @@ export function ResetCard({ proof, again }: { proof: ResetProof; again: ReactNod
 function usePreviewedReset(proof: ResetProof, password: string) {
   const { data, error, isPending } = useQuery({
     queryKey: ["reset", proof],
+    meta: PRIVATE,
     queryFn: () => previewReset(proof),
     // Each request counts as a login attempt.
     enabled: (query) => query.state.status === "pending",

@@ -2,6 +2,7 @@ import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { use, useState } from "react";
 import { previewSecuring, type Security, secureAccount } from "@/api/account-security";
 import { useAction } from "@/api/action";
+import { PRIVATE } from "@/api/privacy";
 import { entry } from "@/lib/messages/account";
 import { security } from "@/lib/messages/account-security";
 import { Tag } from "@/ui/badge";
@@ -95,6 +96,7 @@ export function SecureSection({ methods }: { methods: Security["recovery_methods
 function Preview({ remove }: { remove: string[] }) {
   const { data, error } = useQuery({
     queryKey: ["account", "securing", remove],
+    meta: PRIVATE,
     queryFn: () => previewSecuring(remove),
     placeholderData: keepPreviousData,
     // A repeated request could ask for the password again.
