@@ -1,9 +1,16 @@
 import { beforeEach, expect, test, vi } from "vitest";
 import { errors } from "@/lib/messages/errors";
 import api from "../../openapi.json";
-import { ApiError, dataOf, fetchFromAnyNode, isMissing, problemOf } from "./client";
+import {
+  ApiError,
+  dataOf,
+  fetchFromAnyNode,
+  fetchFromOrigin,
+  isMissing,
+  problemOf,
+} from "./client";
 import { currentBase, learnBases, resetNodes } from "./nodes";
-import { panelRequest } from "./private";
+import { fetchPrivately, panelRequest } from "./private";
 
 const requests: string[] = [];
 type Reply = (url: string, method: string) => Response | Promise<Response>;
@@ -63,6 +70,21 @@ test("the error reports that no node responded", async () => {
   expect(failure).toBeInstanceOf(ApiError);
   expect((failure as ApiError).code).toBe("no_answer");
   expect(requests).toHaveLength(2);
+});
+
+const SENDERS = Object.entries({ fetchFromAnyNode, fetchFromOrigin, fetchPrivately });
+
+test.each(SENDERS)("%s works without AbortSignal.any", async (_, send) => {
+  vi.stubGlobal("AbortSignal", { timeout: AbortSignal.timeout.bind(AbortSignal) });
+  result = () => at(1);
+  expect((await send(new Request(`${location.origin}/api/v1/pool`))).status).toBe(200);
+});
+
+test.each(SENDERS)("%s does not blame a node for an error of the page", async (_, send) => {
+  learnBases(["http://b.example"]);
+  vi.stubGlobal("AbortSignal", {});
+  await expect(send(new Request(`${location.origin}/api/v1/pool`))).rejects.toThrow(TypeError);
+  expect(currentBase.get()).toBe("");
 });
 
 test("a mutation is sent once", async () => {

@@ -2,6 +2,7 @@
 // respond, and turns every failure into an error with a user-facing message.
 
 import createClient from "openapi-fetch";
+import { withTimeout } from "@/lib/abort";
 import { forCoin } from "@/lib/coin";
 import { common } from "@/lib/messages";
 import { errors } from "@/lib/messages/errors";
@@ -55,36 +56,46 @@ export async function fetchFromAnyNode(request: Request): Promise<Response> {
   const attempts = request.method === "GET" ? knownBases() : 1;
   for (let attempt = 1; ; attempt += 1) {
     const base = currentBase.get();
-    try {
-      const response = await fetch(addressAt(base, request), {
-        method: request.method,
-        headers: request.headers,
-        // An empty body must be null, or it would get a content type.
-        body: request.method === "GET" ? null : (await request.clone().text()) || null,
-        signal: withTimeout(request.signal),
-      });
-      if (!FAILOVER_STATUSES.has(response.status) || attempt >= attempts) {
-        recordIndex(Number(response.headers.get("x-raftpool-index") ?? 0), base);
-        return response;
-      }
-    } catch (error) {
-      if (request.signal.aborted) throw error;
-      if (attempt >= attempts) {
-        leaveBase(base);
-        throw new ApiError(0, "no_answer", common.noAnswer);
-      }
+    const response = await fetchOrNull(addressAt(base, request), request, RESPONSE_TIMEOUT_MS);
+    const isLast = attempt >= attempts;
+    if (response && (isLast || !FAILOVER_STATUSES.has(response.status))) {
+      recordIndex(Number(response.headers.get("x-raftpool-index") ?? 0), base);
+      return response;
     }
     leaveBase(base);
+    if (isLast) throw new ApiError(0, "no_answer", common.noAnswer);
   }
 }
 
 /** Requests from the page's own origin, for data that is not served cross-origin. */
-export async function fetchFromOrigin({ url, signal }: Request): Promise<Response> {
-  try {
-    return await fetch(forCoin(url), { signal: withTimeout(signal) });
-  } catch (error) {
-    throw signal.aborted ? error : new ApiError(0, "no_answer", common.noAnswer);
-  }
+export async function fetchFromOrigin(request: Request): Promise<Response> {
+  const response = await fetchOrNull(forCoin(request.url), request, RESPONSE_TIMEOUT_MS);
+  if (response === null) throw new ApiError(0, "no_answer", common.noAnswer);
+  return response;
+}
+
+/**
+ * Sends a request to `url`, and returns null if no response arrives in time. An error in preparing
+ * the request is thrown instead, because it says nothing about the node.
+ */
+export async function fetchOrNull(
+  url: string,
+  request: Request,
+  timeout_ms: number,
+  options?: RequestInit,
+): Promise<Response | null> {
+  return fetch(url, {
+    method: request.method,
+    headers: request.headers,
+    // An empty body must be null, or it would get a content type.
+    body: request.method === "GET" ? null : (await request.clone().text()) || null,
+    // A hung node accepts connections and never responds.
+    signal: withTimeout(request.signal, timeout_ms),
+    ...options,
+  }).catch((error: unknown) => {
+    if (request.signal.aborted) throw error;
+    return null;
+  });
 }
 
 function addressAt(base: string, request: Request): string {
@@ -94,11 +105,6 @@ function addressAt(base: string, request: Request): string {
     url.searchParams.set("min_index", String(minIndex));
   }
   return `${base}${forCoin(url.pathname)}${url.search}`;
-}
-
-/** A hung node accepts connections and never responds. */
-function withTimeout(signal: AbortSignal): AbortSignal {
-  return AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]);
 }
 
 export const client = createClient<paths>({

@@ -39,6 +39,19 @@ test("one stream carries all topics, each once", () => {
   ]);
 });
 
+test("an event that the page fails to apply still shows that the node responds", () => {
+  stream.stop();
+  const apply = vi.fn(() => {
+    throw new TypeError("x is not a function");
+  });
+  stream = new EventStream(apply);
+  stream.subscribe("pool");
+  vi.advanceTimersByTime(50);
+  newest().send("pool", { hashrate: 1 }, "41");
+  expect(apply).toHaveBeenCalledOnce();
+  expect(connectionStore.get().state).toBe("live");
+});
+
 test("unsubscribed topics are dropped, and an unchanged set does not reconnect", () => {
   stream.subscribe("pool");
   const unsubscribers = stream.subscribe("miner:x");

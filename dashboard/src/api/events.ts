@@ -92,9 +92,13 @@ export class EventStream {
     this.failures = 0;
     this.watch(base);
     const data = parsed(event.data);
-    // An event that cannot be parsed is skipped; the page can still load its data.
-    if (data !== undefined) this.handle(name, this.decode(name, data));
-    changeConnection({ state: "live", receivedAt_ms: Date.now() });
+    try {
+      // An event that cannot be parsed is skipped; the page can still load its data.
+      if (data !== undefined) this.handle(name, this.decode(name, data));
+    } finally {
+      // The node has responded, even if the page fails to apply the event.
+      changeConnection({ state: "live", receivedAt_ms: Date.now() });
+    }
   }
 
   /** The browser would reconnect to the dead node, so the stream is reopened on another one. */

@@ -6,7 +6,7 @@ import createClient from "openapi-fetch";
 import { useEffect, useEffectEvent } from "react";
 import { forCoin } from "@/lib/coin";
 import { login as messages } from "@/lib/messages/login";
-import { ApiError, problemOf } from "./client";
+import { ApiError, fetchOrNull, problemOf } from "./client";
 import type { paths } from "./schema";
 import { createStore, useStore } from "./store";
 
@@ -85,15 +85,11 @@ async function send(request: Request): Promise<{ response: Response; code: strin
   const link = readOnlyLink.get();
   const headers = new Headers(request.headers);
   if (link !== null) headers.set("authorization", `Bearer ${link}`);
-  const response = await fetch(forCoin(request.url), {
-    method: request.method,
+  const response = await fetchOrNull(forCoin(request.url), request, RESPONSE_TIMEOUT_MS, {
     headers,
     credentials: link === null ? "same-origin" : "omit",
-    body: request.method === "GET" ? null : (await request.clone().text()) || null,
-    signal: AbortSignal.any([request.signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
-  }).catch((error: unknown) => {
-    throw request.signal.aborted ? error : new ApiError(0, "no_answer", messages.noAnswer);
   });
+  if (response === null) throw new ApiError(0, "no_answer", messages.noAnswer);
   const code = response.ok ? null : (await problemIn(response.clone())).code;
   if (code === LOGIN_REQUIRED) lostSessions.set(lostSessions.get() + 1);
   return { response, code };

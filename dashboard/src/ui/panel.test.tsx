@@ -1,5 +1,7 @@
 import { fireEvent, render, screen } from "@testing-library/react";
 import { expect, test, vi } from "vitest";
+import { ApiError } from "@/api/client";
+import { common } from "@/lib/messages";
 import { Loaded, type Loading } from "./panel";
 
 const query = (change: Partial<Loading<string>>): Loading<string> => ({
@@ -40,4 +42,12 @@ test("an error without data is shown and can be retried", () => {
   expect(screen.getByRole("alert").textContent).toContain("No node answers");
   fireEvent.click(screen.getByRole("button", { name: "Try again" }));
   expect(refetch).toHaveBeenCalledOnce();
+});
+
+test("only an error of the page's own code is attributed to the page", () => {
+  const { unmount } = show({ error: new TypeError("x is not a function") });
+  expect(screen.getByRole("alert").textContent).toContain(common.crashed.text);
+  unmount();
+  show({ error: new ApiError(0, "no_answer", common.noAnswer) });
+  expect(screen.getByRole("alert").textContent).not.toContain(common.crashed.text);
 });

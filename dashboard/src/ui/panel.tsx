@@ -107,9 +107,12 @@ function StaleNote({ query }: { query: Loading<unknown> }) {
 /** The error state when there is no data to show. */
 export function Failed({ error, onRetry }: { error: unknown; onRetry?: () => unknown }) {
   const detail = error instanceof Error ? error.message : String(error);
+  // Only a failed request says anything about the pool.
+  const isOfRequest = error instanceof Error && error.name === "ApiError";
   return (
     <div role="alert" className="flex flex-col items-center gap-3 px-5 py-8 text-center">
       <CircleAlert className="text-bad" aria-hidden />
+      {!isOfRequest && <p className="max-w-prose text-sm">{common.crashed.text}</p>}
       <p className="max-w-prose text-sm text-muted [overflow-wrap:anywhere]">{detail}</p>
       {onRetry && (
         <Button onClick={() => onRetry()}>

@@ -1,5 +1,6 @@
 import { Wallet } from "lucide-react";
 import { useEffect, useEffectEvent, useState } from "react";
+import { withTimeout } from "@/lib/abort";
 import { SPAN } from "@/lib/time";
 import { Button } from "@/ui/button";
 import { Problem } from "@/ui/form";
@@ -26,7 +27,7 @@ export function WalletButton({
   useEffect(() => {
     if (!isWaiting) return;
     const left = new AbortController();
-    const signal = AbortSignal.any([left.signal, AbortSignal.timeout(WAIT_MAX_MS)]);
+    const signal = withTimeout(left.signal, WAIT_MAX_MS);
     setProblem(null);
     signInWallet(text, setStage, signal).then(
       (signature) => {
