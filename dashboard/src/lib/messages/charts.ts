@@ -16,6 +16,7 @@ export const charts = {
   shares: "Shares",
   refused: "Rejected",
   none: "No shares in this period.",
+  failed: "This chart could not be displayed.",
   summary: (low: string, high: string, mean: string, span: string) =>
     `Between ${low} and ${high} over ${span}, ${mean} on average.`,
   average: (mean: string, span: string) => `${mean} on average over ${span}.`,

@@ -3,23 +3,26 @@ import { formatShortAmount, toCoins } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { formatDay } from "@/lib/time";
 import { cx } from "../cx";
+import { ChartBoundary } from "./boundary";
 import { Tooltip } from "./tooltip";
 
 /** `day` counts UTC days from 1970, and `amount` is in atomic units. */
 export type DailyAmount = { day: number; amount: bigint };
 
+type Props = { days: readonly DailyAmount[]; label: string; empty: string };
+
 const inCoins = (amount: bigint) => `${formatShortAmount(amount)} ${coin.symbol}`;
 
 /** One bar for each of consecutive days, oldest first. Negative amounts hang below the axis. */
-export function DailyBars({
-  days,
-  label,
-  empty,
-}: {
-  days: readonly DailyAmount[];
-  label: string;
-  empty: string;
-}) {
+export function DailyBars(props: Props) {
+  return (
+    <ChartBoundary data={props.days}>
+      <Bars {...props} />
+    </ChartBoundary>
+  );
+}
+
+function Bars({ days, label, empty }: Props) {
   const [pointed, setPointed] = useState<number | null>(null);
   const high = days.reduce((most, { amount }) => (amount > most ? amount : most), 0n);
   const low = days.reduce((least, { amount }) => (amount < least ? amount : least), 0n);

@@ -1,6 +1,8 @@
 // Draws a time series. uPlot paints on a canvas, which has no CSS, so colours are read from the
 // page when it draws and again when the theme changes.
 
+// This must run before uPlot.
+import "./valid-language";
 import { useEffect, useRef, useState } from "react";
 import uPlot from "uplot";
 import { LOCALE } from "@/lib/locale";

@@ -5,6 +5,7 @@ import { formatCount } from "@/lib/number";
 import { preloadable } from "@/lib/preload";
 import { formatMoment } from "@/lib/time";
 import { Button } from "../button";
+import { ChartBoundary, ChartNote } from "./boundary";
 import type { ChartData, Line, Marker } from "./types";
 
 // The plotting library is a third of all code, and no page needs it before its data.
@@ -37,9 +38,11 @@ export function TimeSeries({
         ) : isEmpty ? (
           <ChartNote>{empty}</ChartNote>
         ) : (
-          <Suspense fallback={<span className="skeleton" />}>
-            <Plot data={drawn} />
-          </Suspense>
+          <ChartBoundary data={data}>
+            <Suspense fallback={<span className="skeleton" />}>
+              <Plot data={drawn} />
+            </Suspense>
+          </ChartBoundary>
         )}
       </div>
       <figcaption className="mt-1 flex min-h-10 items-center justify-end">
@@ -81,14 +84,6 @@ function stretched(data: ChartData): ChartData {
 
 export function ChartSkeleton() {
   return <span className="skeleton h-70 w-full max-sm:h-60" />;
-}
-
-function ChartNote({ children }: { children: string }) {
-  return (
-    <div className="grid place-items-center rounded-lg border border-dashed border-line-strong px-6 text-center text-sm text-muted">
-      <p className="max-w-sm">{children}</p>
-    </div>
-  );
 }
 
 const SYMBOLS = {

@@ -3,6 +3,7 @@ import { charts } from "@/lib/messages";
 import { formatCount, formatHashrate } from "@/lib/number";
 import { type RatePoints, rates, type Span } from "@/lib/series";
 import { formatDuration } from "@/lib/time";
+import { ChartBoundary } from "../chart/boundary";
 import { RangeButtons } from "../chart/range";
 import { ChartSkeleton, TimeSeries } from "../chart/time-series";
 import type { Marker } from "../chart/types";
@@ -31,7 +32,11 @@ export function LoadedRateChart({ query, markers = [] }: Props) {
   return (
     <div className="flex min-h-82 flex-1 flex-col max-sm:min-h-72">
       <Loaded query={query} skeleton={<ChartSkeleton />}>
-        {(series) => <RateChart {...series} markers={markers} loadedAt_ms={query.dataUpdatedAt} />}
+        {(series) => (
+          <ChartBoundary data={series}>
+            <RateChart {...series} markers={markers} loadedAt_ms={query.dataUpdatedAt} />
+          </ChartBoundary>
+        )}
       </Loaded>
     </div>
   );

@@ -14,6 +14,7 @@ export const charts = {
   shares: "Шары",
   refused: "Отклонено",
   none: "За этот период шар нет.",
+  failed: "Не удалось показать график.",
   summary: (low, high, mean, span) => `От ${low} до ${high} за ${span}, в среднем ${mean}.`,
   average: (mean, span) => `В среднем ${mean} за ${span}.`,
   blocksFound: (count) => `Блоки пула: ${count}`,

@@ -14,6 +14,7 @@ export const charts = {
   shares: "份额",
   refused: "拒绝",
   none: "此时段没有份额。",
+  failed: "无法显示此图表。",
   summary: (low, high, mean, span) => `${span}内介于 ${low} 和 ${high} 之间，平均 ${mean}。`,
   average: (mean, span) => `${span}内平均 ${mean}。`,
   blocksFound: (count) => `矿池区块：${count}`,
