@@ -4,6 +4,7 @@ import tailwindcss from "@tailwindcss/vite";
 import react from "@vitejs/plugin-react";
 import { defineConfig } from "vitest/config";
 import { operations } from "./src/features/reference/document.ts";
+import browsers from "./src/lib/browsers.json" with { type: "json" };
 import languages from "./src/lib/languages.json" with { type: "json" };
 
 // In development, API requests are proxied to a real node:
@@ -54,7 +55,8 @@ export default defineConfig({
     ),
   },
   build: {
-    target: "es2022",
+    // This covers syntax. biome.json rejects the APIs and styles that these browsers lack.
+    target: Object.entries(browsers).map(([name, version]) => name.toLowerCase() + version),
     // Inlined files would be data: URLs, which the content security policy blocks.
     assetsInlineLimit: 0,
     // The polyfill is an inline script, which the content security policy also blocks.

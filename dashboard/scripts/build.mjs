@@ -3,8 +3,10 @@
 // downloads one language, and each page's text arrives with the page.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { build } from "vite";
+import { fileURLToPath } from "node:url";
+import { build, runnerImport, transformWithOxc } from "vite";
 import { boot } from "../src/app/boot.js";
+import browsers from "../src/lib/browsers.json" with { type: "json" };
 import { dist, entryOf, LANGUAGES, manifestName, needed, readManifest } from "./output.mjs";
 
 const VITE_SCRIPTS = /^ *<(?:script type="module"|link rel="modulepreload") .*\n/gm;
@@ -18,14 +20,27 @@ async function buildLanguage(language, options = {}) {
   return files.filter((file) => file.endsWith(".js")).map((file) => `/${file}`);
 }
 
+async function outdatedSentence(language) {
+  const file = `../src/lib/messages/${language === "en" ? "" : `${language}/`}browser.ts`;
+  const { module } = await runnerImport(fileURLToPath(new URL(file, import.meta.url)));
+  const versions = Object.entries(browsers).map(([name, version]) => `${name} ${version}`);
+  return module.browser.outdated(versions.join(", "));
+}
+
+const outdated = {};
 const builds = { en: await buildLanguage("en") };
 const html = readFileSync(page, "utf8");
 for (const language of LANGUAGES) {
   builds[language] ??= await buildLanguage(language, { emptyOutDir: false });
+  outdated[language] = await outdatedSentence(language);
 }
+
+// A browser that is too old for the site must still be able to parse this script.
+const call = `(${boot})(${JSON.stringify(builds)}, ${JSON.stringify(outdated)});`;
+const { code } = await transformWithOxc(call, "boot.js", { target: "es2015" });
 
 // The script precedes the stylesheet, which would otherwise block it.
 const [start, ...rest] = html.split(VITE_SCRIPTS);
 if (rest.length === 0) throw new Error("index.html has no module script to replace");
-const script = `    <script>(${boot})(${JSON.stringify(builds)});</script>\n`;
+const script = `    <script>${code}</script>\n`;
 writeFileSync(page, [start, script, ...rest].join(""));

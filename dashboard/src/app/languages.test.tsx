@@ -5,21 +5,25 @@ import { boot } from "./boot";
 import { LanguageChoice } from "./language-choice";
 
 const BUILDS = { en: ["/en.js"], "zh-CN": ["/zh.js", "/zh-part.js"], ru: ["/ru.js"] };
+const OUTDATED = { en: "Too old", "zh-CN": "过旧", ru: "Устарел" };
+const CURRENT_CSS = { registerProperty: () => {}, supports: () => true };
 
 const attributes = (selector: string, name: string) =>
   [...document.head.querySelectorAll(selector)].map((element) => element.getAttribute(name));
 const scripts = () => attributes("script", "src");
 
 /** Runs the function from its text, as index.html does. */
-function visit(languages: string[], path = "/") {
+function visit(languages: string[], path = "/", css: object = CURRENT_CSS) {
+  vi.stubGlobal("CSS", css);
   vi.spyOn(navigator, "languages", "get").mockReturnValue(languages);
   history.replaceState(null, "", path);
-  new Function(`(${boot})(${JSON.stringify(BUILDS)})`)();
+  new Function(`(${boot})(${JSON.stringify(BUILDS)}, ${JSON.stringify(OUTDATED)})`)();
   document.dispatchEvent(new Event("DOMContentLoaded"));
 }
 
 afterEach(() => {
   document.head.replaceChildren();
+  document.querySelector("body > [role=alert]")?.remove();
   history.replaceState(null, "", "/");
 });
 
@@ -33,6 +37,20 @@ test.each([
 ])("a browser that asks for %j gets %s", (languages, script) => {
   visit(languages);
   expect(scripts()).toEqual([script]);
+});
+
+test.each<[string, object]>([
+  ["Safari 16.3 or Firefox 127", { supports: () => true }],
+  ["Chrome 110", { ...CURRENT_CSS, supports: () => false }],
+])("%s is told that it is too old, in the visitor's language", (_, css) => {
+  visit(["ru"], "/", css);
+  expect(screen.getByRole("alert").textContent).toBe(OUTDATED.ru);
+  expect(scripts()).toEqual(["/ru.js"]);
+});
+
+test("a supported browser gets no warning", () => {
+  visit(["en"]);
+  expect(screen.queryByRole("alert")).toBeNull();
 });
 
 test("a saved choice comes before the browser's, and only its scripts are fetched", () => {

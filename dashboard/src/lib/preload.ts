@@ -30,7 +30,7 @@ const IDLE_WAIT_MAX_MS = 500;
 function idle(): Promise<unknown> {
   return new Promise((resolve) => {
     // Safari has no idle callbacks.
-    if (typeof requestIdleCallback === "undefined") setTimeout(resolve);
-    else requestIdleCallback(resolve, { timeout: IDLE_WAIT_MAX_MS });
+    if (!globalThis.requestIdleCallback) setTimeout(resolve);
+    else globalThis.requestIdleCallback(resolve, { timeout: IDLE_WAIT_MAX_MS });
   });
 }

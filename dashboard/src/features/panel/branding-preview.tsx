@@ -41,8 +41,11 @@ export function Preview({ name, logo_url, accent_colour, headline, announcement,
 function paletteOf(colour: string | undefined): CSSProperties | undefined {
   if (!colour) return undefined;
   const limited = (lightness: string) => `oklch(from ${colour} ${lightness} c h)`;
+  const accent = `light-dark(${limited("min(l, 0.5)")}, ${limited("max(l, 0.72)")})`;
+  // The oldest supported browsers have neither function, and the build does not lower inline styles.
+  const mixed = `color-mix(in srgb, ${colour} 65%, var(--ink))`;
   return {
-    "--accent": `light-dark(${limited("min(l, 0.5)")}, ${limited("max(l, 0.72)")})`,
+    "--accent": globalThis.CSS?.supports("color", accent) ? accent : mixed,
     "--accent-soft": `color-mix(in srgb, ${colour} 14%, var(--surface))`,
   } as CSSProperties;
 }

@@ -5,6 +5,7 @@ export * from "./account";
 export * from "./account-security";
 export * from "./block-page";
 export * from "./blocks";
+export * from "./browser";
 export * from "./calculator";
 export * from "./charts";
 export * from "./common";
