@@ -21,7 +21,7 @@ export function LanguageChoice() {
         translate="no"
         value={chosen}
         onChange={({ target }) => choose(target.value)}
-        className="min-h-10 rounded-lg border border-line-strong bg-surface px-3 text-ink"
+        className="min-h-10 rounded-lg border border-line-strong bg-surface pr-8 pl-3 text-ink"
       >
         {Object.entries(languages).map(([tag, name]) => (
           <option key={tag} value={tag} lang={tag}>
