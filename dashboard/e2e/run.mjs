@@ -20,6 +20,7 @@ import { invitationTests } from "./invitations.mjs";
 import { languageTests } from "./languages.mjs";
 import { startMailbox } from "./mailbox.mjs";
 import { minerTests } from "./miner.mjs";
+import { otherBrowserTests } from "./other-browsers.mjs";
 import { overviewTests } from "./overview.mjs";
 import { ownershipTests } from "./ownership.mjs";
 import { pageTests } from "./pages.mjs";
@@ -31,6 +32,7 @@ import { statementTests } from "./statement.mjs";
 import { translationTests } from "./translated.mjs";
 
 const PARTS = {
+  "other-browsers": otherBrowserTests,
   pages: pageTests,
   statement: statementTests,
   public: publicTests,
@@ -59,9 +61,11 @@ const PARTS = {
 };
 /** `make test-ci` runs these, and `make test-full` adds every other part. */
 const MAIN = ["pages", "public", "login", "failover"];
+/** The part that needs WebKit and Firefox runs only if it is named. */
+const IN_CHROMIUM = Object.keys(PARTS).filter((name) => name !== "other-browsers");
 const SUITES = new Map([
   ["main", MAIN],
-  ["remaining", Object.keys(PARTS).filter((name) => !MAIN.includes(name))],
+  ["remaining", IN_CHROMIUM.filter((name) => !MAIN.includes(name))],
 ]);
 const wanted = process.argv.slice(2).flatMap((name) => SUITES.get(name) ?? name);
 const unknown = wanted.find((name) => !Object.hasOwn(PARTS, name));
@@ -116,7 +120,7 @@ describe("dashboard", { concurrency: false }, () => {
     fixture.mailbox?.stop();
   });
   for (const [name, tests] of Object.entries(PARTS)) {
-    if (wanted.length > 0 && !wanted.includes(name)) continue;
+    if (!(wanted.length > 0 ? wanted : IN_CHROMIUM).includes(name)) continue;
     describe(name, () => {
       // The demo restarts any node that the previous part killed.
       before(() => until("all nodes", () => fixture.pool.areReady([1, 2, 3])));

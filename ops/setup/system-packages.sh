@@ -89,6 +89,13 @@ full() {
   program dpkg-shlibdeps dpkg-dev
   program keepalived
   program named-checkzone bind9-utils
+  # The site's other browsers. Ubuntu's Firefox is a snap.
+  program WebKitWebDriver webkit2gtk-driver
+  if ! has firefox; then
+    if is_ubuntu; then snaps+=(firefox); else missing+=(firefox-esr); fi
+  fi
+  # WebKit has no headless mode.
+  program Xvfb xvfb
   # For the API fuzzer and the validator of the manifest.
   python_module ensurepip python3-venv
 }
