@@ -2,12 +2,11 @@
 // host name, which resolves to another node when one dies. A mutation is sent once, and repeated
 // only after a rejection that requires step-up authentication.
 
-import type { QueryClient } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
 import { useEffect, useEffectEvent } from "react";
 import { forCoin } from "@/lib/coin";
 import { login as messages } from "@/lib/messages/login";
-import { ApiError, problemOf } from "./client";
+import { ApiError, fetchOrNull, problemOf } from "./client";
 import type { paths } from "./schema";
 import { createStore, useStore } from "./store";
 
@@ -15,7 +14,6 @@ import { createStore, useStore } from "./store";
 const RESPONSE_TIMEOUT_MS = 35_000;
 const STEP_UP_REQUIRED = "step_up_required";
 const LOGIN_REQUIRED = "login_required";
-const PRIVATE_KEYS = new Set<unknown>(["account", "panel", "ownership"]);
 
 /** Requests that are waiting for step-up authentication. */
 export type StepUpRequest = { answer: Promise<boolean>; settle: (isProved: boolean) => void };
@@ -76,11 +74,6 @@ export function useSessionLost(onLost: () => void): void {
   useEffect(() => lostSessions.subscribe(() => notify()), []);
 }
 
-/** Clears private data, so that the next user of this machine cannot see it. */
-export function clearPrivateData(queryClient: QueryClient): void {
-  queryClient.removeQueries({ predicate: ({ queryKey }) => PRIVATE_KEYS.has(queryKey[0]) });
-}
-
 export async function fetchPrivately(request: Request): Promise<Response> {
   const first = await send(request);
   if (first.code !== STEP_UP_REQUIRED) return first.response;
@@ -92,15 +85,11 @@ async function send(request: Request): Promise<{ response: Response; code: strin
   const link = readOnlyLink.get();
   const headers = new Headers(request.headers);
   if (link !== null) headers.set("authorization", `Bearer ${link}`);
-  const response = await fetch(forCoin(request.url), {
-    method: request.method,
+  const response = await fetchOrNull(forCoin(request.url), request, RESPONSE_TIMEOUT_MS, {
     headers,
     credentials: link === null ? "same-origin" : "omit",
-    body: request.method === "GET" ? null : (await request.clone().text()) || null,
-    signal: AbortSignal.any([request.signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
-  }).catch((error: unknown) => {
-    throw request.signal.aborted ? error : new ApiError(0, "no_answer", messages.noAnswer);
   });
+  if (response === null) throw new ApiError(0, "no_answer", messages.noAnswer);
   const code = response.ok ? null : (await problemIn(response.clone())).code;
   if (code === LOGIN_REQUIRED) lostSessions.set(lostSessions.get() + 1);
   return { response, code };
