@@ -19,6 +19,7 @@ use self::truth::Truth;
 
 const CHANGES: u64 = 14;
 const KINDS: u64 = 16;
+const NEXT_PAYOUT: u64 = 6;
 const PAUSES_S: [u64; 10] = [20, 60, 150, 330, 600, 600, 1_000, 1_000, 5_400, 95_000];
 
 #[tokio::test]
@@ -40,7 +41,9 @@ async fn run(seed: u64) -> BTreeMap<&'static str, String> {
     let mut kind = random.below(KINDS);
     for _ in 0..CHANGES {
         // Repeating a kind ends its fault, worsens it, or brings the next payout.
-        if random.chance(650) {
+        if nodes.faults.awaits_approval && random.chance(300) {
+            kind = NEXT_PAYOUT;
+        } else if random.chance(650) {
             kind = random.below(KINDS);
         }
         let change = apply_change(kind, &mut random, &mut nodes);
@@ -84,7 +87,10 @@ fn apply_change(kind: u64, random: &mut Random, nodes: &mut Nodes) -> String {
             };
         }
         5 => faults.certificate_days = random.pick(&[0, 5, 90]),
-        6 | 7 => {
+        NEXT_PAYOUT | 7 => {
+            // Only a working pool reserves a payout.
+            (faults.are_daemons_down, faults.are_wallets_down) = (false, false);
+            (faults.are_links_down, faults.has_theft) = (false, false);
             faults.payout_id += 1;
             faults.awaits_approval = random.chance(750);
         }
