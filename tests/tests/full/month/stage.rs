@@ -134,7 +134,7 @@ impl Stage {
         self.pool.pass(STEP_MS).await
     }
 
-    /// Waits until the open payout is in the mempool. Returns `false` if none can be sent.
+    /// Waits until the open payout is in the mempool or in a block. Returns `false` if none can be sent.
     async fn send_payout(&mut self) -> Result<bool> {
         let Some(payout) = self.open_payout().await? else {
             return Ok(false);
@@ -144,11 +144,14 @@ impl Stage {
             return Ok(false);
         }
         self.hurry_leader(BACKUP_POLL_MS).await?;
-        let stage = &*self;
+        let (stage, nonce) = (&*self, number(&payout["nonce"])?);
         wait::until_true("the payout is sent", || async move {
             stage.hurry_leader(STEP_MS).await?;
             let is_sent = stage.daemon("get_info", Value::Null).await?["mempool_size"] != 0;
-            Ok(is_sent || stage.open_payout().await?.is_none())
+            // One of this hour's blocks may have taken it already.
+            let account = json!({"address": stage.pool.network.addresses.pool_address});
+            let is_executed = number(&stage.daemon("get_nonce", account).await?["nonce"])? > nonce;
+            Ok(is_sent || is_executed || stage.open_payout().await?.is_none())
         })
         .await?;
         Ok(true)
