@@ -22,6 +22,9 @@ use crate::users::following::{addresses_in, follows_in};
 pub const HASHRATE_DAYS: u64 = 30;
 /// Number of days in which loyal days are counted.
 pub const LOYALTY_DAYS: u64 = 90;
+/// An active day lapses if the daily work exceeds its own by more than this factor. Otherwise one
+/// share a day would earn loyalty for any hashrate.
+const GROWTH_MAX: u128 = 1_000;
 
 /// The metrics that determine a fee tier, as of the end of a day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -87,7 +90,8 @@ impl DailyWork {
         self.within(period).sum()
     }
 
-    /// The average includes `day` itself.
+    /// The average includes `day` itself. Otherwise an address kept barely active would count as
+    /// loyal on the first day of any hashrate.
     pub(super) fn tier_metrics(&self, day: u64, addresses: usize, is_lasting: bool) -> TierMetrics {
         let work = self.work(Period::ending(day, HASHRATE_DAYS));
         let seconds = HASHRATE_DAYS * DAY_MS / 1_000;
@@ -110,19 +114,19 @@ impl DailyWork {
 
     /// Counts the days within [`LOYALTY_DAYS`] that reached half the average, on that day or on any
     /// later one up to `today`. The averages omit older work, which may have been archived.
-    ///
-    /// No growth ends a day, because work cannot tell a small miner from an address kept warm.
     fn lasting_days(&self, today: u64) -> u32 {
         let period = Period::ending(today, LOYALTY_DAYS);
         let on = |day| self.0.get(&day).copied().filter(|_| period.contains(day)).unwrap_or(0);
         let half_average = |sum: u128| sum.div_ceil(u128::from(2 * HASHRATE_DAYS)).max(1);
         let mut sum = self.work(Period::ending(today, HASHRATE_DAYS));
-        let mut min_work = u128::MAX;
+        let mut min_work = half_average(sum);
+        let present_work = on(today).max(sum / u128::from(HASHRATE_DAYS));
+        let floor = present_work.div_ceil(GROWTH_MAX).min(min_work);
         let mut count = 0;
         for day in (period.first_day..=today).rev() {
             let work = on(day);
             min_work = min_work.min(half_average(sum));
-            count += u32::from(work >= min_work);
+            count += u32::from(work >= min_work.max(floor));
             sum = sum - work + day.checked_sub(HASHRATE_DAYS).map_or(0, on);
         }
         count

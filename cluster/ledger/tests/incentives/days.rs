@@ -96,8 +96,7 @@ fn hashrate_covers_30_days_and_loyalty_90_days() {
         };
         assert_eq!(credit.rebate_atomic, rebate, "after {days} days");
     }
-    // 29 days at 30 and one day at 14 average more than twice 14.
-    for (hashrate, loyal_days) in [(14, 89), (15, 90), (1_000_000, 90)] {
+    for (hashrate, loyal_days) in [(30_000, 90), (30_001, 1)] {
         let mut ledger = ledger.clone();
         ledger.mine("a", hashrate);
         ledger.end_day();

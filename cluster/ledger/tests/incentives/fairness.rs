@@ -72,12 +72,12 @@ fn miner_who_joins_at_the_announcement_shares_the_first_bonus() {
 
 #[test]
 fn growing_farm_keeps_its_active_days_and_its_rebate() {
-    for factor in [3, 20, 100_000] {
+    for factor in [3, 20, 1_000] {
         let [before, after] = before_and_after(Rule::LastingLoyalty, |version| {
             let rules = only_tiers(&[tier(0, 60, 1_000)]);
             let mut ledger = TestLedger::finalized_on(MONDAY, rules, version);
             for day in 0..110 {
-                ledger.mine("farm", if day < 62 { 10 } else { 10 * factor });
+                ledger.mine("farm", if day < 62 { 1_000 } else { 1_000 * factor });
                 ledger.end_day();
             }
             let credits = ledger.credits("farm");

@@ -178,7 +178,7 @@ export const incentiveRules = {
   tiersText:
     "The full fee is charged on blocks and shares. After midnight (UTC), part of the day’s fees is returned to your balance, based on the best tier that you qualify for.",
   measures: (average: number, loyalty: number) =>
-    `Hashrate is your average over ${days(average)}. Active days are the days in the last ${loyalty} on which you mined at least half of that average. They stay active when your hashrate grows. Addresses owned by the same account are combined.`,
+    `Hashrate is your average over ${days(average)}. Active days are the days in the last ${loyalty} on which you mined at least half of that average. They stay active if you grow up to a thousandfold. Addresses owned by the same account are combined.`,
   hashrateFrom: "Minimum hashrate",
   daysFrom: "Minimum active days",
   any: "any",

@@ -164,7 +164,7 @@ export const incentiveRules = {
   tiersText:
     "区块和份额先按全额费率收费。零点（UTC）后，当日的部分费用会按您达到的最高等级返还到余额。",
   measures: (average, loyalty) =>
-    `算力是您 ${average} 天的平均值。活跃天数是最近 ${loyalty} 天中算力不低于该平均值一半的天数，算力增长后仍然保留。同一账户拥有的地址合并计算。`,
+    `算力是您 ${average} 天的平均值。活跃天数是最近 ${loyalty} 天中算力不低于该平均值一半的天数，算力增长不超过一千倍时仍然保留。同一账户拥有的地址合并计算。`,
   hashrateFrom: "最低算力",
   daysFrom: "最少活跃天数",
   any: "不限",

@@ -34,10 +34,13 @@ impl DailyWork {
         };
         let month = month_until(day);
         let hashrate = (month / (30 * 86_400)).min(u64::MAX.into());
+        let present = days.get(&day).copied().unwrap_or(0).max(month / 30);
         let is_active = |(&mined_on, &work): (&u64, &u128)| {
             let reaches = |month: u128| work >= month.div_ceil(60).max(1);
             reaches(month)
-                || (credit.is_loyalty_lasting && (mined_on..day).map(month_until).any(reaches))
+                || (credit.is_loyalty_lasting
+                    && work.saturating_mul(1_000) >= present
+                    && (mined_on..day).map(month_until).any(reaches))
         };
         let loyal_days = days.iter().filter(|it| is_active(*it)).count();
         let stated = (credit.hashrate.0, credit.loyal_days as usize);
