@@ -8,12 +8,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_adapter::clock::Moment;
+use raftpool_adapter::clock::agree;
 use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_api::cluster::node_types::Daemon;
 use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_base::time::DAY_MS;
 use raftpool_health::{Fault, NodeHealth};
+use raftpool_leader::time;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, NotificationChannels, PublicInfo};
@@ -49,7 +50,8 @@ pub(super) struct Reporter {
     raft: Arc<RaftNode>,
     coins: NodeCoins,
     drain: DrainState,
-    started: Moment,
+    /// When the process started, by the clock and on the time of periodic duties.
+    started: (u64, time::Instant),
     api_address: OnceLock<SocketAddr>,
     samples: Mutex<BTreeMap<CoinId, VecDeque<Sample>>>,
     /// Updated by the background tasks.
@@ -80,7 +82,7 @@ impl Reporter {
             raft,
             coins,
             drain,
-            started: Moment::now(now_ms),
+            started: (now_ms(), time::now()),
             api_address: OnceLock::new(),
             samples: Mutex::default(),
             observed: Arc::default(),
@@ -117,7 +119,7 @@ impl Reporter {
         let common = NodeReport {
             version: env!("CARGO_PKG_VERSION").into(),
             revision: crate::embedded::get().revision.map(Into::into),
-            started_at_ms: self.started.ms(),
+            started_at_ms: self.started_at_ms(),
             api_address: self.api_address.get().map_or_else(String::new, ToString::to_string),
             database_bytes: status.log.database_bytes + status.state.database_bytes,
             drain_phase: self
@@ -134,6 +136,15 @@ impl Reporter {
             report.coins.insert(coin.id.number(), own);
         }
         report
+    }
+
+    /// Follows corrections of the clock. The uptime tells others which duties have run, so it counts
+    /// on their time.
+    fn started_at_ms(&self) -> u64 {
+        let (read_ms, at) = self.started;
+        let uptime_ms = u64::try_from((time::now() - at).as_millis()).unwrap_or(u64::MAX);
+        let derived_ms = now_ms().saturating_sub(uptime_ms);
+        if agree(derived_ms, read_ms) { read_ms } else { derived_ms }
     }
 
     /// Adds one coin's state and alarms to the node-level report and alarms.
