@@ -5,6 +5,7 @@ pub(crate) mod meter;
 pub mod schemes;
 pub(crate) mod score;
 pub mod terms;
+mod trial;
 pub(crate) mod view;
 mod workers;
 

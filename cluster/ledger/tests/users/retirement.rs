@@ -1,13 +1,17 @@
 //! Retired worker names leave lists and limits, and lose nothing (guarantees P7 and P8).
 
+use std::borrow::Cow;
+use std::cell::Cell;
 use std::collections::BTreeMap;
 
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::retirement::WORKERS_PER_STEP;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::shares::WORKERS_PER_MINER_MAX;
-use raftpool_ledger::verify;
-use raftpool_ledger::view::SeriesQuery;
+use raftpool_ledger::state::{Direction, ScanVisitor};
+use raftpool_ledger::view::{LedgerView, SeriesQuery};
+use raftpool_ledger::{StateError, StateRead, verify};
 use raftpool_testkit::{Random, seed};
 
 use super::fixture::*;
@@ -57,6 +61,50 @@ fn search_takes_one_step_a_minute_past_busy_workers_and_starts_over() {
     ledger.now_ms += 6 * DAY_MS;
     ledger.work("c", &["w"]);
     assert!(current(&ledger, "a").is_empty());
+}
+
+/// Counts the records that are read.
+struct Counting<'a>(&'a dyn StateRead, Cell<usize>);
+
+impl StateRead for Counting<'_> {
+    fn coin(&self) -> CoinId {
+        self.0.coin()
+    }
+
+    fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StateError> {
+        self.1.update(|count| count + 1);
+        self.0.get(key)
+    }
+
+    fn scan(
+        &self,
+        start: &[u8],
+        end: &[u8],
+        direction: Direction,
+        visit: ScanVisitor<'_>,
+    ) -> Result<(), StateError> {
+        self.0.scan(start, end, direction, &mut |key, value| {
+            self.1.update(|count| count + 1);
+            visit(key, value)
+        })
+    }
+}
+
+#[test]
+fn dry_run_of_a_login_reads_no_more_in_a_larger_pool() {
+    // A new minute comes from the node's clock, or from a command without shares.
+    for (ledger_ms, clock_ms) in [(0, 0), (0, MINUTE_MS), (MINUTE_MS, 0), (0, 8 * DAY_MS)] {
+        let [small, large] = [1, WORKERS_PER_STEP].map(|workers| {
+            let mut ledger = TestLedger::new();
+            work_under_many_names(&mut ledger, "c", workers);
+            let now_ms = ledger.now_ms + clock_ms;
+            ledger.advance(ledger_ms);
+            let state = Counting(&ledger.state, Cell::new(0));
+            LedgerView::new(&state).dry_run_share(sample_share("a", 1, 100), now_ms).unwrap();
+            state.1.get()
+        });
+        assert_eq!(small, large, "ledger {ledger_ms} ms ahead, clock {clock_ms} ms");
+    }
 }
 
 #[derive(Default)]

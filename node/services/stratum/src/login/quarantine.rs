@@ -6,17 +6,12 @@
 
 use raftpool_base::error::chain;
 use raftpool_ledger::cluster::{self, Cluster};
-use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{BatchId, CreditShares, Share};
-use raftpool_ledger::compose;
+use raftpool_ledger::command::Share;
 use raftpool_ledger::terms::PaymentTerms;
 use raftpool_ledger::view::LedgerView;
 
 use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::disconnect::DisconnectReason;
-
-/// No node has this ID, so the batch is never a duplicate.
-const TRIAL_BATCH: BatchId = BatchId { node_id: u64::MAX, epoch: 1, sequence: 1 };
 
 /// Rejects a login if crediting a share to its worker would stop this node.
 pub(super) fn check(
@@ -36,11 +31,9 @@ pub(super) fn check(
         expected_reward_atomic: 1,
         ..Share::default()
     };
-    let batch = CreditShares { batch: Some(TRIAL_BATCH), shares: vec![share], workers: Vec::new() };
-    let command = compose("login", now_ms, Body::CreditShares(batch));
     let trial = cluster::read(cluster, |state| {
         let view = LedgerView::new(state);
-        Ok(view.miner(miner)?.map_or(Ok(()), |_| view.dry_run(&command, 0)))
+        Ok(view.miner(miner)?.map_or(Ok(()), |_| view.dry_run_share(share, now_ms)))
     });
     let error = match trial {
         Ok(Ok(())) => return Ok(()),
