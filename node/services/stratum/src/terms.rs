@@ -4,6 +4,8 @@
 //! shares with them. A change in the ledger therefore never affects a hash that may already be known
 //! (tested by `miner_that_reacts_to_its_hashes_earns_no_more_than_an_honest_twin`).
 
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -84,11 +86,15 @@ fn refresh(shared: &Shared) -> Result<(), ReadError> {
             return Ok(());
         };
         let window_milli = limiting_window_milli(&offer.settings);
+        let mut preferences = HashMap::new();
         for client in &clients {
             let Some(account) = client.account.get() else {
                 continue;
             };
-            let preferred = view.preferred_scheme(&account.address)?;
+            let preferred = match preferences.entry(&account.address) {
+                Entry::Occupied(entry) => *entry.get(),
+                Entry::Vacant(entry) => *entry.insert(view.preferred_scheme(&account.address)?),
+            };
             match offer.terms(scheme_choice(account.scheme, preferred, &client.info)) {
                 Ok(terms) => client.set_payment_terms(terms, window_milli),
                 Err(reason) => {
