@@ -2,6 +2,7 @@
 //! none of them.
 //!
 //! - Corruption damages the ledger as a bit flip would, for as long as a file asks for it.
+//! - A stall, which the same file requests, blocks all threads of the main runtime for good.
 //! - A crash aborts the process at a payout step, which is either fixed at startup or named in a
 //!   file. Several nodes may watch the same file: the first to reach the step claims it, and no other
 //!   node acts on it. Further lines in the file are subsequent requests.
@@ -18,8 +19,8 @@ pub(crate) mod time_lapse;
 use std::env::VarError;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
 
 use anyhow::{Context, bail};
 use raftpool_ledger::StateError;
@@ -28,6 +29,7 @@ use raftpool_ledger::testing::{corrupt_digest, corrupt_miner};
 use raftpool_payout::{CrashPoint, StepHook};
 use raftpool_server::node::TestHooks;
 use raftpool_store::Fault;
+use tokio::runtime::Handle;
 
 use crate::processes::MINERS;
 
@@ -36,15 +38,18 @@ pub use simcoin::{SIMCOIN, register_simcoin};
 /// The commit that the binary reports, since a development build records none.
 pub const REVISION: &str = "1a2b3c4d5";
 
-/// Path of a file that names the current corruption of the ledger.
+/// What a node prints once its main runtime is stalled.
+pub const STALLED: &str = "raftpool: the main runtime is stalled, as a switch for tests asks";
+
+/// Path of a file that names the current fault.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
 
 /// Builds the test hooks from the environment. Fails on an unknown value in a variable.
 pub fn read() -> anyhow::Result<TestHooks> {
     let (crash, crash_file) = (variable(CRASH_VARIABLE)?, variable(CRASH_FILE_VARIABLE)?);
-    let corruption = |file: String| -> Arc<dyn Fault> { Arc::new(Corruption::new(file.into())) };
+    let from_file = |file: String| -> Arc<dyn Fault> { Arc::new(FaultFile::new(file.into())) };
     let mut hooks = TestHooks {
-        fault: variable(FAULT_FILE_VARIABLE)?.map(corruption),
+        fault: variable(FAULT_FILE_VARIABLE)?.map(from_file),
         step_hook: crash_hook(crash.as_deref(), crash_file.as_deref())?,
         configure_mining: None,
     };
@@ -62,18 +67,35 @@ fn variable(name: &str) -> anyhow::Result<Option<String>> {
     }
 }
 
-struct Corruption {
+struct FaultFile {
     file: PathBuf,
     is_corrupted: AtomicBool,
+    is_stalled: AtomicBool,
+    main_runtime: Handle,
 }
 
-impl Corruption {
+impl FaultFile {
     fn new(file: PathBuf) -> Self {
-        Self { file, is_corrupted: AtomicBool::new(false) }
+        let main_runtime = Handle::current();
+        Self { file, is_corrupted: false.into(), is_stalled: false.into(), main_runtime }
+    }
+
+    fn stall(&self) {
+        for _ in 0..self.main_runtime.metrics().num_workers() {
+            let (started, has_started) = mpsc::channel();
+            self.main_runtime.spawn(async move {
+                let _ = started.send(());
+                loop {
+                    std::thread::park();
+                }
+            });
+            let _ = has_started.recv();
+        }
+        eprintln!("{STALLED}");
     }
 }
 
-impl Fault for Corruption {
+impl Fault for FaultFile {
     /// `corrupt_state` applies once per process, and has no visible effect other than a diverging
     /// digest.
     fn after_apply(&self, _index: u64, state: &mut Overlay<'_>) -> Result<(), StateError> {
@@ -81,6 +103,10 @@ impl Fault for Corruption {
             "corrupt_second_miner" => corrupt_miner(state, MINERS[1]),
             "corrupt_state" if !self.is_corrupted.swap(true, Ordering::Relaxed) => {
                 corrupt_digest(state)
+            }
+            "stall_main_runtime" if !self.is_stalled.swap(true, Ordering::Relaxed) => {
+                self.stall();
+                Ok(())
             }
             _ => Ok(()),
         }

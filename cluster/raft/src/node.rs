@@ -88,7 +88,7 @@ pub struct RaftNode {
     pub(crate) divergence_status: Arc<Mutex<DivergenceStatus>>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) leadership: watch::Receiver<Leadership>,
-    /// Runs proposals, so that they continue even if the proposer stops waiting.
+    /// The runtime of consensus. Proposals continue on it even if the proposer stops waiting.
     pub(crate) runtime: tokio::runtime::Handle,
     /// `None` after shutdown.
     store: Mutex<Option<Store>>,

@@ -50,6 +50,7 @@ use raftpool_api::{
 };
 use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
 use raftpool_store::OnFatal;
+use tokio::runtime::Handle;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinSet;
 
@@ -107,10 +108,14 @@ pub struct Node {
 
 impl Node {
     /// Starts the services for other nodes, operators and API clients. Errors name the component
-    /// that failed.
-    pub async fn start(config: Config, hooks: TestHooks) -> anyhow::Result<Self> {
+    /// that failed. Raft runs on `consensus`, and everything else on the current runtime.
+    pub async fn start(
+        config: Config,
+        hooks: TestHooks,
+        consensus: &Handle,
+    ) -> anyhow::Result<Self> {
         let (fatal_sender, fatal) = mpsc::channel(FATAL_ERRORS_MAX);
-        let raft = start_raft(&config, &hooks, fatal_sender).await?;
+        let raft = start_raft(&config, &hooks, fatal_sender, consensus).await?;
         guard_clock(clock_monitor::ledger_time_ms(&raft));
         let started = Self::start_services(raft.clone(), config, hooks, fatal).await;
         if started.is_err() {
@@ -422,6 +427,7 @@ async fn start_raft(
     config: &Config,
     hooks: &TestHooks,
     fatal: mpsc::Sender<String>,
+    consensus: &Handle,
 ) -> anyhow::Result<Arc<RaftNode>> {
     let directory = &config.raw.node.data_directory;
     let on_fatal: OnFatal = Arc::new(move |reason: &str| {
@@ -433,9 +439,8 @@ async fn start_raft(
     }
     let mut raft = raft_config(config, on_fatal)?;
     raft.fault = hooks.fault.clone();
-    RaftNode::start(raft)
-        .await
-        .with_context(|| format!("cannot open the ledger in {}", directory.display()))
+    let started = consensus.spawn(RaftNode::start(raft)).await.context("cannot start consensus")?;
+    started.with_context(|| format!("cannot open the ledger in {}", directory.display()))
 }
 
 /// Builds the node's log and consensus configuration.

@@ -29,6 +29,18 @@ pub fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
         .context("cannot start the runtime")
 }
 
+/// Starts the runtime of a node's consensus. A runtime serves its tasks in turn, so on the main one,
+/// thousands of miners that connect at once would delay heartbeats and votes beyond their timeouts.
+pub fn consensus_runtime() -> anyhow::Result<tokio::runtime::Runtime> {
+    tokio::runtime::Builder::new_multi_thread()
+        // Applying entries can occupy one thread for a long time.
+        .worker_threads(2)
+        .thread_name("consensus")
+        .enable_all()
+        .build()
+        .context("cannot start the consensus runtime")
+}
+
 /// A clock that returns [`now_ms`].
 #[derive(Debug, Clone, Copy)]
 pub struct SystemClock;

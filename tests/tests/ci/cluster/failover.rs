@@ -10,7 +10,7 @@ use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
 use raftpool_tests::scenario::{PoolView, find_block, hashing_options};
-use raftpool_tests::wait;
+use raftpool_tests::{switches, wait};
 use serde_json::{Value, json};
 
 /// Interval between blocks, and therefore between jobs.
@@ -124,6 +124,26 @@ async fn node_without_a_daemon_mines_through_its_peers() -> Result<()> {
         Ok(())
     })
     .await
+}
+
+/// The stall stands for the crowd that arrives after a failover. The rotation reopens every link.
+#[tokio::test(flavor = "multi_thread")]
+async fn leader_commits_shares_while_its_main_runtime_is_occupied() -> Result<()> {
+    let pool = ClusterPool::start(ClusterOptions::default()).await?;
+    let leader = pool.member(pool.leader().await?)?;
+    leader.process.retry_cli(&["cluster", "ca", "rotate"], &[]).await?;
+    let follower = pool.member(leader.id % 3 + 1)?;
+    let term = follower.process.metric("raftpool_raft_term").await?;
+    let mut miner = connect(&pool, follower.id, "stayer").await?;
+    leader.set_faults("stall_main_runtime")?;
+    submit_share(&mut miner).await?;
+    let is_stalled = || async { Ok(leader.process.log().contains(switches::STALLED)) };
+    wait::until_true("the leader is stalled", is_stalled).await?;
+
+    submit_share(&mut miner).await?;
+    ensure!(miner.accepted == 2, "{:?}", miner.rejected);
+    ensure!(follower.process.metric("raftpool_raft_term").await? == term, "there was an election");
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
