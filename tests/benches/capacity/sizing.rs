@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use futures_util::future::try_join_all;
+use raftpool_server::host::open_files::OTHER_FILES;
+use raftpool_server::system::raise_open_file_limit;
 use raftpool_tests::cluster::{ClusterPool, Member};
 use raftpool_tests::loadgen::Loadgen;
 use raftpool_tests::processes::{DEADLINE, PoolOptions, anonymous_kib};
@@ -29,10 +31,22 @@ const BEFORE_S: usize = 90;
 const AFTER_S: usize = 60;
 
 pub async fn run(workers: usize) -> Result<()> {
+    let workers = fit_to_open_files(workers)?;
     let small_kib = measure(5_000, 600).await?;
     let large_kib = measure(workers, 1_200).await?;
     println!("| memory per worker, over that at 5,000 | {:.2} |", large_kib / small_kib);
     Ok(())
+}
+
+/// Returns as many of the workers as two surviving nodes can hold, in whole hundreds.
+fn fit_to_open_files(workers: usize) -> Result<usize> {
+    // Child processes inherit the limit.
+    let Err(allowed) = raise_open_file_limit(workers.div_ceil(2) as u64 + OTHER_FILES) else {
+        return Ok(workers);
+    };
+    let possible = usize::try_from(2 * allowed.saturating_sub(OTHER_FILES))? / 100 * 100;
+    println!("| workers that fit into {allowed} open files per process | {possible} |");
+    Ok(possible)
 }
 
 /// Prints the rows of one size, and returns the survivors' growth in KiB per worker.
@@ -49,6 +63,8 @@ async fn measure(workers: usize, shares_per_second: usize) -> Result<f64> {
     survivors.retain(|member| member.id != leader.id);
     let killed_at = Instant::now();
     leader.process.kill().await;
+    // Until the kernel has closed their connections, the workers still send shares to the leader.
+    let closing = killed_at.elapsed();
     let failover = match wait_for_workers(&survivors, workers).await {
         Ok(()) => format!("{:.1?}", killed_at.elapsed()),
         Err(error) => error.to_string(),
@@ -58,6 +74,7 @@ async fn measure(workers: usize, shares_per_second: usize) -> Result<f64> {
     let worker_kib = (loaded_kib - idle_kib) * survivors.len() as f64 / workers as f64;
 
     print_reports(workers, &try_join_all(generators.into_iter().map(Loadgen::stop)).await?);
+    println!("| time until the leader's connections are closed | {closing:.2?} |");
     println!("| time until all workers are connected again | {failover} |");
     println!("| other elections during that run | {} |", term(&pool).await? - first_term - 1);
     println!(
@@ -153,9 +170,10 @@ fn print_reports(workers: usize, reports: &[LoadReport]) {
     }
     println!(
         "| work lost in the minute in which the leader of {workers} workers is killed | {:.3} % \
-         ({:.0} shares per second; response p99 {:.0} ms) |",
+         ({:.0} shares per second; response p50 {:.0} ms, p99 {:.0} ms) |",
         100.0 * lost as f64 / (accepted + lost) as f64,
         reports.iter().map(|report| report.accepted_per_second).sum::<f64>(),
+        reports.iter().map(|report| report.latency.p50_ms).fold(0.0, f64::max),
         reports.iter().map(|report| report.latency.p99_ms).fold(0.0, f64::max)
     );
     println!(
