@@ -1,5 +1,6 @@
 //! Looks for a memory leak: workers with new names connect to one of three nodes, submit a share
 //! and leave. The run fails if a node's allocated memory grows by more than 2 MiB in its second half.
+//! The nodes run `raftpool-under-test`, with small buffers and hashing disabled.
 //!
 //! Resident memory is only printed. It also grows while a buffer's pages are first written and while
 //! the heap fragments, and the processor's speed affects both.
