@@ -2,7 +2,7 @@
 //! none of them.
 //!
 //! - Corruption damages the ledger as a bit flip would, for as long as a file asks for it.
-//! - A stall, which the same file requests, blocks all threads of the main runtime for good.
+//! - The same file can also block all threads of the main runtime permanently.
 //! - A crash aborts the process at a payout step, which is either fixed at startup or named in a
 //!   file. Several nodes may watch the same file: the first to reach the step claims it, and no other
 //!   node acts on it. Further lines in the file are subsequent requests.
@@ -39,7 +39,7 @@ pub use simcoin::{SIMCOIN, register_simcoin};
 pub const REVISION: &str = "1a2b3c4d5";
 
 /// What a node prints once its main runtime is stalled.
-pub const STALLED: &str = "raftpool: the main runtime is stalled, as a switch for tests asks";
+pub const STALLED: &str = "raftpool: a test hook has blocked the main runtime";
 
 /// Path of a file that names the current fault.
 const FAULT_FILE_VARIABLE: &str = "RAFTPOOL_TEST_FAULT_FILE";
