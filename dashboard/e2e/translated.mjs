@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openPage, screenshot, settled } from "./browser.mjs";
-import { until } from "./pool.mjs";
+import { json, until } from "./pool.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 /** The number of updated and retranslated texts after which a page counts as live. */
@@ -46,15 +46,24 @@ export function translationTests(fixture) {
     const { page, browserErrors, close } = await openPage(fixture.browser);
     const api = fixture.pool.api(1);
     const text = () => page.locator("main").innerText();
-    const isAlive = async () => {
-      const before = await page.evaluate(() => window.raftpoolTranslated.texts);
-      // A block leads to a settlement and a payout, so that every page gets updates.
-      await fixture.pool.findBlock();
-      await fixture.pool.untilStable(
-        `${UPDATES_MIN} new texts on ${page.url()}`,
-        async () =>
-          (await page.evaluate(() => window.raftpoolTranslated.texts)) >= before + UPDATES_MIN,
+    const isCredited = async () =>
+      (await json(`${api}/api/v1/blocks?limit=5`))?.items.every(
+        ({ status }) => status !== "maturing",
       );
+    const isAlive = async () => {
+      const texts = () => page.evaluate(() => window.raftpoolTranslated.texts);
+      const before = await texts();
+      const isUpdated = async () => (await texts()) >= before + UPDATES_MIN;
+      // A block leads to a settlement and a payout, so that every page gets updates. One block may
+      // change too few texts.
+      await until(`${UPDATES_MIN} new texts on ${page.url()}`, async () => {
+        await fixture.pool.findBlock();
+        await fixture.pool.untilStable(
+          "the block to be credited",
+          async () => (await isUpdated()) || (await isCredited()),
+        );
+        return isUpdated();
+      });
       assert.deepEqual(browserErrors, []);
     };
     try {
