@@ -666,6 +666,7 @@ tests:
   - interval: 1m
     input_series:
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",coin="monero",reconciler="payouts",kind="backlog"}', values: '1x20' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="PayoutBacklog"}', values: '1x20' }
     alert_rule_test:
       - { alertname: PayoutAlarm, eval_time: 16m, exp_alerts: [] }
       - { alertname: PayoutBacklog, eval_time: 14m, exp_alerts: [] }
@@ -675,6 +676,20 @@ tests:
           - exp_labels: { severity: 'ticket', coin: 'monero' }
             exp_annotations:
               summary: 'monero: balances wait hours for their payout'
+              runbook: raftpool help PayoutBacklog
+  # Only sales are behind.
+  - interval: 1m
+    input_series:
+      - { series: 'raftpool_payout_alarm{instance="node-1:9100",coin="monero",reconciler="payouts",kind="backlog"}', values: '0x20' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="PayoutBacklog"}', values: '1x20' }
+    alert_rule_test:
+      - { alertname: PayoutBacklog, eval_time: 14m, exp_alerts: [] }
+      - alertname: PayoutBacklog
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: 'ticket' }
+            exp_annotations:
+              summary: 'balances wait hours for their payout'
               runbook: raftpool help PayoutBacklog
   - interval: 1m
     input_series:

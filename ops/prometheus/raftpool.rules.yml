@@ -170,6 +170,14 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}a payout is stalled'
           runbook: raftpool help PayoutStuck
+      # A backlog of sales has no gauge with a coin, so it is read from the findings.
+      - alert: PayoutBacklog
+        expr: 'max by (coin) (raftpool_payout_alarm{kind="backlog"}) == 1 or (max(raftpool_health_findings{alert="PayoutBacklog"}) > 0 unless on () raftpool_payout_alarm{kind="backlog"} == 1)'
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ with $labels.coin }}{{ . }}: {{ end }}balances wait hours for their payout'
+          runbook: raftpool help PayoutBacklog
       - alert: PayoutsPaused
         expr: 'max by (coin) (raftpool_payout_paused) == 1'
         for: 1h
@@ -400,13 +408,6 @@ groups:
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the PPS and FPPS reserve is low'
           runbook: raftpool help ReserveLow
-      - alert: PayoutBacklog
-        expr: 'max(raftpool_health_findings{alert="PayoutBacklog"}) > 0'
-        for: 15m
-        labels: { severity: ticket }
-        annotations:
-          summary: 'balances wait hours for their payout'
-          runbook: raftpool help PayoutBacklog
       - alert: WalletLimitReached
         expr: 'max by (coin) (raftpool_payout_alarm{kind="wallet_limit"}) == 1'
         for: 1m

@@ -137,8 +137,7 @@ alerts! {
         PayoutStuck "A payout is stuck":
             Warning, Coin, DelaysPayouts, 0 min, Handwritten;
         PayoutBacklog "Payouts are hours behind":
-            Warning, Coin, DelaysPayouts, 15 min,
-            Generated("balances wait hours for their payout");
+            Warning, Coin, DelaysPayouts, 15 min, Handwritten;
         WalletLimitReached "The wallet's daily limit delays payouts":
             Warning, Coin, DelaysPayouts, 1 min,
             Generated("the daily limit of a wallet delays payouts");
