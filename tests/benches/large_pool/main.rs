@@ -38,7 +38,7 @@ struct Plan {
     block_interval: Duration,
     /// How long the pool is measured without blocks.
     quiet: Duration,
-    /// How long the last block may take to be distributed.
+    /// How long the last block may take to be distributed; a large pool pauses for two minutes.
     settlement_timeout: Duration,
     /// Longer than a node's default, because all processes share the cores.
     election_timeout_ms: u64,
@@ -57,7 +57,7 @@ impl Plan {
             blocks: number("RAFTPOOL_BENCH_BLOCKS", 6)?.max(1),
             block_interval: seconds("RAFTPOOL_BENCH_BLOCK_SECONDS", 17)?,
             quiet: seconds("RAFTPOOL_BENCH_QUIET_SECONDS", 30)?,
-            settlement_timeout: seconds("RAFTPOOL_BENCH_SETTLEMENT_SECONDS", 45)?,
+            settlement_timeout: seconds("RAFTPOOL_BENCH_SETTLEMENT_SECONDS", 150)?,
             election_timeout_ms: number("RAFTPOOL_BENCH_ELECTION_TIMEOUT_MS", 1_000)?,
         })
     }
