@@ -196,6 +196,34 @@ fn a_payment_between_two_returns_keeps_the_destination() {
 }
 
 #[test]
+fn an_attempted_sale_is_no_longer_due_and_its_retry_ignores_the_daily_limit() {
+    let mut ledger = active(sample_settings());
+    let gateway =
+        GatewaySettings { max_minor: 2_000, daily_limit_minor: 2_000, ..sample_gateway() };
+    let settings = Settings { gateway: Some(gateway.into()), ..sample_settings() };
+    ledger.apply_ok(change_settings(settings));
+    let due = |ledger: &TestLedger| ledger.view().due_sales(ledger.now_ms).unwrap().len();
+    ledger.apply_ok(reserve_sale(1, "a"));
+    assert_eq!(due(&ledger), 1);
+    // The attempt uses 14.70 of the 20 USD, and the provider may have paid them.
+    ledger.apply_ok(attempt_sale(1, 1));
+    assert_eq!((due(&ledger), step(&ledger, 1)), (0, SaleStep::Attempt(2)));
+}
+
+#[test]
+fn a_returned_or_expired_sale_cannot_be_approved() {
+    let mut expired =
+        active(Settings { payout_approval_above_atomic: Some(COIN), ..sample_settings() });
+    expired.apply_ok(reserve_sale(1, "a"));
+    let mut returned = expired.clone();
+    returned.apply_ok(resolve_sale(1, State::Reserved, State::Returned));
+    expired.advance(DAY_MS);
+    for mut ledger in [returned, expired] {
+        ledger.assert_invalid(approve_sale(1), "sale_id");
+    }
+}
+
+#[test]
 fn a_sale_follows_the_approval_rules_of_payouts() {
     let settings = Settings {
         payout_approval_above_atomic: Some(COIN),

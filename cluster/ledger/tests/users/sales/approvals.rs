@@ -63,6 +63,20 @@ fn replacements_have_at_most_the_approved_money_and_coins() {
 }
 
 #[test]
+fn later_earnings_wait_for_the_next_day_only_until_the_approved_sale_would_have_expired() {
+    let is_part = [1, 0].map(|early_ms| {
+        let mut ledger = unfunded();
+        ledger.apply_ok(credit("a", 100 * COIN));
+        let at_ms = sale(&ledger, 1).expires_at_ms - early_ms;
+        ledger.now_ms = at_ms;
+        let next = next_sale(&mut ledger);
+        assert_eq!((next.reserved_at_ms, next.amount_atomic), (at_ms, 15 * COIN));
+        next.is_part
+    });
+    assert_eq!(is_part, [false, true]);
+}
+
+#[test]
 fn an_approval_ends_with_its_use_or_with_what_the_approver_saw() {
     type Ending = (&'static str, fn(&mut TestLedger));
     let endings: [Ending; 9] = [

@@ -155,11 +155,30 @@ async fn sales_beyond_the_daily_limit_wait_for_the_next_day_and_are_a_backlog() 
 }
 
 #[tokio::test]
+async fn rest_of_the_daily_limit_is_sold_and_the_longest_wait_is_the_backlog() {
+    let terms = GatewaySettings { approval_above_minor: 50_000, ..established() };
+    let mut pool = GatewayFixture::with_sellers(Stripe, terms).await;
+    for seller in [2, 3, 4] {
+        pool.credit(seller, 400 * COIN);
+    }
+    pool.pass_hours(5).await;
+    // The three amounts add up to the limit of 1,000 USD.
+    assert_eq!([2, 3, 4].map(|seller| pool.received(seller)), [[39_200], [39_200], [21_600]]);
+    assert_eq!(pool.alarms, []);
+    pool.credit(5, 400 * COIN);
+    pool.pass_hours(4).await;
+    assert_eq!(pool.alarm_kinds(), [AlarmKind::SaleBacklog]);
+}
+
+#[tokio::test]
 async fn a_first_attempt_has_a_current_price_and_a_retry_keeps_its_amount() {
-    // 200 coins are approved for 196 USD.
-    for (price_nano, cents, coins) in
-        [(700_000_000, 13_720, 200), (2_000_000_000, 19_600, 100), (985_000_000, 19_600, 200)]
-    {
+    // 200 coins are approved for 196 USD, which holds within the spread of 2 %.
+    for (price_nano, cents, coins) in [
+        (700_000_000, 13_720, 200),
+        (2_000_000_000, 19_600, 100),
+        (985_000_000, 19_600, 200),
+        (1_020_000_000, 19_600, 200),
+    ] {
         let mut pool = GatewayFixture::with_sellers(Paypal, established()).await;
         pool.credit(2, 200 * COIN);
         pool.pass_hours(1).await;
