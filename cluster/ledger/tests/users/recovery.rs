@@ -119,6 +119,7 @@ fn lost_phone_cannot_log_in_after_its_replacement_and_securing() {
             let working = VERSIONS.map(|version| {
                 let mut ledger = replaced([old, new], version);
                 assert!(new.logs_in(&mut ledger, "on the new phone"));
+                assert!(new.logs_in(&mut ledger, "on a laptop"));
                 ledger.apply_ok(securing(session));
                 [old, Code("oldold"), new, Code("new")].map(|it| it.works(&ledger))
             });
