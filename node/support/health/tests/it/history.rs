@@ -1,12 +1,13 @@
 //! What follows from a series of surveys.
 
+use raftpool_alarms::AlarmKind;
 use raftpool_base::time::MINUTE_MS;
 use raftpool_health::{
     ClusterStatus, Daemon, Health, History, Interruptions, LedgerReport, NodeHealth, Verdict,
     problems,
 };
 
-use crate::support::{NOW_MS, cluster};
+use crate::support::{NOW_MS, cluster, with_fault};
 
 #[test]
 fn third_interruption_is_a_warning_until_an_hour_has_been_quiet() {
@@ -43,6 +44,19 @@ fn repeated_faults_are_one_problem_and_block_no_maintenance() {
         assert_eq!(Vec::from_iter(found.iter().flat_map(|problem| &problem.keys)), [key]);
         assert_eq!(Verdict::of_coin(&status, "xelis", &found), Verdict::NeedsAttention);
         assert_eq!(status.health, Health::Healthy);
+    }
+}
+
+#[test]
+fn each_new_request_for_approval_is_a_later_stage() {
+    let ledger =
+        LedgerReport { unapproved_payout_id: 7, unapproved_sale_id: 9, ..LedgerReport::default() };
+    for (kind, stage) in [(AlarmKind::ApprovalWanted, 7), (AlarmKind::SaleApprovalWanted, 9)] {
+        let mut status = cluster(NodeHealth::default());
+        status.nodes[0].vitals = Some(with_fault(kind.as_str()));
+        History::default().evaluate(&mut status, &ledger, NOW_MS);
+        let finding = status.findings.iter().find(|it| it.kind() == Some(kind));
+        assert_eq!(finding.map(|it| it.stage), Some(stage), "{kind:?}");
     }
 }
 

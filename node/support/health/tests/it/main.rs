@@ -2,6 +2,7 @@
 
 #![forbid(unsafe_code)]
 
+mod assessment;
 mod blocks;
 mod checks;
 mod findings;
