@@ -142,6 +142,17 @@ async fn two_sources_outvote_broken_ones_and_are_polled_once_per_interval() {
 }
 
 #[tokio::test]
+async fn only_a_failed_poll_is_repeated_within_a_minute() {
+    let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
+    for (paths, is_repeated) in [(["a", "b"], false), (["a", "error"], true)] {
+        let mut feed = feed(&cluster, paths.map(|path| format!("{base}/{path}")));
+        feed.step().await;
+        let soon = raftpool_leader::time::now() + Duration::from_secs(60);
+        assert_eq!(feed.poller.unwrap().next_poll <= soon, is_repeated, "{paths:?}");
+    }
+}
+
+#[tokio::test]
 async fn single_source_yields_no_price_and_failures_are_listed() {
     let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
     // Bound but not listening, so that connections are refused and the port stays reserved.

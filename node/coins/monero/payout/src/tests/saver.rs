@@ -1,7 +1,7 @@
 //! When the wallet is saved, and what that preserves. A step is one minute.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
 
 use anyhow::Result;
 use raftpool_ledger::testing::{reserve_inputs, sample_payee};
@@ -20,6 +20,7 @@ use crate::{LocalWallet, WalletSaver};
 struct FakeWallet {
     saves: AtomicU32,
     hanging: Notify,
+    is_stopped: AtomicBool,
 }
 
 impl Transport for FakeWallet {
@@ -29,6 +30,9 @@ impl Transport for FakeWallet {
 
     fn post<'a>(&'a self, _: &'a str, body: Bytes) -> BoxFuture<'a, Result<Bytes, TransportError>> {
         Box::pin(async move {
+            if self.is_stopped.load(SeqCst) {
+                return Err(TransportError::NotSent("connection refused".into()));
+            }
             if !String::from_utf8_lossy(&body).contains(r#""store""#) {
                 self.hanging.notify_one();
                 return std::future::pending().await;
@@ -68,6 +72,17 @@ async fn saving_gives_way_to_payouts_but_not_for_more_than_an_hour() {
     tokio::spawn(async move { wallet.execute(Call::Thaw).await });
     fake.hanging.notified().await;
     assert_eq!(saves_in(100).await, 0, "during a build");
+}
+
+#[tokio::test]
+async fn unreachable_wallet_is_saved_as_soon_as_it_returns() {
+    let (fake, ledger) = (Arc::new(FakeWallet::default()), Ledger::new(&regtest::address(0)));
+    let (_, mut saver) = saver_of(Wallet::new(fake.clone(), Network::Regtest), &ledger);
+    for (is_stopped, saves) in [(true, 0), (false, 1)] {
+        fake.is_stopped.store(is_stopped, SeqCst);
+        saver.step().await;
+        assert_eq!(fake.saves.load(SeqCst), saves);
+    }
 }
 
 #[tokio::test]
