@@ -198,15 +198,16 @@ fn a_payment_between_two_returns_keeps_the_destination() {
 #[test]
 fn an_attempted_sale_is_no_longer_due_and_its_retry_ignores_the_daily_limit() {
     let mut ledger = active(sample_settings());
+    let due = |ledger: &TestLedger| ledger.view().due_sales(ledger.now_ms).unwrap().len();
+    ledger.apply_ok(reserve_sale(1, "a"));
+    assert_eq!(due(&ledger), 1);
+    ledger.apply_ok(attempt_sale(1, 1));
+    // The same amount does not fit into this limit again, but the provider may have paid it.
     let gateway =
         GatewaySettings { max_minor: 2_000, daily_limit_minor: 2_000, ..sample_gateway() };
     let settings = Settings { gateway: Some(gateway.into()), ..sample_settings() };
     ledger.apply_ok(change_settings(settings));
-    let due = |ledger: &TestLedger| ledger.view().due_sales(ledger.now_ms).unwrap().len();
-    ledger.apply_ok(reserve_sale(1, "a"));
-    assert_eq!(due(&ledger), 1);
-    // The attempt uses 14.70 of the 20 USD, and the provider may have paid them.
-    ledger.apply_ok(attempt_sale(1, 1));
+    assert_eq!(ledger.view().daily_sales_minor(ledger.now_ms).unwrap(), 1_470);
     assert_eq!((due(&ledger), step(&ledger, 1)), (0, SaleStep::Attempt(2)));
 }
 
