@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { isMissing } from "@/api/client";
+import { useLastError } from "@/api/last-error";
 import { useLinks } from "@/api/links";
 import { blockQuery, poolQuery } from "@/api/queries";
 import type { Block } from "@/api/types";
@@ -28,7 +29,8 @@ export default function BlockPage() {
   const { hash } = route.useParams();
   const isHash = HASH.test(hash);
   const query = useQuery({ ...blockQuery(hash), enabled: isHash });
-  const unknown = !isHash || isMissing(query.error);
+  const error = useLastError(query);
+  const unknown = !isHash || isMissing(error);
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <PageTitle

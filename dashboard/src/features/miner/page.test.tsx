@@ -1,9 +1,10 @@
-import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
+import { notifyManager, QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
-import { fireEvent, render, screen, waitFor } from "@testing-library/react";
+import { act, fireEvent, render, screen, waitFor } from "@testing-library/react";
 import { expect, test, vi } from "vitest";
 import { captureInvitation } from "@/api/invitation";
 import { poolNow } from "@/lib/clock";
+import { miner, worker } from "@/lib/messages";
 import { SPAN } from "@/lib/time";
 import { routeTree } from "@/routes";
 import { CODE } from "@/testing/incentives";
@@ -32,6 +33,7 @@ function open(responses: MockResponses = {}, suffix = "") {
       <RouterProvider router={router as never} />
     </QueryClientProvider>,
   );
+  return queryClient;
 }
 
 const card = (name: string) => screen.findByLabelText(name, { selector: "section" });
@@ -146,4 +148,21 @@ test("a referral code is offered only where an owner can apply it", async () => 
 test("a banned worker's page gives the end and the reason", async () => {
   open({}, `/${RECORDED.worker}`);
   await screen.findByText(/^This worker is banned until .*\d.*\. Reason: Suspected botnet$/);
+});
+
+test.each([
+  ["address", "", PATH, miner.unknown.title],
+  ["worker", "/absent", `${PATH}/workers/absent`, worker.missing],
+])("an unknown %s stays explained while the page refreshes", async (_, suffix, path, text) => {
+  const respond = vi.fn<() => unknown>(() => 404);
+  const queryClient = open({ [path]: respond }, suffix);
+  const explanation = await screen.findByText(text);
+  respond.mockReturnValue(new Promise(() => {}));
+  await act(async () => {
+    void queryClient.invalidateQueries();
+    // Observers are notified in order, so the page has been told of the request after this.
+    await new Promise<void>((resolve) => notifyManager.schedule(resolve));
+  });
+  expect(queryClient.isFetching()).toBeGreaterThan(0);
+  expect(explanation.isConnected).toBe(true);
 });

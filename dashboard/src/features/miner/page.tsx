@@ -3,6 +3,7 @@ import { getRouteApi } from "@tanstack/react-router";
 import { lazy, Suspense, useEffect, useState } from "react";
 import { isMissing } from "@/api/client";
 import { useCoins } from "@/api/coins";
+import { useLastError } from "@/api/last-error";
 import { useLinks } from "@/api/links";
 import { minerQuery, workersQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
@@ -60,6 +61,7 @@ function InvalidMiner({ typed, problem }: { typed: string; problem: string }) {
 
 function ValidMiner({ address }: { address: string }) {
   const query = useQuery(minerQuery(address));
+  const error = useLastError(query);
   const { tab = "workers" } = route.useSearch();
   const workers = useInfiniteQuery({ ...workersQuery(address), enabled: tab === "workers" });
   // A later change of the tab must not hide the page.
@@ -74,7 +76,7 @@ function ValidMiner({ address }: { address: string }) {
   return (
     <div className="flex flex-col gap-4 max-sm:gap-3">
       <MinerHeader address={address} isKnown={query.data !== undefined} />
-      {query.data === undefined && isMissing(query.error) ? (
+      {query.data === undefined && isMissing(error) ? (
         <>
           <PoolTrouble />
           <UnknownMiner />

@@ -2,6 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { getRouteApi, Link } from "@tanstack/react-router";
 import { ArrowLeft } from "lucide-react";
 import { isMissing } from "@/api/client";
+import { useLastError } from "@/api/last-error";
 import { minerSeriesQuery, workerQuery } from "@/api/queries";
 import { useTopic } from "@/api/stream-context";
 import type { WorkerDetail } from "@/api/types";
@@ -32,7 +33,8 @@ export default function WorkerPage() {
   const query = useQuery(workerQuery(address, name));
   useTopic(`miner:${address}`);
   const { interruption } = useTrouble();
-  const isGone = query.data === undefined && isMissing(query.error);
+  const error = useLastError(query);
+  const isGone = query.data === undefined && isMissing(error);
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <Link

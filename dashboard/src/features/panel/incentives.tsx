@@ -2,6 +2,7 @@
 
 import { Trash2 } from "lucide-react";
 import { ApiError } from "@/api/client";
+import { useLastError } from "@/api/last-error";
 import { useForecast } from "@/api/panel";
 import { incentives as messages } from "@/lib/messages/panel";
 import { formatCount, formatPercent } from "@/lib/number";
@@ -121,8 +122,9 @@ function Rows({
 /** What the rules would have cost, or why they would be rejected. */
 export function Cost({ settings }: { settings: PoolSettings }) {
   const { query, minersRead } = useForecast(settings);
-  if (query.error instanceof ApiError && ["refused", "bad_body"].includes(query.error.code))
-    return <Problem>{query.error.message}</Problem>;
+  const error = useLastError(query);
+  if (error instanceof ApiError && ["refused", "bad_body"].includes(error.code))
+    return <Problem>{error.message}</Problem>;
   return (
     <section className="rounded-lg border border-line p-3">
       <h2 className="mb-1 font-medium">{messages.cost}</h2>

@@ -7,6 +7,7 @@ import { offerTotp, setTotp } from "@/api/account-security";
 import { useAction } from "@/api/action";
 import { authApi } from "@/api/auth";
 import { isMissing } from "@/api/client";
+import { useLastError } from "@/api/last-error";
 import { ADMIN, type Schemas } from "@/api/panel";
 import { PRIVATE } from "@/api/privacy";
 import { panelRequest, useStepUp } from "@/api/private";
@@ -47,6 +48,7 @@ export function Invitee() {
     gcTime: 0,
     retry: false,
   });
+  const error = useLastError(query);
   const toPanel = (
     <Link to="/panel" className="link">
       {messages.toPanel}
@@ -56,9 +58,9 @@ export function Invitee() {
     <>
       <Header />
       <main className="p-3.5">
-        <Card title={messages.title} footer={query.isError && toPanel}>
-          {isMissing(query.error) ? (
-            <Problem>{query.error?.message}</Problem>
+        <Card title={messages.title} footer={error && toPanel}>
+          {isMissing(error) ? (
+            <Problem>{error?.message}</Problem>
           ) : (
             <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={1} />}>
               {(offer) =>

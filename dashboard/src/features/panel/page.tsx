@@ -5,6 +5,7 @@ import { useParams } from "@tanstack/react-router";
 import { lazy, type ReactNode, Suspense, useEffect, useState } from "react";
 import { authApi } from "@/api/auth";
 import { ApiError, isMissing } from "@/api/client";
+import { useLastError } from "@/api/last-error";
 import { PANEL_KEY, panelCoinsQuery, useRead } from "@/api/panel";
 import { clearPrivateData, PRIVATE } from "@/api/privacy";
 import { useSessionLost } from "@/api/private";
@@ -84,7 +85,8 @@ function WithCoin({ children }: { children: ReactNode }) {
     retry: false,
   });
   // Reading the result subscribes to it, so this renders again once the coin is selected.
-  const { data, error } = query;
+  const { data } = query;
+  const error = useLastError(query);
   if (name === coin.name) return children;
   if (isMissing(error)) return <Outside>{messages.elsewhere}</Outside>;
   return (
@@ -99,7 +101,8 @@ function WithCoin({ children }: { children: ReactNode }) {
 
 function Inside({ onOut }: { onOut: () => void }) {
   const query = useRead("/operator");
-  const { data: operator, error } = query;
+  const operator = query.data;
+  const error = useLastError(query);
   useEffect(() => {
     if (operator) setPoolTime(operator.now_ms);
   }, [operator]);
