@@ -1,4 +1,8 @@
 //! Pausing a payment provider and recording reconciliations with it.
+//!
+//! A restore loses the end of the ledger, and with it sales that the provider may have paid. Until
+//! a reconciliation of this *lost period* finds no differences, the provider cannot resume. Nor can
+//! on-chain payouts, unless an operator waives the reconciliation for them.
 
 use raftpool_base::time::DAY_MS;
 
@@ -17,6 +21,28 @@ use crate::{Outcome, Rule, key};
 pub const DIFFERENCES_MAX: usize = 32;
 /// How far back to search for lost sales if there is no restore to bound the period.
 const DEFAULT_LOOKBACK_MS: u64 = 30 * DAY_MS;
+
+/// A provider's state in one coin, which [`Gateway`] stores as flags.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Running,
+    /// Paused until an operator resumes it.
+    Paused,
+    /// Paused, and its lost period is not reconciled. Once it is, the provider is [`Self::Paused`].
+    Unreconciled,
+}
+
+impl State {
+    fn of(gateway: &Gateway) -> Self {
+        if gateway.must_reconcile {
+            Self::Unreconciled
+        } else if gateway.is_paused {
+            Self::Paused
+        } else {
+            Self::Running
+        }
+    }
+}
 
 /// Pauses or resumes a provider.
 ///
@@ -47,21 +73,26 @@ fn pause_in_coin(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outco
     check_reason(&command.reason)?;
     let provider = check_provider(command.provider)?;
     let mut gateway = ledger.view().gateway(provider)?;
-    if command.paused && command.until_reconciled && !gateway.must_reconcile {
-        let kept_until_ms = ledger.view().last_restore()?.map(|it| it.kept_until_ms);
-        let since_ms = kept_until_ms.unwrap_or(ledger.time_ms.saturating_sub(DEFAULT_LOOKBACK_MS));
-        require_reconciliation(ledger, provider, since_ms, &command.reason)?;
-    } else if command.paused == gateway.is_paused {
-        return Ok(Outcome::Done);
-    } else {
-        require(
-            !gateway.must_reconcile,
-            "paused",
-            "the restored ledger may be missing sales: run `raftpool gateway reconcile` first",
-        )?;
-        let reason = command.paused.then_some(command.reason.as_str());
-        set_pause(&mut gateway, reason, ledger.time_ms);
-        ledger.put(key::gateway_of(provider), &gateway);
+    match (State::of(&gateway), command.paused) {
+        (State::Running | State::Paused, true) if command.until_reconciled => {
+            let kept_until_ms = ledger.view().last_restore()?.map(|it| it.kept_until_ms);
+            let since_ms =
+                kept_until_ms.unwrap_or(ledger.time_ms.saturating_sub(DEFAULT_LOOKBACK_MS));
+            require_reconciliation(ledger, provider, since_ms, &command.reason)?;
+        }
+        (State::Running, true) | (State::Paused, false) => {
+            let reason = command.paused.then_some(command.reason.as_str());
+            set_pause(&mut gateway, reason, ledger.time_ms);
+            ledger.put(key::gateway_of(provider), &gateway);
+        }
+        (State::Running, false) | (State::Paused | State::Unreconciled, true) => {
+            return Ok(Outcome::Done);
+        }
+        (State::Unreconciled, false) => {
+            let problem =
+                "the restored ledger may be missing sales: run `raftpool gateway reconcile` first";
+            return Err(invalid("paused", problem).into());
+        }
     }
     let done = if command.paused { "paused" } else { "resumed" };
     let summary = format!("{} {done}", provider_title(provider));
@@ -84,6 +115,7 @@ pub(super) fn require_reconciliation(
     reason: &str,
 ) -> Result<(), CommandError> {
     let mut gateway = ledger.view().gateway(provider)?;
+    // A second restore extends a lost period that is not reconciled yet.
     gateway.lost_since_ms =
         if gateway.must_reconcile { gateway.lost_since_ms.min(since_ms) } else { since_ms };
     (gateway.lost_until_ms, gateway.waived_until_ms) = (ledger.time_ms, 0);
@@ -97,6 +129,7 @@ pub(super) fn require_reconciliation(
     Ok(())
 }
 
+/// Rejects resuming on-chain payouts while they wait for any provider's reconciliation.
 pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), CommandError> {
     for provider in PROVIDERS {
         if ledger.view().gateway(provider)?.holds_payouts {
@@ -111,6 +144,8 @@ pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), Command
     Ok(())
 }
 
+/// Records a comparison with the provider's records. Differences pause a running provider, and
+/// agreement about the whole lost period allows an unreconciled one to be resumed.
 pub(crate) fn reconcile(
     ledger: &mut Draft<'_>,
     command: &ReconcileGateway,
@@ -128,13 +163,14 @@ pub(crate) fn reconcile(
     };
     let differences = Vec::from_iter(command.differences.iter().take(DIFFERENCES_MAX).map(line));
     let mut gateway = ledger.view().gateway(provider)?;
-    let covers_loss =
+    let state = State::of(&gateway);
+    let covers_lost_period =
         command.since_ms <= gateway.lost_since_ms && gateway.lost_until_ms <= command.until_ms;
-    if !differences.is_empty() && !gateway.is_paused {
+    if state == State::Running && !differences.is_empty() {
         let reason = "the ledger and the provider's records differ";
         set_pause(&mut gateway, Some(reason), now_ms);
         record_audit(ledger, "reconcile_gateway", format!("{title} paused"), reason)?;
-    } else if differences.is_empty() && gateway.must_reconcile && covers_loss {
+    } else if state == State::Unreconciled && differences.is_empty() && covers_lost_period {
         (gateway.must_reconcile, gateway.holds_payouts) = (false, false);
         (gateway.lost_since_ms, gateway.lost_until_ms) = (0, 0);
         gateway.waived_until_ms = 0;
@@ -150,6 +186,8 @@ pub(crate) fn reconcile(
     Ok(Outcome::Done)
 }
 
+/// Lets on-chain payouts resume without the provider's reconciliation, and accepts the differences
+/// that were reported last. The provider remains unreconciled.
 pub(crate) fn waive(
     ledger: &mut Draft<'_>,
     command: &WaiveReconciliation,
@@ -158,12 +196,9 @@ pub(crate) fn waive(
     let provider = check_provider(command.provider)?;
     let mut gateway = ledger.view().gateway(provider)?;
     let title = provider_title(provider);
-    // Only differences that were reported since the restore can be accepted.
-    let is_current = gateway.must_reconcile && gateway.reconciled_at_ms >= gateway.lost_until_ms;
-    let latest = gateway.reconciliation.as_ref();
-    let reported = latest.filter(|it| is_current && !it.differences.is_empty());
-    let until_ms = reported.map_or(0, |it| it.until_ms);
-    let summary = match (gateway.holds_payouts, until_ms > gateway.waived_until_ms) {
+    let until_ms = waivable_until_ms(&gateway);
+    let accepts_differences = until_ms > gateway.waived_until_ms;
+    let summary = match (gateway.holds_payouts, accepts_differences) {
         (false, false) => return Ok(Outcome::Done),
         (true, false) => format!("on-chain payouts no longer wait for {title}"),
         (_, true) => {
@@ -175,4 +210,15 @@ pub(crate) fn waive(
     ledger.put(key::gateway_of(provider), &gateway);
     record_audit(ledger, "waive_reconciliation", summary, &command.reason)?;
     Ok(Outcome::Done)
+}
+
+/// Returns the end of the period whose differences an operator can accept, or 0 if there is none.
+/// Only differences that were reported since the restore can be accepted.
+fn waivable_until_ms(gateway: &Gateway) -> u64 {
+    let is_since_restore = State::of(gateway) == State::Unreconciled
+        && gateway.reconciled_at_ms >= gateway.lost_until_ms;
+    match &gateway.reconciliation {
+        Some(latest) if is_since_restore && !latest.differences.is_empty() => latest.until_ms,
+        _ => 0,
+    }
 }
