@@ -1,4 +1,14 @@
-//! Observes this node, and carries out what the [`rules`] decide.
+//! Moves leadership away from a node that still sends heartbeats but should not lead, because it is
+//! stalled, has lost its links to a majority or is being drained (guarantees P6 and P15).
+//!
+//! Raft replaces only a leader that falls silent. At every [`TICK`], each node therefore
+//!
+//! 1. observes its own progress and its leader, which gives a [`Situation`];
+//! 2. lets the [`rules`] decide from that, and from the reports that the other voters send with
+//!    their pings;
+//! 3. carries out the decision: it stops or starts its election timer, and may give up leadership.
+//!
+//! The decision is kept in `RaftNode::peers`, from where the pings take this node's own report.
 
 pub(crate) mod rules;
 
@@ -20,6 +30,7 @@ use crate::stall::{DiskTimers, Timer};
 pub(crate) async fn run_failover(node: Weak<RaftNode>, channels: Arc<Channels>) {
     let mut interval = every(TICK);
     let mut observer = Observer::default();
+    // The tasks that ping each member. Removing an entry stops them.
     let mut contacts = BTreeMap::new();
     loop {
         interval.tick().await;
@@ -28,14 +39,12 @@ pub(crate) async fn run_failover(node: Weak<RaftNode>, channels: Arc<Channels>) 
         };
         node.refresh_members();
         let situation = observer.tick(&node);
-        let voters: Vec<_> = node.raft.voter_ids().collect();
-        let is_fellow_voter = |id: u64| voters.contains(&situation.own_id) && voters.contains(&id);
-        let members: BTreeMap<_, _> =
-            node.other_members().into_iter().map(|id| (id, is_fellow_voter(id))).collect();
+        let members = node.members_to_ping();
         node.peers.update(|state| {
             state.refresh(&members);
             state.decision = decide(&state.records, &situation, &state.decision);
         });
+        // Voters ping each other on more channels, so a change of role restarts the tasks.
         contacts.retain(|(id, are_voters), _| members.get(id) == Some(are_voters));
         for (id, are_voters) in members {
             let spawn = || keep_in_contact(id, are_voters, channels.clone(), node.registry.clone());
@@ -58,8 +67,17 @@ impl RaftNode {
         self.is_hung.store(is_hung, Ordering::Relaxed);
     }
 
+    /// Returns the other members' IDs, each with whether both it and this node are voters.
+    fn members_to_ping(&self) -> BTreeMap<u64, bool> {
+        let voters: Vec<_> = self.raft.voter_ids().collect();
+        let is_voter = voters.contains(&self.config.identity.node_id);
+        self.other_members().into_iter().map(|id| (id, is_voter && voters.contains(&id))).collect()
+    }
+
     async fn carry_out_decision(&self) {
         let decision = self.peers.decision();
+        // A node that abstains lets a fitter voter win. One that may not campaign lacks its state,
+        // or entries that it has acknowledged.
         self.raft.runtime_config().elect(!decision.abstains && self.may_campaign());
         let Some(exit) = decision.exit else {
             return;
@@ -67,7 +85,9 @@ impl RaftNode {
         tracing::warn!(impediment = ?decision.report.impediment(), ?exit, "giving up leadership");
         let target = match exit {
             Exit::Transfer(node_id) => node_id,
-            // Any transfer stops the heartbeats, and ends the lease on all voters but its target.
+            // No successor can get the whole log, so the others must elect one. A transfer to this
+            // node itself lets them: any transfer stops the heartbeats, and ends the lease on all
+            // voters but its target.
             Exit::Election => self.config.identity.node_id,
         };
         // Fails only if Raft has stopped, which is reported elsewhere.
@@ -75,18 +95,25 @@ impl RaftNode {
     }
 }
 
+/// Measures, in ticks, how long this node has had work without completing any.
 #[derive(Default)]
 struct Observer {
+    /// How long the same log entry has been the next to apply.
     entries: Timer,
+    /// How long the current disk operation of each kind has been running.
     disk: DiskTimers,
 }
 
 impl Observer {
+    /// Advances the timers by one [`TICK`], and returns what the node knows about itself.
     fn tick(&mut self, node: &RaftNode) -> Situation {
-        let (_, blocked_for) = self.disk.tick(node);
+        let (_operation, waited_for_disk) = self.disk.tick(node);
+        let waited_for_entry = self.entries.tick(awaited_index(node));
+        // Only a leader knows how far the others are, and only it needs a successor.
         let members = if node.is_leader() { node.members_here() } else { Vec::new() };
         let followers = members.iter().filter(|it| it.is_responsive()).map(|member| Follower {
             node_id: member.node_id,
+            // A successor must be close to the end of the log, and have or be storing the rest.
             is_current: member.can_take_over() && node.replicas.is_advancing(member.node_id),
         });
         Situation {
@@ -96,7 +123,7 @@ impl Observer {
             resign_after: node.config.resign_after,
             may_campaign: node.may_campaign(),
             is_hung: node.is_hung.load(Ordering::Relaxed),
-            waited: self.entries.tick(awaited_index(node)).max(blocked_for),
+            waited: waited_for_entry.max(waited_for_disk),
             leader_id: node.known_leader(),
             since_leader_contact: node.time_since_leader_contact(),
             followers: followers.collect(),
@@ -107,6 +134,7 @@ impl Observer {
 /// Returns the next entry to apply, if it is this node's turn: a leader with a majority is responsible
 /// for all of its entries, and any other node for the committed ones.
 fn awaited_index(node: &RaftNode) -> Option<u64> {
+    // A leader counts as known only while a majority has recently acknowledged it.
     let leads_majority = node.is_leader() && node.known_leader().is_some();
     let next = node.reader.applied().borrow().map_or(0, |index| index + 1);
     let metrics = node.raft.metrics();
