@@ -2,9 +2,14 @@
 //!
 //! Each command is probed with empty fields and with all text fields filled, and then with each
 //! field set in turn. A line is recorded if the field changes a property.
+//!
+//! The probes are encoded by tag instead of built by type, so that they reach a new command or field
+//! without being told of it. The recording therefore names fields by their tags in `proto/proto`:
+//! `credit_shares 2.10=text` is `CreditShares` with text in field 10 of the message in its field 2.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
+use std::ops::Range;
 
 use prost::Message;
 use prost::encoding::{bytes, uint64};
@@ -21,41 +26,21 @@ use crate::view::LedgerView;
 use crate::{EntryContext, compose, testing};
 
 const RECORDING: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/golden/commands.txt");
-const TAGS: std::ops::Range<u32> = 1..64;
-/// A valid string, and also a message whose first field is one.
-const TEXT: &[u8] = b"\x0a\x01a";
-/// The versions around each change of the panel's checks.
+/// The tags that the variants of [`Body`] can have. The lower ones are [`Command`]'s own fields.
+const BODY_TAGS: Range<u32> = 10..256;
+/// The tags that are probed in a command, and in each message directly within it.
+const FIELD_TAGS: Range<u32> = 1..64;
+/// A command's field is set to every number up to this one, to reach the values of an enum.
+const NUMBER_MAX: u64 = 20;
+/// The same for a nested message, which has many more fields to probe.
+const NESTED_NUMBER_MAX: u64 = 1;
+/// The versions around each change of the panel's checks. The first has no accounts.
 const VERSIONS: [u32; 6] = [2, 5, 6, 11, 12, 14];
 
 #[test]
 fn committed_command_properties_are_current() {
     let ledgers = VERSIONS.map(ledger_with_owner);
-    let mut text = String::new();
-    for tag in 10..256 {
-        let Some(empty) = decode(tag, &[]) else { continue };
-        let texts = TAGS.map(|field| delimited(field, TEXT));
-        let filled = texts.filter(|field| decode(tag, field).is_some_and(|it| it != empty));
-        let mut recorded = BTreeSet::new();
-        for (label, base) in [("empty", Vec::new()), ("filled", filled.flatten().collect())] {
-            let usual = describe(&ledgers, &decode(tag, &base).unwrap());
-            let mut lines = vec![(label.to_owned(), String::new(), usual.clone())];
-            for (field, value, body) in variants(tag, &base) {
-                lines.extend(
-                    Some((field, value, describe(&ledgers, &body))).filter(|it| it.2 != usual),
-                );
-            }
-            for (field, value, properties) in lines {
-                let parent = field.split_once('.').map_or(field.as_str(), |tags| tags.0);
-                let is_implied = recorded.contains(&(parent.to_owned(), properties.clone()));
-                if !is_implied
-                    && recorded.insert((field.replace("filled", "empty"), properties.clone()))
-                {
-                    let name = command_name(&empty);
-                    writeln!(text, "{name} {field}{value}: {properties}").unwrap();
-                }
-            }
-        }
-    }
+    let text: String = BODY_TAGS.map(|body_tag| record(&ledgers, body_tag)).collect();
     if raftpool_testkit::is_updating() {
         std::fs::write(RECORDING, &text).unwrap();
     }
@@ -66,25 +51,64 @@ fn committed_command_properties_are_current() {
     assert_eq!(text.lines().count(), expected.lines().count());
 }
 
-/// Returns each command that differs from `base` in one field, with that field's tags and value.
-fn variants(tag: u32, base: &[u8]) -> Vec<(String, String, Body)> {
-    let with = |field: &[u8]| decode(tag, &[base, field].concat());
-    let mut seen = vec![with(&[]).unwrap()];
-    let mut found = Vec::new();
-    let mut add = |tags: String, value: String, field: &[u8]| {
-        if let Some(body) = with(field).filter(|body| !seen.contains(body)) {
-            seen.push(body.clone());
-            found.push((tags, value, body));
+/// Returns the recording's lines for the command with this tag, or nothing if the tag is unused.
+fn record(ledgers: &[MemoryState], body_tag: u32) -> String {
+    let mut lines = String::new();
+    let Some(empty) = decode(body_tag, &[]) else { return lines };
+    let name = command_name(&empty);
+    let texts = FIELD_TAGS.map(text_field);
+    let filled = texts.filter(|field| decode(body_tag, field).is_some_and(|it| it != empty));
+    // A field is recorded once with the same properties. A base has no tags.
+    let mut recorded = BTreeSet::<(Vec<u32>, String)>::new();
+    for (label, base) in [("empty", Vec::new()), ("filled", filled.flatten().collect())] {
+        let usual = describe(ledgers, &decode(body_tag, &base).unwrap());
+        if recorded.insert((Vec::new(), usual.clone())) {
+            writeln!(lines, "{name} {label}: {usual}").unwrap();
+        }
+        for Probe { tags, value, body } in probes(body_tag, &base) {
+            let properties = describe(ledgers, &body);
+            let field = tags.iter().map(u32::to_string).collect::<Vec<_>>().join(".");
+            // A nested field adds nothing if its message alone has the same effect.
+            let is_implied = recorded.contains(&(vec![tags[0]], properties.clone()));
+            if properties != usual && !is_implied && recorded.insert((tags, properties.clone())) {
+                writeln!(lines, "{name} {field}={value}: {properties}").unwrap();
+            }
+        }
+    }
+    lines
+}
+
+/// A command that differs from its base in one field.
+struct Probe {
+    /// The field's tag, after that of its message if it is nested.
+    tags: Vec<u32>,
+    /// The field's value, as the recording shows it.
+    value: String,
+    body: Body,
+}
+
+/// Returns each distinct command that results from setting one field of the encoded `base`.
+fn probes(body_tag: u32, base: &[u8]) -> Vec<Probe> {
+    // In protobuf, an appended field replaces or extends an earlier one with its tag.
+    let with = |field: &[u8]| decode(body_tag, &[base, field].concat());
+    let unchanged = with(&[]).unwrap();
+    let mut found = Vec::<Probe>::new();
+    let mut add = |tags: Vec<u32>, value: String, field: &[u8]| {
+        if let Some(body) = with(field)
+            && body != unchanged
+            && found.iter().all(|probe| probe.body != body)
+        {
+            found.push(Probe { tags, value, body });
         }
     };
-    for outer in TAGS {
-        for (value, field) in values(outer, 20) {
-            add(outer.to_string(), value, &field);
+    for outer in FIELD_TAGS {
+        for (value, field) in values(outer, NUMBER_MAX) {
+            add(vec![outer], value, &field);
         }
-        if decode(tag, &delimited(outer, &[])).is_some_and(|it| Some(it) != decode(tag, &[])) {
-            for inner in TAGS {
-                for (value, field) in values(inner, 1) {
-                    add(format!("{outer}.{inner}"), value, &delimited(outer, &field));
+        if may_be_message(body_tag, outer) {
+            for inner in FIELD_TAGS {
+                for (value, field) in values(inner, NESTED_NUMBER_MAX) {
+                    add(vec![outer, inner], value, &delimited(outer, &field));
                 }
             }
         }
@@ -92,23 +116,36 @@ fn variants(tag: u32, base: &[u8]) -> Vec<(String, String, Body)> {
     found
 }
 
+/// Unlike an empty string or an unknown field, an empty message differs from an absent one.
+fn may_be_message(body_tag: u32, tag: u32) -> bool {
+    decode(body_tag, &delimited(tag, &[])).is_some_and(|it| Some(it) != decode(body_tag, &[]))
+}
+
+/// Returns the values to try in a field of unknown type, each as shown and as encoded.
 fn values(tag: u32, number_max: u64) -> impl Iterator<Item = (String, Vec<u8>)> {
     let numbers = (1..=number_max).map(move |number| {
         let mut field = Vec::new();
         uint64::encode(tag, &number, &mut field);
-        (format!("={number}"), field)
+        (number.to_string(), field)
     });
-    numbers.chain([("={}".into(), delimited(tag, &[])), ("=text".into(), delimited(tag, TEXT))])
+    numbers.chain([("{}".into(), delimited(tag, &[])), ("text".into(), text_field(tag))])
 }
 
+/// Encodes a field that is valid both as a string and as a message whose first field is one.
+fn text_field(tag: u32) -> Vec<u8> {
+    delimited(tag, &delimited(1, b"a"))
+}
+
+/// Encodes a field that holds a string, bytes or a message.
 fn delimited(tag: u32, content: &[u8]) -> Vec<u8> {
     let mut field = Vec::new();
     bytes::encode(tag, &content.to_vec(), &mut field);
     field
 }
 
-fn decode(tag: u32, content: &[u8]) -> Option<Body> {
-    Command::decode(&delimited(tag, content)[..]).ok()?.body
+/// Returns the command with these encoded fields, unless its tag is unused or a field is invalid.
+fn decode(body_tag: u32, fields: &[u8]) -> Option<Body> {
+    Command::decode(&delimited(body_tag, fields)[..]).ok()?.body
 }
 
 /// Returns a ledger whose owner has a panel session, if the version has accounts.
@@ -127,6 +164,7 @@ fn ledger_with_owner(version: u32) -> MemoryState {
     state
 }
 
+/// Returns a command's properties, as the recording shows them. `ledgers` are at [`VERSIONS`].
 fn describe(ledgers: &[MemoryState], body: &Body) -> String {
     let rejection = |state, body| {
         LedgerView::new(state).preview_rejection(&compose("ann", HOUR_MS / 2, body)).ok().flatten()
@@ -151,7 +189,7 @@ fn describe(ledgers: &[MemoryState], body: &Body) -> String {
             write!(text, ", {flag}").unwrap();
         }
     }
-    // The owner's login is no longer recent.
+    // The owner's login is no longer recent. Only a change from the previous version is recorded.
     let mut previous = "denied";
     for (state, version) in ledgers.iter().zip(VERSIONS).skip(1) {
         let result = match rejection(state, by_operator(&credential_hash("ann"), body.clone())) {
