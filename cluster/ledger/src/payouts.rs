@@ -17,6 +17,7 @@ mod abandon;
 pub(crate) mod approval;
 mod confirm;
 mod daily_limit;
+pub(crate) mod end;
 pub(crate) mod fee_budget;
 pub(crate) mod inputs;
 mod late;

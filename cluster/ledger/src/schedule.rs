@@ -18,10 +18,10 @@ pub use large::LargeBalances;
 pub(crate) use large::RecentPayee;
 
 use raftpool_base::time::HOUR_MS;
-use raftpool_proto::ledger::payout::End;
 
 use crate::arithmetic::share_of;
 use crate::key;
+use crate::payouts::end;
 use crate::reader::{LedgerView, Result};
 use crate::sales::is_open;
 use crate::settings::pool_pays_network_fee;
@@ -61,8 +61,8 @@ impl LedgerView<'_> {
             return Ok(None);
         }
         let newest = self.load(key::payout(head.last_id))?.unwrap_or_default();
-        let is_cancelled = matches!(newest.end, Some(End::Released(_)))
-            && newest.id >= self.wallet_history()?.first_payout_id;
+        let is_cancelled =
+            end::is_cancelled(&newest) && newest.id >= self.wallet_history()?.first_payout_id;
         if is_cancelled || head.is_round_unfinished {
             return Ok(Some(head.last_reserved_ms));
         }

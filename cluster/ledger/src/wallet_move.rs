@@ -5,13 +5,13 @@
 //! pay a miner (guarantee P3).
 
 use raftpool_proto::ledger as row;
-use row::payout::End;
 
 use crate::audits::audit;
 use crate::check::{check_reason, invalid};
 use crate::command::{MoveWallet, Settings, WalletStart};
 use crate::draft::Draft;
 use crate::error::CommandError;
+use crate::payouts::end::may_execute_late;
 use crate::payouts::{self, wallet_history};
 use crate::reader::{LedgerView, Result as ViewResult};
 use crate::settings::change::check_settings;
@@ -159,9 +159,8 @@ impl LedgerView<'_> {
         let mut ids = Vec::new();
         for id in self.abandoned_payout_ids()? {
             let payout = self.load(key::payout(id))?.unwrap_or_default();
-            let keeps_nonce = matches!(&payout.end, Some(End::Abandoned(end)) if end.keeps_nonce);
             let is_executable = if payout.inputs.is_empty() {
-                keeps_nonce && payout.nonce >= head.nonce_floor
+                may_execute_late(&payout) && payout.nonce >= head.nonce_floor
             } else {
                 head.executable_abandoned_ids.contains(&id)
             };

@@ -213,7 +213,10 @@ impl Source<'_> {
                     ("confirmed", hex(&end.tx_hash))
                 }
                 Some(payout::End::Released(_)) => ("released", String::new()),
-                _ => ("abandoned", String::new()),
+                // A confirmation after the segment's end is that of an abandoned payout.
+                None | Some(payout::End::Confirmed(_) | payout::End::Abandoned(_)) => {
+                    ("abandoned", String::new())
+                }
             };
             for (payee, position) in record.payees.into_iter().zip(0..) {
                 page.offer(vec![

@@ -185,8 +185,9 @@ impl Pruner<'_, '_> {
         }
         self.head.next += 1;
         let mut record = self.draft.get_or_default(&key::payout(id))?;
-        if matches!(record.end, None | Some(payout::End::Abandoned(_))) {
-            return Ok(true);
+        match record.end {
+            None | Some(payout::End::Abandoned(_)) => return Ok(true),
+            Some(payout::End::Confirmed(_) | payout::End::Released(_)) => {}
         }
         let mut pruned =
             row::PayeeSummary { segment: self.range.number, ..row::PayeeSummary::default() };

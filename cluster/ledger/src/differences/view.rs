@@ -3,12 +3,13 @@
 
 use std::ops::ControlFlow;
 
-use raftpool_proto::ledger::{block, payout};
+use raftpool_proto::ledger::block;
 
 use crate::check::hex;
 use crate::coin::Currency;
 use crate::command::{Difference, DifferenceKind};
 use crate::key;
+use crate::payouts::end::confirmation;
 use crate::reader::{LedgerView, Result};
 use crate::record::{each, hash};
 use crate::state::Direction;
@@ -99,7 +100,7 @@ impl LedgerView<'_> {
         let range = key::payouts_between(self.first_reversible_payout()?, before);
         let mut entries = Vec::new();
         each(self.state, range, Direction::Descending, |_, payout| {
-            if let Some(payout::End::Confirmed(confirmed)) = payout.end {
+            if let Some(confirmed) = confirmation(&payout) {
                 entries.push(FinalEntry {
                     topoheight: confirmed.topoheight,
                     number: payout.id,

@@ -6,7 +6,6 @@
 //! event, so that notifications never cause a payout or a block to be rejected.
 
 use raftpool_proto::ledger as row;
-use row::payout::End;
 
 use super::outbox::{change_totals, notify_user};
 use super::switch;
@@ -17,6 +16,7 @@ use crate::command::{NotificationEvent, NotificationKind, Payee};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::key::{self, Key};
+use crate::payouts::end::confirmation;
 use crate::record::keys;
 use crate::users::following::{follows_in, owns};
 
@@ -59,8 +59,8 @@ fn announce_payout(
     kind: NotificationKind,
     amount: fn(&Payee) -> u64,
 ) -> Result<(), CommandError> {
-    let transaction = match &payout.end {
-        Some(End::Confirmed(confirmed)) if draft.has_rule(Rule::PayoutHashNotifications)? => {
+    let transaction = match confirmation(payout) {
+        Some(confirmed) if draft.has_rule(Rule::PayoutHashNotifications)? => {
             hex(&confirmed.tx_hash)
         }
         _ => String::new(),

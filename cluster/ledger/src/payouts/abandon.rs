@@ -28,9 +28,9 @@ pub(crate) fn abandon(
 ) -> Result<Outcome, CommandError> {
     let id = command.payout_id;
     check_reason(&command.reason)?;
-    let payout = match find(draft, id)? {
-        row::Payout { end: Some(End::Abandoned(_)), .. } => return Ok(Outcome::Done),
-        _ => open(draft, id)?,
+    let payout = match find(draft, id)?.end {
+        Some(End::Abandoned(_)) => return Ok(Outcome::Done),
+        None | Some(End::Confirmed(_) | End::Released(_)) => open(draft, id)?,
     };
     if payout.variants == 0 {
         let problem = format!("payout {id} has no signed transaction: cancel it instead");

@@ -39,7 +39,9 @@ pub(crate) fn confirm(
             return Ok(Outcome::Done);
         }
         Some(End::Abandoned(_)) if is_current_wallet && draft.has_rule(Rule::LatePayouts)? => true,
-        Some(_) => return Err(Rejection::PayoutNotOpen(id).into()),
+        Some(End::Confirmed(_) | End::Released(_) | End::Abandoned(_)) => {
+            return Err(Rejection::PayoutNotOpen(id).into());
+        }
     };
     let Some(variant) = find_variant(draft, &payout, &command.tx_hash)? else {
         return Err(Rejection::UnknownVariant(hex(&command.tx_hash)).into());

@@ -8,8 +8,8 @@ use std::ops::ControlFlow;
 
 use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger as row;
-use row::payout::End;
 
+use super::end::confirmation;
 use super::open::{all_open, find};
 use super::recovery::restored_at_ms;
 use crate::check::invalid;
@@ -47,7 +47,7 @@ pub(crate) fn may_have_appeared(draft: &Draft<'_>) -> Result<bool, CommandError>
 
 fn is_own_payment(payout: &row::Payout) -> bool {
     let has_payees = !payout.payees.is_empty() || payout.pruned.is_some();
-    has_payees && !payout.is_recovered && matches!(payout.end, Some(End::Confirmed(_)))
+    has_payees && !payout.is_recovered && confirmation(payout).is_some()
 }
 
 /// Rejects a recovered transaction while a reopened payout would send the same balance again.

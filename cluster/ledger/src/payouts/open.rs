@@ -8,6 +8,7 @@ use crate::command::Account;
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
+use crate::payouts::end::{is_cancelled, may_execute_late};
 use crate::payouts::{daily_limit, fee_budget, inputs, recovery};
 use crate::{Rejection, key};
 
@@ -19,8 +20,11 @@ pub(super) fn refund_payout(
     reason: &str,
 ) -> Result<(), CommandError> {
     let debits = sums(&payout).debits;
-    let is_released = matches!(end, End::Released(_));
-    let kind = if is_released { EntryKind::PayoutReleased } else { EntryKind::PayoutAbandoned };
+    let kind = match end {
+        End::Released(_) => EntryKind::PayoutReleased,
+        // No caller passes a confirmation.
+        End::Abandoned(_) | End::Confirmed(_) => EntryKind::PayoutAbandoned,
+    };
     draft.begin_entry(kind, Subject::Payout(payout.id), reason);
     let is_offset = recovery::may_be_prepaid(draft, &payout)?;
     for payee in &payout.payees {
@@ -33,12 +37,12 @@ pub(super) fn refund_payout(
         draft.close_miner(open)?;
     }
     fee_budget::close(draft, &payout, 0)?;
-    if !payout.inputs.is_empty() && matches!(&end, End::Abandoned(end) if end.keeps_nonce) {
+    payout.end = Some(end);
+    if !payout.inputs.is_empty() && may_execute_late(&payout) {
         inputs::track_abandoned(draft, payout.id)?;
     }
-    payout.end = Some(end);
     close(draft, &payout)?;
-    if !is_released {
+    if !is_cancelled(&payout) {
         return Ok(());
     }
     draft.change(key::payout_head(), |head| {

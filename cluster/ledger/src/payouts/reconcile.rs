@@ -32,7 +32,7 @@ use crate::journal::Subject;
 use crate::payouts::confirm::confirm;
 use crate::payouts::open::{all_open, withdraw};
 use crate::payouts::sign::find_variant;
-use crate::payouts::{daily_limit, fee_budget, inputs, lost, recovery, wallet_history};
+use crate::payouts::{daily_limit, end, fee_budget, inputs, lost, recovery, wallet_history};
 use crate::record::each;
 use crate::settings::pool_pays_network_fee;
 use crate::state::Direction;
@@ -122,8 +122,7 @@ fn is_recorded(draft: &Draft<'_>, spend: &ExecutedSpend) -> Result<bool, Command
         return Ok(false);
     };
     let payout = draft.get_or_default(&key::payout(owner.number))?;
-    let is_same_tx = |end: &End| matches!(end, End::Confirmed(end) if end.tx_hash == spend.tx_hash);
-    Ok(payout.end.as_ref().is_some_and(is_same_tx))
+    Ok(end::confirmation(&payout).is_some_and(|it| it.tx_hash == spend.tx_hash))
 }
 
 fn check_spend(

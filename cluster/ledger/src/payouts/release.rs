@@ -17,10 +17,12 @@ pub(crate) fn release(
 ) -> Result<Outcome, CommandError> {
     check_term(draft, command.term)?;
     let id = command.payout_id;
-    let payout = match find(draft, id)? {
-        row::Payout { end: None, .. } => open(draft, id)?,
-        row::Payout { end: Some(End::Released(_)), .. } => return Ok(Outcome::Done),
-        _ => return Err(Rejection::PayoutNotOpen(id).into()),
+    let payout = match find(draft, id)?.end {
+        None => open(draft, id)?,
+        Some(End::Released(_)) => return Ok(Outcome::Done),
+        Some(End::Confirmed(_) | End::Abandoned(_)) => {
+            return Err(Rejection::PayoutNotOpen(id).into());
+        }
     };
     if payout.variants > 0 {
         return Err(Rejection::PayoutSigned(id).into());

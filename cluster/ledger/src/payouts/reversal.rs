@@ -15,6 +15,7 @@ use row::EntryKind;
 use row::payout::End;
 
 use super::confirm::payee_fees;
+use super::end::{confirmation, has_used_nonce};
 use super::fee_budget;
 use super::inputs::share_slot;
 use super::open::{
@@ -55,7 +56,9 @@ pub(crate) fn reverse(
             draft.put(key::payout(id), &payout);
             payout.nonce
         }
-        _ => return Err(invalid("hash", format!("has not confirmed payout {id}")).into()),
+        None | Some(End::Confirmed(_) | End::Released(_) | End::Abandoned(_)) => {
+            return Err(invalid("hash", format!("has not confirmed payout {id}")).into());
+        }
     };
     let nonce_floor = lowest_free_nonce(draft)?;
     draft.change(key::payout_head(), |head| {
@@ -101,9 +104,8 @@ fn is_superseded(draft: &Draft<'_>, payout: &row::Payout) -> Result<bool, Comman
     let range = key::payouts_between(draft.view().first_reversible_payout()?, u64::MAX);
     let mut is_found = false;
     each(draft.state(), range, Direction::Descending, |_, other| {
-        is_found = other.id != payout.id
-            && matches!(other.end, Some(End::Confirmed(_)))
-            && share_slot(&other, payout);
+        is_found =
+            other.id != payout.id && confirmation(&other).is_some() && share_slot(&other, payout);
         Ok(if is_found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
     })?;
     Ok(is_found)
@@ -197,10 +199,7 @@ fn lowest_free_nonce(draft: &Draft<'_>) -> Result<u64, CommandError> {
     let range = key::payouts_between(draft.view().wallet_history()?.first_payout_id, u64::MAX);
     let mut floor = 0;
     each(draft.state(), range, Direction::Ascending, |_, payout| {
-        if matches!(
-            payout.end,
-            Some(End::Confirmed(_) | End::Abandoned(row::Abandoned { keeps_nonce: false, .. }))
-        ) {
+        if has_used_nonce(&payout) {
             floor = payout.nonce.saturating_add(1).max(floor);
         }
         Ok(ControlFlow::Continue(()))

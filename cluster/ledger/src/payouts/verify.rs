@@ -8,6 +8,7 @@ use row::payout::End;
 use crate::command::Account;
 use crate::invariant::amount;
 use crate::payouts::daily_limit::day_of;
+use crate::payouts::end::is_cancelled;
 use crate::payouts::open::{open_ids, split_fee};
 use crate::reader::LedgerView;
 use crate::scan::Scan;
@@ -212,7 +213,7 @@ fn check_end(
     let pruned = payout.pruned.unwrap_or_default();
     let debits: u64 = payout.payees.iter().map(|payee| payee.debit_atomic).sum();
     let day_debits = sums.days.entry(day_of(payout.reserved_at_ms)).or_default();
-    if !matches!(payout.end, Some(End::Released(_))) {
+    if !is_cancelled(payout) {
         *day_debits += debits + pruned.debit_atomic;
     }
     match &payout.end {

@@ -64,6 +64,45 @@ pub enum PayoutStatus {
     },
 }
 
+// No match has a wildcard, so that a new state does not compile until each of them covers it.
+impl PayoutStatus {
+    /// Returns whether the payout is open and has no transaction yet.
+    pub fn is_reserved(&self) -> bool {
+        match self {
+            Self::Reserved => true,
+            Self::Signed
+            | Self::Confirmed { .. }
+            | Self::Released { .. }
+            | Self::Abandoned { .. } => false,
+        }
+    }
+
+    /// Returns whether the payout is open and has a transaction that may have been sent.
+    pub fn is_signed(&self) -> bool {
+        match self {
+            Self::Signed => true,
+            Self::Reserved
+            | Self::Confirmed { .. }
+            | Self::Released { .. }
+            | Self::Abandoned { .. } => false,
+        }
+    }
+
+    /// Returns whether the payees have been paid.
+    pub fn is_confirmed(&self) -> bool {
+        self.confirmation().is_some()
+    }
+
+    /// Returns the hash of the transaction that has paid the payees, and the ledger time of its
+    /// confirmation in milliseconds.
+    pub fn confirmation(&self) -> Option<([u8; 32], u64)> {
+        match self {
+            Self::Confirmed { tx_hash, confirmed_at_ms, .. } => Some((*tx_hash, *confirmed_at_ms)),
+            Self::Reserved | Self::Signed | Self::Released { .. } | Self::Abandoned { .. } => None,
+        }
+    }
+}
+
 /// A payout: one chain nonce, one list of payees, one or more variants of the transaction.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Payout {
@@ -103,10 +142,8 @@ impl Payout {
 
     /// Returns a payee's part of the network fee, or `None` unless a confirmed variant paid it.
     pub fn payee_fee_atomic(&self, address: &str) -> Option<u64> {
-        let PayoutStatus::Confirmed { tx_hash, .. } = &self.status else {
-            return None;
-        };
-        let variant = self.variants.iter().find(|variant| variant.tx_hash == *tx_hash)?;
+        let (tx_hash, _) = self.status.confirmation()?;
+        let variant = self.variants.iter().find(|variant| variant.tx_hash == tx_hash)?;
         let position = self.payees.iter().position(|payee| payee.address == address)?;
         let budgets = row::Payout {
             payees: self.payees.clone(),
@@ -117,7 +154,7 @@ impl Payout {
     }
 
     pub fn awaits_approval(&self) -> bool {
-        self.status == PayoutStatus::Reserved && self.needs_approval && self.approval.is_none()
+        self.status.is_reserved() && self.needs_approval && self.approval.is_none()
     }
 }
 
@@ -138,7 +175,7 @@ impl LedgerView<'_> {
                         *sum = sum.saturating_add(payee.debit_atomic);
                     }
                 }
-                Some(_) => {}
+                Some(End::Released(_) | End::Abandoned(_)) => {}
             }
             Ok(ControlFlow::Continue(()))
         })?;

@@ -4,7 +4,7 @@ use raftpool_api::paths;
 use raftpool_base::time::DAY_MS;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::coin::Currency;
-use raftpool_ledger::view::{LedgerView, PayoutStatus};
+use raftpool_ledger::view::LedgerView;
 use raftpool_server::config::{CoinConfig, Config};
 use raftpool_server::finding::Finding;
 use raftpool_server::system::now_ms;
@@ -78,7 +78,7 @@ fn funds_on_disk(config: &Config, coin: &CoinConfig) -> Option<Funds> {
     });
     let (accounts, settings, payouts) = found.ok()?;
     let settings = settings?;
-    let confirmed = payouts.iter().filter(|it| matches!(it.status, PayoutStatus::Confirmed { .. }));
+    let confirmed = payouts.iter().filter(|it| it.status.is_confirmed());
     let totals = confirmed.map(|payout| {
         (payout.reserved_at_ms, payout.payees.iter().map(|it| u128::from(it.debit_atomic)).sum())
     });

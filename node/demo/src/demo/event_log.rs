@@ -141,7 +141,9 @@ fn payout_line(payout: &PayoutSummary, currency: Currency) -> String {
             let reason = payout.release_reason.as_deref().unwrap_or_default();
             format!("payout {id} cancelled: {reason}")
         }
-        _ => format!("payout {id} reserved for {payees}"),
+        OpenEnum::Known(PayoutStage::Reserved | PayoutStage::Abandoned) | OpenEnum::Unknown(_) => {
+            format!("payout {id} reserved for {payees}")
+        }
     }
 }
 

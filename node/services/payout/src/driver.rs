@@ -30,7 +30,7 @@ use parking_lot::Mutex;
 use raftpool_leader::{ControlLoop, leading_term, time};
 use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
 use raftpool_ledger::text::pluralize;
-use raftpool_ledger::view::{Payout, PayoutStatus};
+use raftpool_ledger::view::Payout;
 
 use crate::CrashPoint;
 use crate::alarm::{AlarmKind, Alarms};
@@ -187,7 +187,7 @@ impl PayoutDriver {
                 Turn::Payout(id) => Err(WaitReason::Ended(id)),
                 Turn::Everything | Turn::Opening => self.reserve(&snapshot, term).await,
             },
-            Some(payout) if payout.status == PayoutStatus::Reserved => {
+            Some(payout) if payout.status.is_reserved() => {
                 self.continue_reserved(&snapshot, payout, term).await
             }
             Some(payout) => self.continue_signed(&snapshot, payout, term).await,

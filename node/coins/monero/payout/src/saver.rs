@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_ledger::cluster::read;
-use raftpool_ledger::view::{LedgerView, Payout, PayoutStatus};
+use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, StateError};
 
 use crate::LocalWallet;
@@ -70,8 +70,7 @@ fn is_payout_due(view: &LedgerView<'_>, time_ms: u64) -> Result<bool, StateError
         return Ok(false);
     }
     let settings = view.settings()?.unwrap_or_default();
-    let is_unsigned = |payout: &Payout| matches!(payout.status, PayoutStatus::Reserved);
     let is_round_due = view.next_payout_ms()?.is_none_or(|at_ms| at_ms <= time_ms);
-    Ok(view.open_payouts()?.iter().any(is_unsigned)
+    Ok(view.open_payouts()?.iter().any(|payout| payout.status.is_reserved())
         || (is_round_due && !view.payable(settings.payout_threshold_atomic, 1)?.is_empty()))
 }

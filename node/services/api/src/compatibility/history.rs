@@ -1,7 +1,7 @@
 //! Bounded scans of recent blocks and payouts.
 
 use raftpool_ledger::StateError;
-use raftpool_ledger::view::{self, LedgerView, PayoutStatus};
+use raftpool_ledger::view::{self, LedgerView};
 
 use crate::dto::Hash;
 use crate::dto::page::Numbered;
@@ -52,7 +52,7 @@ pub(super) fn scan_payments(
         None => view.payouts(before, CHUNK_ROWS),
     };
     scan(PAYOUTS_SCANNED_MAX, read, |payout| {
-        let PayoutStatus::Confirmed { tx_hash, confirmed_at_ms, .. } = payout.status else {
+        let Some((tx_hash, confirmed_at_ms)) = payout.status.confirmation() else {
             return Ok(true);
         };
         if miner.is_none() && reveals_amount(view, payout.payees.len())? {

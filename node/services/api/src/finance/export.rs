@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
 use raftpool_ledger::coin::Currency;
-use raftpool_ledger::view::{Payout, PayoutStatus};
+use raftpool_ledger::view::Payout;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -66,12 +66,12 @@ pub(crate) async fn payouts(
         let stored = view.stored_payouts(before, PAYOUTS_READ_MAX)?;
         let mut rows = Vec::new();
         for Payout { id, status, .. } in &stored {
-            if let PayoutStatus::Confirmed { confirmed_at_ms, tx_hash, .. } = status
-                && month.contains(*confirmed_at_ms)
+            if let Some((tx_hash, confirmed_at_ms)) = status.confirmation()
+                && month.contains(confirmed_at_ms)
                 // This reads the recipients from the archive if they were pruned.
                 && let Some(payout) = view.payout(*id)?
             {
-                rows.extend(transfer_rows(&payout, *confirmed_at_ms, tx_hash, currency));
+                rows.extend(transfer_rows(&payout, confirmed_at_ms, &tx_hash, currency));
             }
             if rows.len() >= PART_ROWS {
                 return Ok(Table { rows, next_before: Some(*id) });

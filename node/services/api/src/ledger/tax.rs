@@ -10,7 +10,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::SaleState;
 use raftpool_ledger::sales::{Sale, fiat_value, provider_title};
-use raftpool_ledger::view::{LedgerView, Payout, PayoutStatus};
+use raftpool_ledger::view::{LedgerView, Payout};
 
 use super::downloads::{
     ARCHIVED_PAYEES_MAX, ROWS_MAX, csv_file, payout_rows, period_of, year_or_current,
@@ -128,9 +128,7 @@ struct Proceeds {
 
 impl Payment {
     fn of_payout(payout: &Payout, address: &str) -> Option<Self> {
-        let PayoutStatus::Confirmed { tx_hash, confirmed_at_ms, .. } = payout.status else {
-            return None;
-        };
+        let (tx_hash, confirmed_at_ms) = payout.status.confirmation()?;
         let payee = payout.payees.iter().find(|payee| payee.address == address)?;
         let budget_atomic = payee.debit_atomic - payee.transfer_atomic;
         Some(Self {

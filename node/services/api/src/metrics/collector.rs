@@ -10,7 +10,7 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::{CoinId, CoinParams};
 use raftpool_ledger::reserve::Reserve;
 use raftpool_ledger::view::{
-    Accounts, BlockDelays, LedgerView, NetworkFees, Payout, PayoutStatus, StrayCounts, Totals,
+    Accounts, BlockDelays, LedgerView, NetworkFees, Payout, StrayCounts, Totals,
 };
 use raftpool_ledger::{Clock, Cluster, StateError};
 
@@ -227,10 +227,8 @@ impl LedgerMetrics {
         let help = "Whether payouts are paused.";
         families.push(gauge("raftpool_payouts_paused", help, number(self.is_paused)));
         let open = &self.open_payouts;
-        let is_in = |signed: bool| {
-            let is_signed = |payout: &Payout| payout.status == PayoutStatus::Signed;
-            number(open.iter().any(|payout| is_signed(payout) == signed))
-        };
+        let is_in =
+            |signed: bool| number(open.iter().any(|payout| payout.status.is_signed() == signed));
         families.push(gauges(
             "raftpool_payout_open",
             "Whether a payout is open, by status.",

@@ -155,10 +155,11 @@ pub(crate) fn redact_payout(
     view: &LedgerView<'_>,
     mut payout: Payout,
 ) -> Result<Payout, StateError> {
-    if let PayoutStatus::Released { reason } | PayoutStatus::Abandoned { reason, .. } =
-        &mut payout.status
-    {
-        redact(view, reason)?;
+    match &mut payout.status {
+        PayoutStatus::Released { reason } | PayoutStatus::Abandoned { reason, .. } => {
+            redact(view, reason)?;
+        }
+        PayoutStatus::Reserved | PayoutStatus::Signed | PayoutStatus::Confirmed { .. } => {}
     }
     Ok(payout)
 }

@@ -1,6 +1,6 @@
 //! The transaction key of a payout, for the operator and for its payees.
 
-use raftpool_ledger::view::{Payout, PayoutStatus};
+use raftpool_ledger::view::Payout;
 
 use super::types::PaymentProof;
 use crate::dto::Hash;
@@ -15,7 +15,7 @@ pub(crate) fn payment_proof(found: At<Payout>) -> Result<At<PaymentProof>, Probl
         let detail = format!("payout {} has no transaction key: {reason}", payout.id);
         Problem::new(problem::NOT_FOUND, detail).at_index(index)
     };
-    let PayoutStatus::Confirmed { tx_hash, .. } = payout.status else {
+    let Some((tx_hash, _)) = payout.status.confirmation() else {
         return Err(missing("it is not confirmed"));
     };
     let mut variants = payout.variants.iter();

@@ -10,7 +10,7 @@ use std::cmp::Reverse;
 
 use raftpool_coin_traits::payout::{Slots, WalletSpend};
 use raftpool_ledger::command::{Difference, DifferenceKind, ExecutedSpend, PaidTo};
-use raftpool_ledger::view::{Payout, PayoutStatus};
+use raftpool_ledger::view::Payout;
 
 use super::{Depth, difference};
 use crate::chain::slots::{Nonces, UnknownSpend};
@@ -128,7 +128,7 @@ fn unconfirmed(ctx: &Context, history: Vec<WalletSpend>) -> Result<Vec<Spend>, W
         let owner = ctx.read(|view| {
             view.payout_id_of(&sent.hash)?.map_or(Ok(None), |id| view.stored_payout(id))
         })?;
-        if owner.as_ref().is_some_and(|it| matches!(it.status, PayoutStatus::Confirmed { .. })) {
+        if owner.as_ref().is_some_and(|it| it.status.is_confirmed()) {
             continue;
         }
         let record = ExecutedSpend {
@@ -137,7 +137,7 @@ fn unconfirmed(ctx: &Context, history: Vec<WalletSpend>) -> Result<Vec<Spend>, W
             payees: owner.as_ref().map(payees_of).unwrap_or_default(),
             ..ExecutedSpend::default()
         };
-        let is_open = owner.as_ref().is_some_and(|it| it.status == PayoutStatus::Signed);
+        let is_open = owner.as_ref().is_some_and(|it| it.status.is_signed());
         spends.push(Spend { sent, is_known: owner.is_some(), is_open, record });
     }
     Ok(spends)

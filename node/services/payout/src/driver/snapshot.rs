@@ -121,8 +121,12 @@ impl LedgerSnapshot {
     pub(crate) fn has_state(&self, state: &str) -> bool {
         let name = |payout: &Payout| match payout.status {
             PayoutStatus::Signed => "signed",
-            _ if payout.awaits_approval() => "awaiting_approval",
-            _ => "reserved",
+            PayoutStatus::Reserved if payout.awaits_approval() => "awaiting_approval",
+            // Only the first of these can be open.
+            PayoutStatus::Reserved
+            | PayoutStatus::Confirmed { .. }
+            | PayoutStatus::Released { .. }
+            | PayoutStatus::Abandoned { .. } => "reserved",
         };
         self.open.iter().any(|payout| name(payout) == state)
             || (self.open.is_empty() && state == "none")
