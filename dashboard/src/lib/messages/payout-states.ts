@@ -1,15 +1,13 @@
 // Separate from the payouts page's messages, which the account pages do not need.
 
-import { byCode } from "../translation";
-
 export const payoutStates = {
-  states: /* @__PURE__ */ byCode({
+  states: {
     reserved: "Signing",
     signed: "Sending",
     confirmed: "Confirmed",
     released: "Cancelled",
     abandoned: "Abandoned",
-  }),
+  },
   sales: {
     reserved: "Queued",
     sending: "Sending",

@@ -4,7 +4,7 @@ import { payoutStates as messages } from "@/lib/messages/payout-states";
 import { SALE_TONES } from "@/lib/sale";
 import { State, type Tone } from "../badge";
 
-const TONES: Record<string, Tone> = {
+const TONES: Record<Payout["status"], Tone> = {
   reserved: "busy",
   signed: "busy",
   confirmed: "good",
@@ -14,6 +14,7 @@ const TONES: Record<string, Tone> = {
 
 export function PayoutState({ payout }: { payout: Payout }) {
   if (payout.awaits_approval) return <State tone="warn">{messages.approval}</State>;
+  // The fallbacks are for a state that only a newer node knows.
   return (
     <span title={payout.release_reason ?? undefined}>
       <State tone={TONES[payout.status] ?? "none"}>
