@@ -141,7 +141,8 @@ fn payout_line(payout: &PayoutSummary, currency: Currency) -> String {
             let reason = payout.release_reason.as_deref().unwrap_or_default();
             format!("payout {id} cancelled: {reason}")
         }
-        OpenEnum::Known(PayoutStage::Reserved | PayoutStage::Abandoned) | OpenEnum::Unknown(_) => {
+        OpenEnum::Known(PayoutStage::Abandoned) => format!("payout {id} abandoned"),
+        OpenEnum::Known(PayoutStage::Reserved) | OpenEnum::Unknown(_) => {
             format!("payout {id} reserved for {payees}")
         }
     }

@@ -76,7 +76,8 @@ fn exact_matches(
             PayoutStatus::Confirmed { tx_hash, .. } if tx_hash == hash => "confirmed",
             PayoutStatus::Confirmed { .. } => "confirmed in another transaction",
             PayoutStatus::Reserved | PayoutStatus::Signed => "not confirmed yet",
-            PayoutStatus::Released { .. } | PayoutStatus::Abandoned { .. } => "cancelled",
+            PayoutStatus::Released { .. } => "cancelled",
+            PayoutStatus::Abandoned { .. } => "abandoned",
         };
         let matches = payout.payees.into_iter().map(|payee| {
             let amount = currency.amount(payee.transfer_atomic);
