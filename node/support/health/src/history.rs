@@ -189,6 +189,13 @@ impl History {
             }
             self.leader = Some(Leader { id, term: cluster.term, has_drained: is_draining(id) });
         }
+        // A node's interruptions explain the elections, which follow them. These must not outlast
+        // their cause, or they would be a new problem an hour after the fault.
+        let causes =
+            self.interruptions.values().filter(|it| it.count_at(now_ms) >= INTERRUPTIONS_MIN);
+        if let Some(at_ms) = causes.map(|it| it.last_at_ms).max() {
+            self.elections.last_at_ms = self.elections.last_at_ms.min(at_ms);
+        }
         let count = self.elections.count_at(now_ms);
         if count >= ELECTIONS_MIN {
             let summary = format!("{count} elections were held, less than an hour apart");
