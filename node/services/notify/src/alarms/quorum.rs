@@ -91,6 +91,10 @@ impl QuorumAlarm {
             return Ok(());
         }
         let has_returned = operators.iter().any(|it| it.has_recently_resolved(outage));
+        if self.longest_ms == 0 {
+            // Only the node's disk knows the losses from before a restart.
+            self.longest_ms = recorded_longest_ms(assessment, now_ms).unwrap_or(0);
+        }
         let form = self.choose_message(has_returned, now_ms);
         self.retry_at_ms = now_ms + RETRY_MS;
         let event = event::with_form(event::of_finding(outage), form);
@@ -186,6 +190,11 @@ impl QuorumAlarm {
         self.service.host.store_notified(NotifiedContacts::new()).await;
         Ok(())
     }
+}
+
+fn recorded_longest_ms(assessment: &Assessment<'_>, now_ms: u64) -> Option<u64> {
+    let own = assessment.status.node(assessment.status.node_id)?;
+    Some(own.outcomes()?.downtime.as_ref()?.longest_recent_failure_ms(now_ms))
 }
 
 fn contact_of(notification: &Notification) -> (u64, u64) {

@@ -87,6 +87,23 @@ impl Downtime {
         true
     }
 
+    /// Returns the length of the longest failure that has ended, among those that are each less than
+    /// an hour before the next or before now.
+    pub fn longest_recent_failure_ms(&self, now_ms: u64) -> u64 {
+        let (mut next_at_ms, mut longest_ms) = (now_ms, 0);
+        for (age, gap) in self.gaps.iter().rev().enumerate() {
+            if gap.until_ms.abs_diff(next_at_ms) >= Episodes::QUIET_MS {
+                break;
+            }
+            next_at_ms = gap.since_ms;
+            let has_ended = age > 0 || !self.is_down;
+            if has_ended && !gap.is_planned {
+                longest_ms = longest_ms.max(gap.until_ms.saturating_sub(gap.since_ms));
+            }
+        }
+        longest_ms
+    }
+
     /// Returns when the node's last failure began, and why, if it overlaps an outage.
     fn cause_of(&self, outage: PoolOutage) -> Option<(u64, &str)> {
         let gap = self.gaps.iter().rfind(|gap| !gap.is_planned)?;

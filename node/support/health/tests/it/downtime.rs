@@ -92,6 +92,31 @@ fn record_is_bounded_and_forgets_the_future() {
     assert_eq!(gaps(&record), 0);
 }
 
+#[test]
+fn longest_recent_failure_has_ended_was_not_planned_and_precedes_no_quiet_hour() {
+    // Each step lasts 20 minutes.
+    for (steps, minutes) in [
+        (".xx.x.", 40),
+        (".x.xxxx", 20),
+        (".x.ppp.", 20),
+        (".xxx..x..x.", 60),
+        (".xxx...x.", 20),
+        (".x....", 0),
+    ] {
+        let (mut record, mut now_ms) = (Downtime::default(), NOW_MS);
+        for step in steps.chars() {
+            now_ms += 20 * MINUTE_MS;
+            let admission = match step {
+                '.' => Admission::Open,
+                'p' => Admission::Planned,
+                _ => Admission::Failed("no quorum".into()),
+            };
+            record.observe(admission, now_ms);
+        }
+        assert_eq!(record.longest_recent_failure_ms(now_ms), minutes * MINUTE_MS, "{steps}");
+    }
+}
+
 fn summary(status: &ClusterStatus) -> Option<&str> {
     status.findings.iter().find(|it| it.is(Alert::MiningInterrupted)).map(|it| &*it.summary)
 }
