@@ -3,7 +3,7 @@
 //! The outbox merges the changes of one poll into one message. Those that belong to an outage
 //! therefore wait for it, or come early.
 
-use raftpool_alarms::Scope;
+use raftpool_alarms::{Alert, Check, Scope, Subject};
 use raftpool_base::time::DAY_MS;
 use raftpool_health::{Assessment, HealthFinding};
 use raftpool_ledger::command::{Finding, NotificationEvent};
@@ -100,14 +100,29 @@ impl Review<'_> {
     fn is_held(&self, finding: &HealthFinding) -> bool {
         let awaits_outage = self.news == OutageNews::Pending && finding.subject.delay_ms() > 0;
         let is_implied = self.assessment.is_implied(finding) && !self.is_reminder_due();
-        awaits_outage || is_implied || self.timers.is_excused(finding, self.assessment)
+        let is_excused = self.timers.is_excused(finding, self.assessment);
+        awaits_outage || is_implied || is_excused || self.restates_alarm(finding)
+    }
+
+    /// Returns whether a node's interruptions are the episodes of an open alarm: that the node keeps
+    /// being unreachable, or that mining keeps stopping as several nodes lose the cluster.
+    fn restates_alarm(&self, finding: &HealthFinding) -> bool {
+        let interrupted = self.assessment.open.iter().filter(|it| it.is(Check::Interrupted));
+        let node_down = self.alarm_of_node(Alert::NodeDown, finding);
+        finding.is(Check::Interrupted)
+            && (node_down.is_some_and(OpenAlarm::is_recurring)
+                || self.mining_recurs() && interrupted.count() > 1)
     }
 
     /// Returns whether a problem's short episodes are expected: while mining keeps stopping, the
-    /// coin's daemons, jobs and wallets fail and recover a little apart from it.
+    /// coin's daemons, jobs and wallets fail and recover a little apart from it. A node that keeps
+    /// being interrupted is unreachable each time.
     fn is_symptom(&self, finding: &HealthFinding) -> bool {
-        finding.subject.scope() == Scope::Coin
-            && self.outages().any(|it| it.finding.is(MINING) && it.is_recurring())
+        if finding.is(Alert::NodeDown) {
+            self.alarm_of_node(Check::Interrupted, finding).is_some()
+        } else {
+            finding.subject.scope() == Scope::Coin && self.mining_recurs()
+        }
     }
 
     fn update(&self, alarm: &OpenAlarm) -> Vec<Finding> {
@@ -224,6 +239,16 @@ impl Review<'_> {
 
     fn outages(&self) -> impl Iterator<Item = &OpenAlarm> {
         self.operator.alarms.iter().filter(|it| it.finding.is_outage())
+    }
+
+    fn mining_recurs(&self) -> bool {
+        self.outages().any(|it| it.finding.is(MINING) && it.is_recurring())
+    }
+
+    /// Returns the open alarm with this subject for the node of a finding.
+    fn alarm_of_node(&self, subject: impl Into<Subject>, of: &HealthFinding) -> Option<&OpenAlarm> {
+        let (subject, alarms) = (subject.into(), &self.operator.alarms);
+        alarms.iter().find(|it| it.finding.subject == subject && it.finding.node_id == of.node_id)
     }
 
     fn current(&self, known: &HealthFinding) -> Option<&HealthFinding> {

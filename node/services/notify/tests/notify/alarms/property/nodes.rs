@@ -5,7 +5,9 @@ use std::sync::Arc;
 use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_health::outcomes::{Admission, Downtime};
-use raftpool_health::{Certificate, ClusterStatus, Episodes, Fault, History, LedgerReport};
+use raftpool_health::{
+    Certificate, ClusterStatus, Episodes, Fault, History, Interruptions, LedgerReport,
+};
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
@@ -36,6 +38,8 @@ pub struct Faults {
     pub are_daemons_down: bool,
     pub are_wallets_down: bool,
     pub are_links_down: bool,
+    /// The node that cannot reach the others, although it can send mail.
+    pub isolated_id: Option<u64>,
     pub has_theft: bool,
     pub are_credits_overdue: bool,
     /// Of node 1, like the certificate.
@@ -67,8 +71,9 @@ pub struct Nodes {
 struct Node {
     /// In the future while the node is down.
     started_at_ms: u64,
-    /// On its disk.
+    /// On its disk, like the interruptions.
     downtime: Downtime,
+    interruptions: Interruptions,
     host: Arc<FakeHost>,
     service: Service,
     process: Option<(AlarmWatcher, History)>,
@@ -78,6 +83,12 @@ struct Node {
 struct Member {
     id: u64,
     ledger: Arc<MemoryCluster>,
+}
+
+impl Faults {
+    fn cuts_off(self, id: u64) -> bool {
+        self.are_links_down || self.isolated_id == Some(id)
+    }
 }
 
 impl Message {
@@ -116,6 +127,7 @@ impl Nodes {
             Node {
                 started_at_ms: pool.now_ms(),
                 downtime: Downtime::default(),
+                interruptions: Interruptions::default(),
                 host,
                 service,
                 process: None,
@@ -159,9 +171,10 @@ impl Nodes {
     /// Lets time pass without a poll.
     pub fn pass(&mut self, step_ms: u64) {
         let (faults, now_ms) = (self.faults, self.now_ms());
-        for node in self.nodes.iter_mut().filter(|node| node.started_at_ms <= now_ms) {
+        for (id, node) in (1..).zip(&mut self.nodes).filter(|(_, it)| it.started_at_ms <= now_ms) {
+            node.interruptions.observe(!faults.cuts_off(id), now_ms);
             let admission = match faults {
-                Faults { are_links_down: true, .. } => Admission::Failed("no quorum".into()),
+                _ if faults.cuts_off(id) => Admission::Failed("no quorum".into()),
                 Faults { are_daemons_down: true, .. } => Admission::Failed("no jobs".into()),
                 _ => Admission::Open,
             };
@@ -183,7 +196,8 @@ impl Nodes {
             self.crashes = Some(Episodes { count, last_at_ms: now_ms });
         }
         let running = self.running_ids();
-        let candidates = if self.faults.are_links_down { &[][..] } else { &running };
+        let mut candidates = running.clone();
+        candidates.retain(|id| !self.faults.cuts_off(*id));
         let leader_id = self.pool.cluster.leadership().leader_id;
         if leader_id.map_or(!candidates.is_empty(), |id| !candidates.contains(&id)) {
             self.elect(candidates.first().copied());
@@ -201,7 +215,9 @@ impl Nodes {
     async fn poll(&mut self, id: u64, mut status: ClusterStatus) {
         let (now_ms, faults) = (self.now_ms(), self.faults);
         status.node_id = id;
-        for node in status.nodes.iter_mut().filter(|_| faults.are_links_down) {
+        for node in
+            status.nodes.iter_mut().filter(|it| faults.cuts_off(id) || faults.cuts_off(it.id))
+        {
             if node.id == id { node.serving = false } else { stop(node) }
         }
         let node = &mut self.nodes[id as usize - 1];
@@ -250,7 +266,7 @@ impl Nodes {
                 }
             }
             let vitals = report.vitals.as_mut().unwrap();
-            vitals.gauges.interruptions = self.crashes;
+            vitals.gauges.interruptions = self.crashes.or(node.interruptions.episodes);
             if self.earlier_release_id != Some(report.id) {
                 vitals.outcomes.get_or_insert_default().downtime = Some(node.downtime.clone());
             }

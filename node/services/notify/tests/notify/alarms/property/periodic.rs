@@ -10,10 +10,19 @@ const HOUR_S: u64 = 3_600;
 /// 5 % of an hour.
 const UNREPORTED_S_MAX: usize = 180;
 const MESSAGES_MAX: usize = 6;
+/// A voter that is cut off cannot know whether anyone else still writes, so it reports the first loss
+/// and its return by itself.
+const MESSAGES_PER_CUT_OFF_VOTER_MAX: usize = 2;
 /// How much later than its quiet hour an alarm may be resolved.
 const RESOLUTION_S: u64 = 900;
-/// The first seeds of every run: outages that are too short for an alarm, and longer ones.
-const KNOWN_RHYTHMS_S: [(u64, u64); 2] = [(120, 55), (600, 240)];
+/// The first seeds of every run, with the period and the downtime in seconds: outages that are too
+/// short for an alarm, longer ones, and lost links that outlast every delay.
+const KNOWN_RHYTHMS: [(Victim, u64, u64); 4] = [
+    (Victim::Daemons, 120, 55),
+    (Victim::Daemons, 600, 240),
+    (Victim::Links, 1_200, 750),
+    (Victim::Link, 1_000, 650),
+];
 /// A period is drawn between two neighbours, so that short ones are as likely as long ones.
 const PERIODS_S: [u64; 7] = [10, 30, 90, 240, 600, 1_800, HOUR_S];
 
@@ -22,6 +31,8 @@ enum Victim {
     Daemons,
     /// All links between three nodes.
     Links,
+    /// The links of one of three nodes.
+    Link,
     Wallets,
     Disk,
 }
@@ -45,13 +56,15 @@ struct Inbox {
     down_s: VecDeque<u64>,
     /// The last second in which the newest message listed the fault.
     listed_s: Option<u64>,
+    /// Since when the last hour's loss has been too large, and unreported.
+    overdue_s: Option<u64>,
 }
 
 #[tokio::test]
 async fn periodic_fault_is_reported_with_few_messages() {
     let first = seed(0);
     let mut violations = BTreeMap::new();
-    for seed in first..first + cases(24) {
+    for seed in first..first + cases(24).max(KNOWN_RHYTHMS.len() as u64) {
         let mut random = Random::new(seed);
         let (rhythm, mut inbox) = (Rhythm::draw(seed, &mut random), Inbox::default());
         let result = run(rhythm, &mut random, &mut inbox).await;
@@ -104,15 +117,14 @@ impl Rhythm {
             Victim::Daemons,
             Victim::Daemons,
             Victim::Links,
+            Victim::Link,
             Victim::Wallets,
             Victim::Disk,
         ]);
-        let (victim, (period_s, down_s)) = match KNOWN_RHYTHMS_S.get(seed as usize) {
-            Some(known) => (Victim::Daemons, *known),
-            None => (victim, (period_s, down_s)),
-        };
+        let (victim, period_s, down_s) =
+            KNOWN_RHYTHMS.get(seed as usize).copied().unwrap_or((victim, period_s, down_s));
         let cycles = (HOUR_S + 600).div_ceil(period_s).max(5);
-        let node_count = if victim == Victim::Links { 3 } else { random.pick(&[1, 1, 3]) };
+        let node_count = if victim.cut_off_voters() > 0 { 3 } else { random.pick(&[1, 1, 3]) };
         Self { victim, node_count, period_s, down_s, cycles }
     }
 }
@@ -122,8 +134,17 @@ impl Victim {
         match self {
             Self::Daemons => faults.are_daemons_down = is_down,
             Self::Links => faults.are_links_down = is_down,
+            Self::Link => faults.isolated_id = is_down.then_some(3),
             Self::Wallets => faults.are_wallets_down = is_down,
             Self::Disk => faults.disk = if is_down { Disk::Full } else { Disk::Enough },
+        }
+    }
+
+    fn cut_off_voters(self) -> usize {
+        match self {
+            Self::Links => 3,
+            Self::Link => 1,
+            Self::Daemons | Self::Wallets | Self::Disk => 0,
         }
     }
 
@@ -133,6 +154,7 @@ impl Victim {
             Self::Daemons | Self::Links => {
                 ["Miners cannot mine", "Mining keeps stopping", "Miners can mine"]
             }
+            Self::Link => ["A node is unreachable", "Recurring: A node", "A node is unreachable"],
             Self::Wallets => {
                 ["Payouts have stopped", "Payouts keep stopping", "Payouts are running"]
             }
@@ -160,9 +182,11 @@ impl Inbox {
         let is_early = self.newest.lists(recurs) && message.resolves(ended) && is_recent;
         self.newest = message;
         forbid(is_early, "a recurring fault is resolved before its quiet hour")?;
-        // Without a quorum, each voter writes by itself.
-        let senders = if victim == Victim::Links { 3 } else { 1 };
-        forbid(self.log.len() > senders * MESSAGES_MAX, "there are too many messages")
+        let is_direct = |it: &str| it.starts_with("CRITICAL") && it.ends_with("quorum");
+        let direct = self.log.iter().filter(|(_, subject)| is_direct(subject)).count();
+        let direct_max = victim.cut_off_voters() * MESSAGES_PER_CUT_OFF_VOTER_MAX;
+        forbid(direct > direct_max, "the voters send too many messages by themselves")?;
+        forbid(self.log.len() - direct > MESSAGES_MAX, "there are too many messages")
     }
 
     fn check(&mut self, victim: Victim, second: u64) -> Result<(), &'static str> {
@@ -170,15 +194,17 @@ impl Inbox {
             self.listed_s = Some(second);
         }
         let is_reported = self.listed_s.is_some_and(|it| it + HOUR_S > second);
-        let unreported_s_max = match victim {
-            Victim::Daemons => UNREPORTED_S_MAX,
-            // A loss of quorum that is too short for a voter's message is reported afterwards.
-            Victim::Links => UNREPORTED_S_MAX + 120,
+        let (unreported_s_max, delay_s) = match victim {
+            Victim::Daemons => (UNREPORTED_S_MAX, 0),
+            // A loss of quorum that is too short for a voter's message is reported when it ends.
+            Victim::Links => (UNREPORTED_S_MAX, 120),
             // These cost no mining time, wait for their delay, and are only as precise as the polls.
-            Victim::Wallets | Victim::Disk => 3 * UNREPORTED_S_MAX,
+            Victim::Link | Victim::Wallets | Victim::Disk => (3 * UNREPORTED_S_MAX, 0),
         };
         let is_lost = self.down_s.len() > unreported_s_max;
-        forbid(is_lost && !is_reported, "an hour loses too much time unreported")?;
+        self.overdue_s = self.overdue_s.or(is_lost.then_some(second)).filter(|_| !is_reported);
+        let is_late = self.overdue_s.is_some_and(|it| it + delay_s <= second);
+        forbid(is_late, "an hour loses too much time unreported")?;
         let [lasts, recurs, _] = victim.titles();
         let is_absent = self.down_s.back().is_none_or(|it| it + 480 < second);
         let is_stale = is_absent && self.newest.lists(lasts) && !self.newest.lists(recurs);
@@ -186,7 +212,8 @@ impl Inbox {
     }
 
     fn lists(&self, victim: Victim) -> bool {
-        victim.titles()[..2].iter().chain(&["quorum"]).any(|title| self.newest.lists(title))
+        let of_links = ["quorum", "keeps crashing or losing"];
+        victim.titles()[..2].iter().chain(&of_links).any(|title| self.newest.lists(title))
     }
 }
 
