@@ -45,7 +45,7 @@ fn sections(bucket: &AwkwardBucket) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn restore_downloads_only_the_ledger_however_large_the_archive() -> Result<()> {
-    for archived_days in [30, 300] {
+    for archived_days in [30, 450] {
         let pool = Pool::start(PoolOptions::default().without_gap()).await?;
         pool.network.produce_blocks(2).await?;
         pool.node.wait_for_stratum().await?;
