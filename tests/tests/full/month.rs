@@ -83,7 +83,7 @@ struct Month {
 }
 
 async fn run(profile: Profile) -> Result<()> {
-    let mut random = Random::new(seed(1));
+    let mut random = Random::new(seed(20_270_105));
     let days = setting("RAFTPOOL_TEST_DAYS", 31);
     let inboxes = Inboxes::start().await?;
     let stage = Stage::start(NEW_YEAR_MS - days / 2 * DAY_MS, &inboxes.server).await?;
