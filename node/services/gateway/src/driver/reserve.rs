@@ -42,9 +42,18 @@ impl Driver {
         if !is_due || self.working_provider().is_none() || self.deps.keys.is_none() {
             return Ok(None);
         }
-        let sale_id = self.view(|view| view.next_sale_id())?;
-        let reserve = ReserveSale { term: self.term(), sale_id, miner: miner.to_owned() };
-        Ok(self.propose(Body::ReserveSale(reserve)).await?.then_some(sale_id))
+        // The other provider's driver can take the ID first, at most for one round of its own sales.
+        for _ in 0..=RESERVATIONS_MAX {
+            let sale_id = self.view(|view| view.next_sale_id())?;
+            let reserve = ReserveSale { term: self.term(), sale_id, miner: miner.to_owned() };
+            if self.propose(Body::ReserveSale(reserve)).await? {
+                return Ok(Some(sale_id));
+            }
+            if self.view(|view| view.next_sale_id())? == sale_id {
+                break;
+            }
+        }
+        Ok(None)
     }
 
     /// A new leader takes the places in the queue for the start of the waits, so that an election

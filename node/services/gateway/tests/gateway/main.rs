@@ -7,6 +7,7 @@ mod crashes;
 mod fixture;
 mod keyless;
 mod providers;
+mod races;
 mod reconciliation;
 mod refunds;
 mod rejections;
