@@ -37,7 +37,7 @@ try {
   await page.goto(`${pool.api(1)}/miner/${ALICE}`);
   await save(page, "miner", 674);
   await enter(page, { pool }, 1);
-  await save(page, "panel", 618);
+  await save(page, "panel", 644);
 } finally {
   await browser?.close();
   await pool.stop();
