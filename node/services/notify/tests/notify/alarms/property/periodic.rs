@@ -212,8 +212,10 @@ impl Inbox {
     }
 
     fn lists(&self, victim: Victim) -> bool {
-        let of_links = ["quorum", "keeps crashing or losing"];
-        victim.titles()[..2].iter().chain(&of_links).any(|title| self.newest.lists(title))
+        let is_interrupted =
+            victim == Victim::Link && self.newest.lists("keeps crashing or losing");
+        is_interrupted
+            || victim.titles()[..2].iter().chain(&["quorum"]).any(|title| self.newest.lists(title))
     }
 }
 
