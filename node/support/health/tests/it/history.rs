@@ -31,6 +31,8 @@ fn fourth_election_without_a_drain_is_a_warning_until_an_hour_has_been_quiet() {
         (".dededede.", ".........."),
         (".hhhhh.", "......."),
         (".deeeee", "......!"),
+        // The warning ends with that of the interruptions which explain it.
+        (".exexexe......", ".......!!!!!.."),
     ] {
         assert_eq!(warnings(events, "LeaderChangesOften"), expected, "{events}");
     }
