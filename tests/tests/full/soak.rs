@@ -16,6 +16,7 @@ mod plan;
 mod receipts;
 mod resources;
 mod stage;
+mod threads;
 mod upgrade;
 mod users;
 mod verdict;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fs::read_dir;
 use std::os::unix::fs::MetadataExt;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use raftpool_tests::cluster::Member;
@@ -16,6 +16,7 @@ use raftpool_tests::processes::anonymous_kib;
 
 use super::journal::{Journal, lock};
 use super::stage::{SURVIVOR, Stage};
+use super::threads::ThreadCounter;
 
 const INTERVAL: Duration = Duration::from_secs(5);
 /// A process that has lived for less than three minutes is still filling its caches.
@@ -58,10 +59,11 @@ impl Resources {
 }
 
 pub async fn sample(stage: Arc<Stage>) -> Result<()> {
+    let mut threads = ThreadCounter::default();
     loop {
         for member in stage.pool.members() {
             // A node can exit at any moment.
-            if let Ok((process_id, sample)) = measure(&member).await {
+            if let Ok((process_id, sample)) = measure(&member, &mut threads).await {
                 let mut processes = lock(&stage.resources.0);
                 let samples = processes.entry((member.id, process_id)).or_default();
                 samples.push(sample);
@@ -77,14 +79,15 @@ pub async fn sample(stage: Arc<Stage>) -> Result<()> {
     }
 }
 
-async fn measure(member: &Member) -> Result<(u32, Sample)> {
+async fn measure(member: &Member, threads: &mut ThreadCounter) -> Result<(u32, Sample)> {
     let process_id = member.process.id().await.context("the node does not run")?;
-    let count = |name| read_dir(format!("/proc/{process_id}/{name}")).map(|it| it.count() as u64);
+    let open_files = read_dir(format!("/proc/{process_id}/fd"))?.count() as u64;
+    let threads = threads.count(process_id, Instant::now())?;
     // Snapshots share their files with the state.
     let mut lengths = BTreeMap::new();
     for file in files_under(&member.data_directory(), |name| name.starts_with("damaged-"))? {
         lengths.extend(file.metadata().ok().map(|metadata| (metadata.ino(), metadata.len())));
     }
     let (memory_kib, data_bytes) = (anonymous_kib(process_id)?, lengths.values().sum::<u64>());
-    Ok((process_id, [memory_kib >> 10, count("fd")?, count("task")?, data_bytes >> 10]))
+    Ok((process_id, [memory_kib >> 10, open_files, threads, data_bytes >> 10]))
 }
