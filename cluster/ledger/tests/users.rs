@@ -13,7 +13,7 @@ mod groups;
 mod invitations;
 mod log_in;
 mod luck;
-mod moved_funds;
+pub mod moved_funds;
 mod node_invitations;
 mod operator_limits;
 mod operators;

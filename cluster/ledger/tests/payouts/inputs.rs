@@ -3,6 +3,7 @@
 use raftpool_ledger::command::DifferenceKind::{LostBlock, LostPayout};
 
 use super::*;
+use crate::users::moved_funds::by_owner;
 
 fn spend_of(inputs: &[u8], miner: &str) -> Body {
     let inputs = outputs(inputs);
@@ -92,4 +93,29 @@ fn reopened_payout_gives_up_the_inputs_of_later_ones_but_never_its_anchor() {
     ledger.apply_ok(cancellation(3));
     ledger.apply_ok(reversal(LostPayout, 1));
     assert_eq!(ledger.view().payout(1).unwrap().unwrap().inputs, [[1; 32], [3; 32]]);
+}
+
+#[test]
+fn a_debit_clears_only_its_own_amount_of_the_moved_funds_in_two_payouts() {
+    use Account::{Deposits, FeesPplns, Mature};
+    let mut ledger = with_outputs();
+    ledger.apply_ok(change_settings(Settings {
+        payout_approval_above_atomic: Some(100),
+        payout_two_approvals: true,
+        operator_second_factor: SecondFactorRule::Optional.into(),
+        ..settings()
+    }));
+    ledger.apply_ok(create_user(10, "ann", Role::Owner));
+    ledger.apply_ok(move_miner_funds(Deposits, Mature, "b", 2_000));
+    ledger.apply_ok(move_miner_funds(Mature, FeesPplns, "b", 2_000));
+    by_owner(&mut ledger, move_miner_funds(FeesPplns, Mature, "a", 2_000));
+    ledger.apply_ok(reservation(1, "a", &[1]));
+    ledger.apply_ok(reservation(2, "a", &[2]));
+
+    by_owner(&mut ledger, move_miner_funds(Mature, FeesPplns, "a", 1_000));
+    ledger.apply_ok(cancellation(1));
+    ledger.apply_ok(cancellation(2));
+    ledger.apply_ok(reservation(3, "a", &[3]));
+    let moves = ledger.view().moves_in([("a", u64::MAX)]).unwrap();
+    assert_eq!(moves.iter().map(|it| it.amount_atomic).sum::<u64>(), 1_000);
 }
