@@ -77,6 +77,21 @@ fn a_payment_of_the_lost_period_is_not_announced_again() {
 }
 
 #[test]
+fn a_payment_that_was_pending_in_the_backup_is_not_announced_again() {
+    let announced = before_and_after(Rule::RestoredAnnouncements, |version| {
+        let mut ledger = seller(version);
+        sell(&mut ledger, 1, SaleResult::Sent);
+        let mut lost = ledger.clone();
+        restore_with(&mut ledger, version);
+        [&mut lost, &mut ledger].map(|ledger| {
+            ledger.apply_ok(record_sale_result(1, SaleResult::Paid));
+            announcements(ledger)
+        })
+    });
+    assert_eq!(announced, [[1, 1], [1, 0]]);
+}
+
+#[test]
 fn a_lost_payment_that_was_still_pending_is_announced_when_it_arrives() {
     let mut ledger = seller(COMMAND_VERSION);
     let mut lost = ledger.clone();

@@ -8,8 +8,8 @@ use raftpool_ledger::command::Provider::Paypal;
 use raftpool_ledger::testing::{finalize_version, hold_address};
 use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Rule};
 
-use crate::fixture::GatewayFixture;
-use crate::sellers::{COIN, address, established};
+use crate::fixture::{GatewayFixture, MINER};
+use crate::sellers::{COIN, address, established, terms};
 
 /// Returns a pool whose provider could not pay seller 2, whose balance now needs approval.
 async fn unfunded(version: u32) -> GatewayFixture {
@@ -121,4 +121,31 @@ async fn an_approval_at_the_miners_minimum_survives_a_higher_price() {
         let now_ms = pool.clock.now_ms();
         assert_eq!(pool.view(|view| view.approved_sales(now_ms + DAY_MS)), []);
     }
+}
+
+#[tokio::test]
+async fn an_approval_needs_only_its_own_amount_of_the_daily_limit() {
+    let terms = GatewaySettings {
+        daily_limit_minor: 40_000,
+        max_minor: 40_000,
+        first_max_minor: 40_000,
+        approval_above_minor: 14_000,
+        ..terms()
+    };
+    let mut pool = GatewayFixture::with_sellers(Paypal, terms).await;
+    // The fixture's own miner would also become due at the higher price.
+    pool.apply(hold_address(MINER, true));
+    pool.set_price(2_000_000_000);
+    pool.set_minimum(2, 75 * COIN);
+    pool.credit(2, 76 * COIN);
+    pool.credit(3, 63 * COIN);
+    pool.credit(4, 63 * COIN);
+    pool.pass_hours(1).await;
+    assert_eq!([3, 4].map(|seller| pool.received(seller)), [[12_348], [12_348]]);
+
+    // 153.04 USD of the limit are left, and the miner's minimum is now worth 154.35 USD.
+    pool.set_price(2_100_000_000);
+    pool.approve_all();
+    pool.pass_hours(2).await;
+    assert_eq!(pool.received(2), [14_896]);
 }
