@@ -137,6 +137,24 @@ async fn remote_corruption_is_reported_and_repaired_within_a_week() {
 }
 
 #[tokio::test]
+async fn repair_skips_a_local_copy_that_is_damaged_too() {
+    let fixture = BackupFixture::new();
+    fixture.upload(1, 1, 0).await.unwrap();
+    fixture.upload(1, 2, 0).await.unwrap();
+    let files = raftpool_store::backup_files(&fixture.recorded).unwrap().1;
+    let current = files.iter().find(|file| file.name == "CURRENT").unwrap();
+    fixture.storage.put(&key_of_node(1, "files", &current.blake3), "x".into()).await.unwrap();
+    let directory = raftpool_base::durable::parent(&fixture.recorded);
+    fs::write(directory.join("backup-2/CURRENT"), "damaged").unwrap();
+
+    let own = OwnBackups::new(Identity { cluster_id: [0; 16], node_id: 1 }, directory.into(), 2);
+    let mut maintenance = Maintenance::new(own);
+    let survey = maintenance.survey(fixture.storage.clone(), REMOTE_LIFETIME_MS).await;
+    maintenance.check(&mut survey.unwrap(), || false).await.unwrap();
+    assert_eq!(fixture.verified().await.unwrap(), ["backup-1", "backup-2"]);
+}
+
+#[tokio::test]
 async fn corrupt_local_backup_is_not_uploaded() {
     let fixture = BackupFixture::new();
     let intact = raftpool_store::backup_files(&fixture.recorded).unwrap().1;

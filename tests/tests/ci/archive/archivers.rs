@@ -158,6 +158,32 @@ async fn lost_file_is_reported_until_repaired_from_any_copy() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn each_node_uploads_missing_files_in_its_own_order() -> Result<()> {
+    let mut fixture = started(due_state().await?, true)?;
+    fixture.rounds(ROUNDS).await;
+    fixture.expect_stage(Stage::Pruned)?;
+    let (remote, files) = (fixture.remote.clone().context("no remote")?, fixture.segment()?.files);
+    let paths = Vec::from_iter(files.iter().map(|file| remote.join(&file.name)));
+    (1..=3).for_each(|node_id| fixture.kill(node_id));
+
+    let mut orders = Vec::new();
+    for node_id in [2, 3] {
+        paths.iter().try_for_each(std::fs::remove_file)?;
+        let (paths, (sender, uploads)) = (paths.clone(), mpsc::channel());
+        let record_present_files = move |_| {
+            sender.send(Vec::from_iter(paths.iter().map(|path| path.exists()))).expect("received");
+        };
+        fixture.start(node_id, Some(Arc::new(record_present_files)));
+        fixture.rounds(1).await;
+        fixture.kill(node_id);
+        orders.push(Vec::from_iter(uploads.try_iter()));
+    }
+    ensure!(orders.iter().all(|order| order.len() == files.len()), "{orders:?}");
+    ensure!(orders[0] != orders[1]);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn history_that_new_voters_lack_is_reported_until_they_have_fetched_it() -> Result<()> {
     let mut fixture = started(due_state().await?, false)?;
     let history = fixture.history(1)?;
