@@ -152,4 +152,19 @@ mod tests {
         let firsts: BTreeSet<_> = (0..100).map(|_| last_bytes(&members)[0]).collect();
         assert_eq!(firsts, [1, 2].into());
     }
+
+    #[test]
+    fn is_undecided_without_an_address_or_if_unknown_nodes_could_be_the_working_cluster() {
+        let named = |id| Host { addresses: Vec::new(), ..host(id, true) };
+        let unknown = |id| Host { addresses: Vec::new(), is_known: false, ..host(id, false) };
+        for (hosts, expected) in [
+            (vec![named(1), named(2)], true),
+            (vec![named(1), host(2, true)], false),
+            (vec![host(1, false), unknown(2), unknown(3)], true),
+            (vec![host(1, true), unknown(2), unknown(3)], false),
+            (vec![host(1, false), host(2, false), unknown(3)], false),
+        ] {
+            assert_eq!(Members::new(hosts.clone()).is_undecided(), expected, "{hosts:?}");
+        }
+    }
 }

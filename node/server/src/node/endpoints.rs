@@ -223,6 +223,16 @@ mod tests {
     }
 
     #[test]
+    fn balancers_port_leads_to_the_listener_with_that_port_or_else_to_stratum() {
+        let getwork = "stratum.listener = [{ address = '0.0.0.0:5080', dialect = 'getwork' }]";
+        for (port, expected) in [(5080, "getwork"), (443, "stratum")] {
+            let keys = format!("{getwork}\npublic.pool_endpoint = 'lb.example:{port}'");
+            let pool = advertised(&keys, "xelis", None).pool;
+            assert_eq!(Vec::from_iter(pool.iter().map(|it| &it.protocol)), [expected]);
+        }
+    }
+
+    #[test]
     fn node_advertises_neither_a_wildcard_nor_the_balancers_internal_port() {
         let named = format!("public.miner_host = 'eu.example'\n{PROXIED}");
         for (keys, expected) in [

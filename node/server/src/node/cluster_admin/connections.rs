@@ -164,4 +164,12 @@ mod tests {
         assert_eq!(rows.len(), 1 + SOURCES_MAX);
         assert!(rows[1..].iter().all(|row| row.worker == "c"));
     }
+
+    #[test]
+    fn request_cannot_raise_the_limit_on_workers() {
+        let ip = IpAddr::from([192, 0, 2, 1]);
+        let sessions = (0..=WORKERS_MAX).map(|number| (format!("rig{number}"), ip));
+        let request = ConnectionsRequest { workers_max: u64::MAX, ..ConnectionsRequest::default() };
+        assert_eq!(summarize(sessions, &request).rows.len(), WORKERS_MAX);
+    }
 }
