@@ -9,7 +9,8 @@ mod recurring;
 mod subjects;
 
 use raftpool_alarms::AlarmKind;
-use raftpool_health::{ClusterNode, Episodes};
+use raftpool_base::time::HOUR_MS;
+use raftpool_health::{Certificate, ClusterNode, Episodes};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Finding, NotificationEvent, NotificationKind, RaiseNotifications};
 use raftpool_ledger::testing;
@@ -154,6 +155,20 @@ async fn deliberate_pause_is_a_note_after_an_hour() {
     fixture.paused_reason = Some("maintenance");
     fixture.run_silently(3_540, healthy).await;
     assert_eq!(fixture.run(120, healthy).await, ["Note: Payouts are paused"]);
+}
+
+#[tokio::test]
+async fn warning_is_repeated_once_its_problem_has_been_worse_for_a_minute() {
+    let mut fixture = Fixture::new().await;
+    let expires_at_ms = fixture.pool.now_ms() + 2 * HOUR_MS;
+    let expiring = |nodes: &mut [ClusterNode]| {
+        let certificate = Certificate { purpose: "api".into(), expires_at_ms };
+        nodes[0].vitals.as_mut().unwrap().gauges.certificates.push(certificate);
+    };
+    assert_eq!(fixture.run(7_200, expiring).await.len(), 1);
+    fixture.run_silently(50, expiring).await;
+    assert_eq!(fixture.run(30, expiring).await.len(), 1);
+    assert!(fixture.last_text().contains("has expired"), "{}", fixture.last_text());
 }
 
 #[tokio::test]

@@ -124,6 +124,15 @@ fn failed_backup_copies_are_a_finding_until_one_succeeds() {
 }
 
 #[test]
+fn earlier_failures_are_no_finding_while_the_latest_backup_has_a_copy() {
+    let mut report = NodeHealth::default();
+    let at_ms = Some(NOW_MS - HOUR_MS);
+    (report.gauges.backup_at_ms, report.gauges.backup_copied_at_ms) = (at_ms, at_ms);
+    report.gauges.backup_copy_failures = 1;
+    assert!(runbooks(&cluster(report)).is_empty());
+}
+
+#[test]
 fn an_unreachable_node_is_reported_with_its_address_and_cause_once() {
     let mut status = cluster(NodeHealth::default());
     let node = &mut status.nodes[2];

@@ -93,6 +93,18 @@ fn record_is_bounded_and_forgets_the_future() {
 }
 
 #[test]
+fn failure_keeps_counting_after_the_clock_is_set_back() {
+    let mut record = Downtime::default();
+    let corrected_ms = NOW_MS - HOUR_MS;
+    for now_ms in [NOW_MS, corrected_ms] {
+        record.observe(Admission::Failed("no quorum".into()), now_ms);
+    }
+    let recovered_ms = corrected_ms + 10 * MINUTE_MS;
+    record.observe(Admission::Open, recovered_ms);
+    assert_eq!(record.longest_recent_failure_ms(recovered_ms), 10 * MINUTE_MS);
+}
+
+#[test]
 fn longest_recent_failure_has_ended_was_not_planned_and_precedes_no_quiet_hour() {
     // Each step lasts 20 minutes.
     for (steps, minutes) in [
