@@ -81,6 +81,28 @@ async fn solo_block_pays_only_its_finder_and_orphan_pays_nothing() -> Result<()>
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn simulated_block_has_the_reward_that_the_chain_then_pays() -> Result<()> {
+    let pool = Pool::start(hashing_options()).await?;
+    let mut miner = pool.node.connect_miner(MINERS[1], "rig", "x").await?;
+    miner.mine(miner.difficulty).await?;
+    let simulated = pool.node.run_cli_json(&["block", "simulate"], &[])?;
+    let simulated = atomic(&simulated["amount_atomic"]).context("amount_atomic")?;
+
+    let hash = find_block(&pool).await?;
+    let on_chain = raftpool_tests::wait::until_ok("the network has the block", || {
+        rpc(&pool, "get_block_by_hash", json!({"hash": hash}))
+    })
+    .await?;
+    let reward = on_chain["miner_reward"].as_u64().context("miner_reward")?;
+    // The reward falls slightly with each block.
+    ensure!(
+        simulated.abs_diff(reward.into()) <= (reward / 10_000).into(),
+        "{simulated}: {on_chain}"
+    );
+    Ok(())
+}
+
 async fn rpc(pool: &Pool, method: &str, params: serde_json::Value) -> Result<serde_json::Value> {
     let request = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
     let url = format!("{}/json_rpc", pool.network.addresses.daemon);

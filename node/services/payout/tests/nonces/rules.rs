@@ -21,7 +21,7 @@ use super::harness::{PayoutFixture, assert_waiting};
 
 pub(super) const AMOUNT: u64 = 500_000;
 
-fn fixture_with_balance(settings: Settings) -> PayoutFixture {
+pub(super) fn fixture_with_balance(settings: Settings) -> PayoutFixture {
     let fixture = PayoutFixture::with(settings);
     fixture.credit(&miner(1), AMOUNT);
     fixture
@@ -31,7 +31,7 @@ pub(super) fn reason() -> String {
     "by the test".into()
 }
 
-fn approve(fixture: &PayoutFixture, payout_id: u64) -> Outcome {
+pub(super) fn approve(fixture: &PayoutFixture, payout_id: u64) -> Outcome {
     let reason = reason();
     fixture.propose(Body::ApprovePayout(ApprovePayout { payout_id, reason }))
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
+use raftpool_ledger::command::Settings;
 use raftpool_payout::{
     AlarmKind, BlockStep, PayoutConfig, PayoutDeps, PayoutService, PayoutStep, StartError,
 };
@@ -14,8 +15,9 @@ use raftpool_xelis_payout::XelisPayouts;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
-use super::fixtures::miner;
+use super::fixtures::{miner, settings};
 use super::harness::PayoutFixture;
+use super::rules::{approve, fixture_with_balance};
 
 #[tokio::test]
 async fn found_block_is_paid_out_and_shown_in_status_and_metrics() {
@@ -54,6 +56,29 @@ async fn found_block_is_paid_out_and_shown_in_status_and_metrics() {
     // The gauge is updated at the start of the next step.
     eventually("nothing is in flight", || value("raftpool_payout_in_flight_atomic") == 0).await;
     fixture.check_ledger();
+    service.shutdown().await;
+}
+
+#[tokio::test]
+async fn state_metric_follows_a_payout_from_its_approval_to_its_confirmation() {
+    let fixture =
+        fixture_with_balance(Settings { payout_approval_above_atomic: Some(1), ..settings() });
+    let deps = fixture.deps(fixture.ledger.clone(), None);
+    let registry = deps.registry.clone();
+    let service = PayoutService::start(fixture.config.clone(), deps).unwrap();
+    let is_only_state = |state: &str| {
+        let families = registry.gather();
+        let family = families.iter().filter(|it| it.name() == "raftpool_payout_state");
+        let gauges = family.flat_map(|it| it.get_metric());
+        let set = gauges.filter(|it| it.get_gauge().get_value() > 0.0);
+        set.map(|it| it.get_label()[0].value()).eq([state])
+    };
+    eventually("it awaits approval", || is_only_state("awaiting_approval")).await;
+    approve(&fixture, 1);
+    eventually("it is signed", || is_only_state("signed")).await;
+    eventually("it is sent", || !fixture.chain.lock().mempool.is_empty()).await;
+    fixture.mine_to_stability();
+    eventually("no payout is open", || is_only_state("none")).await;
     service.shutdown().await;
 }
 

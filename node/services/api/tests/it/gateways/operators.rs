@@ -177,6 +177,24 @@ async fn finance_and_budget_sum_the_fees_of_paid_and_returned_sales() -> Result<
 }
 
 #[tokio::test]
+async fn fees_omit_a_month_that_began_more_than_a_year_ago() -> Result<()> {
+    for (days, month_count) in [(330, 1), (364, 0)] {
+        let fixture = PanelFixture::start().await?;
+        let pool = &fixture.pool;
+        offer_gateways(pool)?;
+        seller(pool, "carol", CAROL, 1).await?;
+        attempt_sale_once(pool, 1)?;
+        record_sale_result(pool, 1, SaleResult::Paid)?;
+        pool.clock.advance(days * DAY_MS);
+        // The ledger takes its time from the next command.
+        pool.credit(CAROL, "rig", 1)?;
+        let fees = fixture.socket.get("/admin/v1/gateways").await?["provider_fees"].take();
+        assert_eq!(fees.as_array().map(Vec::len), Some(month_count), "after {days} days");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn miner_and_operator_see_the_next_daily_sale_and_an_approval() -> Result<()> {
     let fixture = PanelFixture::start().await?;
     let pool = &fixture.pool;

@@ -64,6 +64,7 @@ async fn every_kind_of_change_shows_its_values_and_is_found_by_its_words() -> Re
         ("network_banned", "IP address banned 203.0.113.0/24 for 30 days"),
         ("ban_lifted", "Ban lifted xet:alice worker attic"),
         ("funds_moved", "Funds moved 0.00000005 XEL from Deposits to Reserve"),
+        ("node_joined", "Node joined invitation 01010101, node 4 at node-4.internal:5078"),
         ("branding_changed", "Branding changed name: from not set to \"Acme\""),
     ] {
         assert_eq!(rounds[0][kind], shown);

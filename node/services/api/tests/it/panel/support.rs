@@ -77,6 +77,22 @@ async fn one_search_finds_a_miner_from_anything_in_a_ticket() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_match_names_up_to_three_workers_and_counts_the_others() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    for (worker, expected) in [
+        ("shed1", "Worker shed1"),
+        ("shed2", "Workers shed1, shed2"),
+        ("shed3", "Workers shed1, shed2, shed3"),
+        ("shed4", "Workers shed1, shed2, shed3 and 1 more"),
+    ] {
+        fixture.pool.credit(ALICE, worker, 1)?;
+        let found = fixture.search("viewer", "/search", "shed").await?;
+        assert_eq!(column(&found["items"], "matched"), [expected]);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_search_scans_20_000_addresses_and_then_offers_to_continue() -> Result<()> {
     let fixture = PanelFixture::start().await?;
     for sequence in 1..=40 {
