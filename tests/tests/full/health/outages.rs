@@ -2,12 +2,13 @@
 //! stays true through restarts and failures of the relay (guarantee P17).
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Result, ensure};
 use raftpool_tests::account::TestBrowser;
 use raftpool_tests::cluster::{ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::command::ensure_contains;
+use raftpool_tests::wait;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -20,6 +21,8 @@ const ALARM_LINK: &str = "/account/notifications";
 /// Longer than a node waits before it reports an outage.
 const OUTAGE: Duration = Duration::from_secs(130);
 const REBOOT: Duration = Duration::from_secs(180);
+/// The file in which a node records its outages.
+const RECORD: &str = "interruptions.json";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reboot_sends_no_mail_and_the_loss_of_all_daemons_sends_one() -> Result<()> {
@@ -128,7 +131,30 @@ async fn start() -> Result<(Arc<ClusterPool>, MailServer, TestBrowser)> {
     leader.process.run_cli(&["account", "role"], &["boss", "viewer"])?;
     mail.confirm(&mut operator, OPERATOR).await?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
+    await_recorded_start(&pool).await?;
     Ok((pool, mail, operator))
+}
+
+/// Each node records once a second whether it admits miners, and dates a crash by its last record. A
+/// crash in the pool's first second would overlap the other nodes' starts, and count as more outages.
+async fn await_recorded_start(pool: &ClusterPool) -> Result<()> {
+    let members = pool.members();
+    let files = Vec::from_iter(members.iter().map(|it| it.data_directory().join(RECORD)));
+    for file in &files {
+        wait::until_true("the node has recorded that it admits miners", || async {
+            let record: Value = serde_json::from_slice(&std::fs::read(file)?)?;
+            Ok(record["downtime"]["xelis"]["is_down"] == false)
+        })
+        .await?;
+    }
+    let started_at = SystemTime::now();
+    for file in &files {
+        wait::until_true("the node has renewed its record", || async {
+            Ok(file.metadata()?.modified()? > started_at)
+        })
+        .await?;
+    }
+    Ok(())
 }
 
 /// Checks the subject of the next alarm, and returns its body.
