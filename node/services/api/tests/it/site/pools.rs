@@ -124,7 +124,9 @@ async fn monthly_blocks() -> Result<Scenario> {
     };
     let mut scenario = Scenario::start(MONERO, settings, Health::Healthy, 33 * DAY_MS).await?;
     let rigs = MONERO.miners.map(|miner| Rig::new(miner, "rig-1", 100_000));
-    scenario.mine(&rigs, 30, DAY_MS)?;
+    scenario.mine(&rigs, 24, DAY_MS)?;
+    // The forecast compares the last seven UTC days, which must be even at any time of day.
+    scenario.mine(&rigs, 6 * 24, HOUR_MS)?;
     scenario.find_block(&rigs[1])?;
     scenario.pay()?;
     scenario.mine(&rigs, 69 * 6, 10 * MINUTE_MS)?;
