@@ -164,6 +164,16 @@ impl Month {
         }
         Ok(())
     }
+
+    /// Gives the rigs jobs with the current fee. A job keeps its fee (guarantee P14), and here the
+    /// next hour can begin before a node has replaced it.
+    pub async fn reconnect_rigs(&mut self) -> Result<()> {
+        let rigs = self.miners.iter_mut().flat_map(|miner| &mut miner.rigs);
+        for rig in rigs.filter(|rig| rig.connection.is_some()) {
+            rig.connection = Some(rig.connect(&self.stage.pool).await?);
+        }
+        Ok(())
+    }
 }
 
 impl Rig {

@@ -267,6 +267,19 @@ impl Stage {
         .await
     }
 
+    /// Waits until the site of every node shows this fee.
+    pub async fn await_pplns_fee(&self, fee_bps: u64) -> Result<()> {
+        for member in self.pool.members() {
+            wait::until_true("the node has the new fee", || async {
+                let pool = member.process.api("/api/v1/pool").await?;
+                let mut schemes = pool["settings"]["schemes"].as_array().into_iter().flatten();
+                Ok(schemes.any(|scheme| scheme["name"] == "pplns" && scheme["fee_bps"] == fee_bps))
+            })
+            .await?;
+        }
+        Ok(())
+    }
+
     /// Runs a command that changes the ledger.
     pub async fn change(&self, command: &str, arguments: &[&str]) -> Result<()> {
         let arguments = [arguments, &["--reason", "routine"]].concat();

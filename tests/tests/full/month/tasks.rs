@@ -137,6 +137,8 @@ impl Month {
             Task::ChangeFee { key, fee_bps } => {
                 self.stage.change("pool set", &[key, &fee_bps.to_string(), "--yes"]).await?;
                 if key == "pplns_fee_bps" {
+                    self.stage.await_pplns_fee(fee_bps).await?;
+                    self.reconnect_rigs().await?;
                     self.verdict.earnings.fee_bps = Some(fee_bps);
                 }
             }
