@@ -132,8 +132,10 @@ async fn form_cluster(fixture: &Fixture, network: &SimulatedNetwork) -> Result<(
 async fn check_families(fixture: &Fixture) -> Result<()> {
     let expected = BTreeSet::from([1, 2].map(|host| Hosts::public_ipv6(host).to_string()));
     wait::until_ok("only bound IPv6 addresses are announced", || async {
-        let announced = ask(1, ZONE, RecordType::AAAA).await?;
-        ensure!(announced == expected, "{announced:?}");
+        for host in NODES {
+            let announced = ask(host, ZONE, RecordType::AAAA).await?;
+            ensure!(announced == expected, "node {host} announces {announced:?}");
+        }
         Ok(())
     })
     .await?;
@@ -141,9 +143,13 @@ async fn check_families(fixture: &Fixture) -> Result<()> {
     ScriptedMiner::connect(address, MINERS[1], "ipv6", "d=1").await?;
     let closed = format!("leads to a closed port: [{}]:{STRATUM_PORT}", Hosts::public_ipv6(3));
     ensure_contains(&fixture.run(3, &["doctor"], &[]).await?, &closed)?;
-    let printed = fixture.run(2, &["doctor"], &[]).await?;
-    ensure!(!printed.contains("closed port"), "{printed}");
-    ensure_contains(&printed, "dual-2.pool.example:5077 accepts connections")
+    // The resolver may have cached node 3's IPv6 address from before its restart.
+    wait::until_ok("node 2 finds no closed port", || async {
+        let printed = fixture.run(2, &["doctor"], &[]).await?;
+        ensure!(!printed.contains("closed port"), "{printed}");
+        ensure_contains(&printed, "dual-2.pool.example:5077 accepts connections")
+    })
+    .await
 }
 
 /// Half of the rigs have the home page's one address, and half have the start page's command.
