@@ -38,7 +38,7 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     ensure!(!fourth.log().contains("fatal"), "{}", fourth.log());
 
     // The rotation rejects no share.
-    let stratum = third.stratum().context("not serving")?;
+    let stratum = third.wait_for_stratum().await?;
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "d=1").await?;
     let peer = third.addresses().and_then(|it| it.peer).context("no listener")?;
     let recipient = format!("- node 3 at {peer}\n");

@@ -74,7 +74,7 @@ async fn received(pool: &Pool) -> Result<u128> {
 }
 
 async fn send_wrong_hash(pool: &Pool) -> Result<()> {
-    let stratum = pool.nodes[1].stratum().context("node 2 has no listener")?;
+    let stratum = pool.nodes[1].wait_for_stratum().await?;
     let address = regtest::address(7);
     let mut miner = Miner::connect(stratum, &format!("{address}.faulty"), None).await?;
     let share = Solution { job_id: miner.job().id.clone(), nonce: [1; 4], result: Some([0; 32]) };

@@ -157,7 +157,7 @@ impl Pool {
     /// share is a block.
     pub(super) async fn mine(&self) -> Result<()> {
         let (node, payee) = (&self.nodes[1], self.payee.address());
-        let stratum = node.stratum().context("node 2 has no listener")?;
+        let stratum = node.wait_for_stratum().await?;
         let height = self.daemon.client().tip().await?.height + 1;
         wait::until_true("node 2 has a job on the tip", || async {
             Ok(node.api("/api/v1/pool").await?["node"]["template"]["height"] == height)

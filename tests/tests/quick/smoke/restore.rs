@@ -69,7 +69,7 @@ struct Credentials {
 impl Credentials {
     async fn create(node: &NodeProcess) -> Result<Self> {
         let addresses = node.addresses().context("the node runs")?;
-        let stratum = node.stratum().context("the node serves miners")?;
+        let stratum = node.wait_for_stratum().await?;
         let owner = Owner::with_work(stratum, 9).await?;
         let session = owner.session(addresses.api).await?;
         let label = ["--label", "lost rig"];
