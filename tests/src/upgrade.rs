@@ -42,13 +42,15 @@ pub enum Release {
     Seventh,
     /// 0.8.0, the eighth commit in `tests/earlier-releases`.
     Eighth,
-    /// 0.9.0, the commit in `tests/previous-release`.
+    /// 0.9.0, the ninth commit in `tests/earlier-releases`.
+    Ninth,
+    /// 0.10.0, the commit in `tests/previous-release`.
     Previous,
 }
 
 impl Release {
     /// Every release, oldest first.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::First,
         Self::Second,
         Self::Third,
@@ -57,6 +59,7 @@ impl Release {
         Self::Sixth,
         Self::Seventh,
         Self::Eighth,
+        Self::Ninth,
         Self::Previous,
     ];
 
@@ -71,7 +74,8 @@ impl Release {
             Self::Sixth => "0.6.0",
             Self::Seventh => "0.7.0",
             Self::Eighth => "0.8.0",
-            Self::Previous => "0.9.0",
+            Self::Ninth => "0.9.0",
+            Self::Previous => "0.10.0",
         }
     }
 
@@ -86,7 +90,8 @@ impl Release {
             Self::Sixth => 14,
             Self::Seventh => 15,
             Self::Eighth => 16,
-            Self::Previous => 17,
+            Self::Ninth => 17,
+            Self::Previous => 18,
         }
     }
 

@@ -46,7 +46,7 @@ enum Contents {
 }
 
 /// The previous release must be last.
-const RECORDED: [Recording; 9] = [
+const RECORDED: [Recording; 10] = [
     Recording {
         name: "version-3",
         store_format: 3,
@@ -99,6 +99,12 @@ const RECORDED: [Recording; 9] = [
         name: "release-0.9.0",
         store_format: 3,
         finalized_version: 17,
+        contents: Contents::Coins,
+    },
+    Recording {
+        name: "release-0.10.0",
+        store_format: 3,
+        finalized_version: 18,
         contents: Contents::Coins,
     },
 ];

@@ -450,5 +450,10 @@ async fn a_node_follows_and_leads_the_recorded_nodes_of_0_8_0() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_follows_and_leads_the_recorded_nodes_of_0_9_0() -> Result<()> {
+    check(Release::Ninth).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_follows_and_leads_the_recorded_nodes_of_0_10_0() -> Result<()> {
     check(Release::Previous).await
 }
