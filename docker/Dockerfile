@@ -1,5 +1,5 @@
 # The raftpool image. Build it from the repository root, with the whole repository as context:
-#   docker build --file docker/Dockerfile --build-arg RAFTPOOL_REVISION="$(git rev-parse HEAD)" --tag raftpool:0.10.0 .
+#   docker build --file docker/Dockerfile --build-arg RAFTPOOL_REVISION="$(git rev-parse HEAD)" --tag raftpool:0.11.0 .
 
 FROM rust:1.95-trixie AS build
 SHELL ["/bin/bash", "-o", "pipefail", "-c"]

@@ -196,6 +196,12 @@ rules! {
         OwnerPayoutRequests "An address's owner can request a payout";
         RemovedChannelMessages "A channel that a new password removes gets a last message";
     }
+    19 in "0.11.0" {
+        SingleHold "A second hold on an address is never dropped silently";
+        FinalSaleFailures "Rejecting a sale that has failed leaves it as it is";
+        HiddenByDefault "A Monero pool hides its miners unless an operator has chosen otherwise";
+        PasswordNames "A worker name that comes from a password is private";
+    }
 }
 
 impl Rule {
