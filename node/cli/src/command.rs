@@ -128,6 +128,7 @@ impl Command {
     /// Returns whether `--coin` applies to this command.
     fn is_coin_scoped(&self) -> bool {
         match self {
+            Self::Pool(pool::PoolCommand::Create(_)) => false,
             Self::Payout(_)
             | Self::Gateway(_)
             | Self::Pool(_)
@@ -214,7 +215,11 @@ fn exit_code(error: &anyhow::Error) -> ExitCode {
     let can_heal = error.is::<NotOwner>()
         || matches!(
             error.downcast_ref(),
-            Some(BootstrapError::LostLedger(_) | BootstrapError::WrongNetwork { .. })
+            Some(
+                BootstrapError::LostLedger(_)
+                    | BootstrapError::NewPool(_)
+                    | BootstrapError::WrongNetwork { .. }
+            )
         );
     if is_usage && !(can_heal && raftpool_server::host::service::is_this_process()) {
         return ExitCode::from(EXIT_USAGE);

@@ -24,6 +24,7 @@
 //! | `https` | Reloads the API certificate |
 //! | `invitation` | The invitation and messages of `cluster join` |
 //! | `log_queue` | Keeps an unread log from stopping the node |
+//! | `new_pool` | Decides whether a node without a ledger may create a pool |
 //! | `signing_record` | Stores what this node's wallet has signed under its daily limit |
 //! | `host` | Files, disk space, limits, the Unix user and the systemd service; the commands use them too |
 //! | `terminal` | Output, formatting and progress bars for the commands |
@@ -64,6 +65,7 @@ mod https;
 pub mod invitation;
 pub mod ledger_verifier;
 pub mod log_queue;
+pub mod new_pool;
 pub mod node;
 pub mod process;
 pub mod recovery;

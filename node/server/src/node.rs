@@ -441,9 +441,7 @@ async fn start_raft(
         // A full channel already holds a reason.
         let _ = fatal.try_send(reason.to_owned());
     });
-    if let Some(lost) = crate::backup::wait_for_lost_ledger_check(config).await? {
-        return Err(BootstrapError::LostLedger(lost).into());
-    }
+    bootstrap::check_empty_directory(config).await?;
     let mut raft = raft_config(config, on_fatal)?;
     raft.fault = hooks.fault.clone();
     let started = consensus.spawn(RaftNode::start(raft)).await.context("cannot start consensus")?;

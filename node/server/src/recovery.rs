@@ -33,13 +33,19 @@ pub fn write_as_owner(directory: &Path) -> anyhow::Result<()> {
 /// a bucket's secret that only root can read. First gives the host a node ID and a certificate that
 /// the cluster of `origin` has not used.
 pub async fn restore_as_owner(config: &mut Config, origin: &Origin) -> anyhow::Result<()> {
+    create_service_directories(config)?;
+    identity::prepare(config, origin).await?;
+    become_owner(&config.raw.node.data_directory, ReadAccess::Root)?;
+    crate::host::files::restrict_umask();
+    Ok(())
+}
+
+/// Creates the directories of a service that has not started yet, so that they get its user.
+pub fn create_service_directories(config: &Config) -> anyhow::Result<()> {
     if service::is_config(&config.file) && rustix::process::geteuid().is_root() {
         service::create_directory(&config.raw.node.data_directory)?;
         service::create_directories(config);
     }
-    identity::prepare(config, origin).await?;
-    become_owner(&config.raw.node.data_directory, ReadAccess::Root)?;
-    crate::host::files::restrict_umask();
     Ok(())
 }
 

@@ -70,8 +70,9 @@ pub(crate) enum ClusterCommand {
     /// Bootstrap a cluster on a running node with an empty data directory
     ///
     /// The node becomes the only member; add the others with `raftpool cluster add`. The request is
-    /// rejected if one of the configured peers is already a member of the cluster. It has no effect
-    /// on a node that is already a member.
+    /// rejected if one of the configured peers is already a member of the cluster, or if the wallet
+    /// has been used and you have not run `raftpool pool create`. It has no effect on a node that is
+    /// already a member.
     #[command(after_help = examples::CLUSTER_INIT)]
     Init(NodeArgs),
     /// Bootstrap a new cluster from a surviving node after permanent loss of quorum

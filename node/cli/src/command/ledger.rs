@@ -104,7 +104,7 @@ fn skip(config_file: &Path, index: u64) -> anyhow::Result<ExitCode> {
 }
 
 /// Reads the ledger of a stopped node. Modifies none of its files, because the caller may be root.
-fn read_stopped<T>(
+pub(super) fn read_stopped<T>(
     config: &Config,
     query: impl FnOnce(&LedgerView<'_>) -> Result<T, StateError>,
 ) -> anyhow::Result<T> {

@@ -1,6 +1,7 @@
 //! `raftpool pool`
 
 mod accounts;
+mod create;
 mod forecast;
 mod history;
 mod review;
@@ -29,6 +30,7 @@ use super::examples;
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, QueryArgs, RequiredReason};
 use accounts::{MoveArgs, ReverseArgs};
+use create::CreateArgs;
 use history::ChangesArgs;
 use set::SetArgs;
 use settings::ApplyArgs;
@@ -39,8 +41,9 @@ pub(super) use units::is_setting;
 /// Fees, payout schemes, windows and thresholds are stored in the ledger and are identical on all
 /// nodes. Each coin has its own; in a pool with several coins, every change requires --coin.
 ///
-/// These commands connect to the running node that the configuration file describes, through the
-/// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
+/// Except for `create`, these commands connect to the running node that the configuration file
+/// describes, through the admin socket (`admin.sock` in its data directory). Only the node's user
+/// and root have access.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PoolCommand {
     /// Show the current settings in configuration file syntax, with their meaning in comments
@@ -108,6 +111,14 @@ pub(crate) enum PoolCommand {
     /// paused until you reconcile and resume them. The command is rejected while a payout of the
     /// current wallet can still execute. See `raftpool help coins`.
     MoveWallet(MoveWalletArgs),
+    /// Let a node create an empty pool although its wallet has been used
+    ///
+    /// A node without a ledger creates a pool by itself only if the wallet has never earned a block
+    /// or paid anybody, because the new pool would not know what a former one owes. Run this to
+    /// migrate from other pool software or to start again, and then start the node, or run
+    /// `raftpool cluster init` in a cluster. It applies once. If the node has lost its data, see
+    /// `raftpool help RestoreFromBackup` instead.
+    Create(CreateArgs),
 }
 
 #[derive(Debug, Args)]
@@ -146,6 +157,7 @@ pub(super) async fn execute(
         PoolCommand::Move(args) => accounts::move_funds(args, option).await?,
         PoolCommand::WithdrawFees(args) => withdraw_fees(args, option).await?,
         PoolCommand::MoveWallet(args) => move_wallet(args, option).await?,
+        PoolCommand::Create(args) => create::execute(args).await?,
         PoolCommand::Reverse(args) => accounts::reverse(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)

@@ -11,7 +11,9 @@ use raftpool_server::finding::{Finding, error_chain};
 use raftpool_server::host::disk::{Level, Space};
 use raftpool_server::host::open_files::OpenFiles;
 use raftpool_server::host::unix_user::Place;
+use raftpool_server::new_pool;
 use raftpool_server::terminal::formatting::{pluralize, size};
+use raftpool_store::stored_identity;
 use tokio::net::TcpListener;
 
 /// Number and size of the benchmark's writes. Each is about the size of a share batch.
@@ -43,7 +45,10 @@ pub(super) async fn examine_for_start(config: &Config) -> Vec<Finding> {
         findings.push(check_open_files(OpenFiles::raise(&config.raw)));
     }
     findings.push(check_disk_speed(&nearest_existing(&config.raw.node.data_directory)));
-    findings.extend(check_ledger(config).await);
+    match check_ledger(config).await {
+        Some(finding) => findings.push(finding),
+        None => findings.extend(check_new_pool(config).await),
+    }
     findings.extend(check_ports(config).await);
     findings
 }
@@ -81,6 +86,16 @@ async fn check_ledger(config: &Config) -> Option<Finding> {
         Err(error) => (error_chain(error), "run this command as the node's user"),
     };
     Some(Finding::problem("data directory", seen, advice))
+}
+
+/// A member is not checked, because it creates no pool by itself.
+async fn check_new_pool(config: &Config) -> Option<Finding> {
+    let is_empty = matches!(stored_identity(&config.raw.node.data_directory), Ok(None));
+    if !is_empty || config.raw.cluster.is_some() {
+        return None;
+    }
+    let blocker = new_pool::check(config).await.err()?;
+    Some(Finding::problem("data directory", blocker.to_string(), blocker.advice()))
 }
 
 fn space(directory: &Path) -> Finding {

@@ -23,7 +23,7 @@ pub mod forks;
 mod peers;
 pub mod versions;
 
-use std::fmt::Debug;
+use std::fmt::{self, Debug};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -115,6 +115,14 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
         config: &'a ChainConfig,
     ) -> BoxFuture<'a, anyhow::Result<String>>;
 
+    /// Returns the evidence that the pool's wallet has earned a block or paid anybody, or `None` if
+    /// it has only received deposits. `config` must include its secrets. Fails unless a current
+    /// daemon, and the wallet if it is needed, can tell.
+    fn wallet_use<'a>(
+        &'a self,
+        config: &'a ChainConfig,
+    ) -> BoxFuture<'a, anyhow::Result<Option<WalletUse>>>;
+
     /// Checks the configured daemons and wallet for `raftpool doctor`, in bounded time and without
     /// changing anything. `config` has no secrets, and subjects are relative to the coin's section.
     fn diagnose<'a>(&'a self, config: &'a ChainConfig) -> BoxFuture<'a, Vec<Finding>>;
@@ -125,6 +133,25 @@ pub trait CoinKind: Debug + Send + Sync + 'static {
     /// Starts following the chain, without waiting for a daemon. A node without the coin's section
     /// has no daemon URLs and no wallet, and relies on its peers.
     fn connect(&self, deps: ChainDeps) -> anyhow::Result<Arc<dyn Chain>>;
+}
+
+/// Evidence that a wallet may have served a pool. It is displayed as what the wallet has done.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum WalletUse {
+    Paid,
+    Earned,
+    /// Without a complete history, these funds cannot be distinguished from block rewards.
+    UnexplainedFunds,
+}
+
+impl fmt::Display for WalletUse {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Paid => "has sent payments",
+            Self::Earned => "has earned a block",
+            Self::UnexplainedFunds => "holds block rewards or other funds that are not deposits",
+        })
+    }
 }
 
 /// A public block explorer. Its paths have the placeholders of the `public.explorer_*` keys.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use futures_util::StreamExt;
+use raftpool_base::backoff::Backoff;
 use raftpool_leader::confirm_leadership;
 use raftpool_ledger::cluster::{ProposeError, read};
 use raftpool_ledger::command::{AddCoin, ChangeSettings, Settings, command::Body};
@@ -16,11 +17,14 @@ use raftpool_stratum::NodeIdentity;
 use tokio::time::sleep;
 
 use super::epoch;
-use crate::backup::LostLedger;
+use crate::backup::{LostLedger, wait_for_lost_ledger_check};
 use crate::config::{CoinConfig, Config, NodeSection};
+use crate::new_pool::{self, Blocker};
 
 /// How long a starting node waits for a leader before it serves without one.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
+/// The delay between checks of a daemon or wallet that cannot tell yet whether the wallet is new.
+const NEW_POOL_BACKOFF: Backoff = Backoff::new(Duration::from_millis(250), Duration::from_secs(10));
 
 /// The configuration conflicts with the ledger or with a daemon.
 #[derive(Debug, thiserror::Error)]
@@ -52,6 +56,9 @@ pub enum BootstrapError {
     /// The data directory is empty, but the node has backups.
     #[error("{0}; {advice}", advice = LostLedger::ADVICE)]
     LostLedger(LostLedger),
+    /// The node has no pool, and must not create one.
+    #[error("{0}; {advice}", advice = .0.advice())]
+    NewPool(Blocker),
     /// A daemon serves another network.
     #[error("{key}")]
     WrongNetwork {
@@ -69,6 +76,35 @@ impl BootstrapError {
             current: current.pool_address.clone(),
             network: current.network.clone(),
         }
+    }
+}
+
+/// Fails if the data directory is empty although it should not be. Writes nothing, so that the
+/// directory is ready for its volume or a restore.
+pub(super) async fn check_empty_directory(config: &Config) -> anyhow::Result<()> {
+    if let Some(lost) = wait_for_lost_ledger_check(config).await? {
+        return Err(BootstrapError::LostLedger(lost).into());
+    }
+    // A member waits to be added, and opening the store reports an unreadable header.
+    let is_empty = matches!(stored_identity(&config.raw.node.data_directory), Ok(None));
+    if is_empty && config.raw.cluster.is_none() {
+        wait_until_pool_is_permitted(config).await?;
+    }
+    Ok(())
+}
+
+/// Waits for as long as it is unknown whether the wallets are new, and fails if one is not.
+async fn wait_until_pool_is_permitted(config: &Config) -> anyhow::Result<()> {
+    let mut backoff = NEW_POOL_BACKOFF;
+    loop {
+        match new_pool::check(config).await {
+            Err(error @ Blocker::Unknown { .. }) => {
+                check_network(&config.coin(None)?).await?;
+                tracing::warn!(%error, advice = error.advice(), "waiting before a pool is created");
+            }
+            result => return Ok(result.map_err(BootstrapError::NewPool)?),
+        }
+        sleep(backoff.next_delay()).await;
     }
 }
 
@@ -90,7 +126,8 @@ pub(super) fn data_identity(config: &Config) -> anyhow::Result<Identity> {
 }
 
 /// Waits until this node is a member of a cluster that has settings, then checks them against the
-/// configuration. If it leads a cluster without settings, it proposes the configured ones.
+/// configuration. If it leads a cluster without settings, it proposes the configured ones once a new
+/// pool is permitted.
 pub async fn wait_for_settings(
     raft: &RaftNode,
     config: &Config,
@@ -102,6 +139,10 @@ pub async fn wait_for_settings(
         // The settings may be in entries that the leader has not applied yet.
         if confirm_leadership(raft).await {
             if !has_settings()? {
+                wait_until_pool_is_permitted(config).await?;
+            }
+            // Another leader may have created the pool during that wait.
+            if confirm_leadership(raft).await && !has_settings()? {
                 finalize_latest_version(raft).await;
                 propose_initial_settings(raft, config, now_ms()).await?;
             }
@@ -111,6 +152,7 @@ pub async fn wait_for_settings(
             bail!("the node has stopped");
         }
     }
+    new_pool::end_permit(&config.raw.node.data_directory)?;
     catch_up(raft, &config.coin(None)?).await
 }
 

@@ -60,7 +60,8 @@ pub(super) struct ClusterAdmin {
     pub(super) coins: NodeCoins,
     acme_store: OnceLock<Arc<AcmeStore>>,
     cached: Mutex<Option<(time::Instant, Statuses)>>,
-    config_file: PathBuf,
+    /// The configuration with which the node started.
+    config: Config,
     /// `cluster.certificates`, or `None` on a standalone node.
     certificates: Option<PathBuf>,
     /// Held while an invitation is redeemed.
@@ -83,7 +84,7 @@ impl ClusterAdmin {
             coins,
             acme_store: OnceLock::new(),
             cached: Mutex::default(),
-            config_file: config.file.clone(),
+            config: config.clone(),
             certificates: config.raw.cluster.as_ref().map(|it| it.certificates.clone()),
             redeeming: Mutex::default(),
             mining_requests: Semaphore::new(mining_only::REQUESTS_MAX),
@@ -182,6 +183,11 @@ impl ClusterAdmin {
         let id = self.raft.leadership().node_id;
         match change {
             MemberChange::Init => {
+                if !self.raft.status().joined
+                    && let Err(blocker) = crate::new_pool::check(&self.config).await
+                {
+                    return Err(ChangeError::Rejected(format!("{blocker}; {}", blocker.advice())));
+                }
                 self.raft.bootstrap_cluster().await?;
                 done(format!("node {id} is a member of a cluster"))
             }

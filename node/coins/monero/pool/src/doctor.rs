@@ -67,7 +67,9 @@ pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<F
     findings
 }
 
-fn daemons_and_address(config: &ChainConfig) -> Result<(DaemonSet, Address), ConfigError> {
+pub(super) fn daemons_and_address(
+    config: &ChainConfig,
+) -> Result<(DaemonSet, Address), ConfigError> {
     let daemons = DaemonSet::new(config::network_of(config)?, config::daemons(config)?)
         .with_stall_timeout(config.daemon.stall_timeout_or(STALL_TIMEOUT));
     Ok((daemons, config::pool_address_of(config)?))
@@ -194,7 +196,7 @@ async fn check_wallet(
 }
 
 /// Retries once, because a wallet's first call to a restarted daemon fails.
-async fn refresh(client: &Wallet) -> Result<(), ChainError> {
+pub(super) async fn refresh(client: &Wallet) -> Result<(), ChainError> {
     match client.refresh().await {
         Err(error) if error.code().is_some() => client.refresh().await,
         result => result,

@@ -7,6 +7,7 @@
 //! | `config` | The defaults and options of `[coins.monero]` |
 //! | `peers` | Lets a node use another node's daemons and wallet, over at most one hop |
 //! | `clock` | Reads the time from the chain |
+//! | `wallet_use` | Finds out whether the wallet has served a pool before |
 //! | `doctor` | Checks the daemons and the wallet for `raftpool doctor` |
 
 #![forbid(unsafe_code)]
@@ -17,6 +18,7 @@ mod clock;
 mod config;
 mod doctor;
 mod peers;
+mod wallet_use;
 
 use std::sync::Arc;
 
@@ -24,7 +26,7 @@ use anyhow::{Context, ensure};
 use raftpool_adapter::clock::ChainClock;
 use raftpool_adapter::config::ChainConfig;
 use raftpool_adapter::finding::Finding;
-use raftpool_adapter::{Chain, ChainConstants, ChainDeps, CoinKind, Explorer};
+use raftpool_adapter::{Chain, ChainConstants, ChainDeps, CoinKind, Explorer, WalletUse};
 use raftpool_coin_traits::Addresses;
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
@@ -137,6 +139,13 @@ impl CoinKind for Monero {
             let wallet = wallet.context("no wallet is configured")?;
             Ok(wallet.address().await?.to_string())
         })
+    }
+
+    fn wallet_use<'a>(
+        &'a self,
+        config: &'a ChainConfig,
+    ) -> BoxFuture<'a, anyhow::Result<Option<WalletUse>>> {
+        Box::pin(wallet_use::find(config, self.now_ms))
     }
 
     fn diagnose<'a>(&'a self, config: &'a ChainConfig) -> BoxFuture<'a, Vec<Finding>> {

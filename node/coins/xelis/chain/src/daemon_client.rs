@@ -72,6 +72,15 @@ impl DaemonClient {
         self
     }
 
+    /// Returns the account's next nonce, or `None` if it has never received anything.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the daemon does not respond.
+    pub async fn registered_nonce(&self, account: &Address) -> Result<Option<u64>, ChainError> {
+        Ok(self.read_nonce(account).await?.map(|entry| entry.nonce))
+    }
+
     async fn read_info(&self) -> Result<ChainInfo, ChainError> {
         let info = self.rpc.read("get_info", Value::Null, InfoResponse::read).await?;
         if info.network != self.network {

@@ -6,6 +6,7 @@
 //! |---|---|
 //! | `daemons`, `wallets` | Let a node use another node's daemons and wallet, over at most one hop |
 //! | `clock` | Reads the time from the chain |
+//! | `wallet_use` | Finds out whether the wallet has served a pool before |
 //! | `doctor` | Checks the daemons and the wallet for `raftpool doctor` |
 //!
 //! Log events set a `raftpool::coins::xelis` target explicitly, because operators' filters name it.
@@ -17,6 +18,7 @@ mod chain;
 mod clock;
 mod daemons;
 mod doctor;
+mod wallet_use;
 mod wallets;
 
 use std::sync::Arc;
@@ -26,7 +28,9 @@ use anyhow::Context;
 use raftpool_adapter::clock::ChainClock;
 use raftpool_adapter::config::ChainConfig;
 use raftpool_adapter::finding::Finding;
-use raftpool_adapter::{Chain, ChainConstants, ChainDeps, CoinKind, Explorer, Recipient};
+use raftpool_adapter::{
+    Chain, ChainConstants, ChainDeps, CoinKind, Explorer, Recipient, WalletUse,
+};
 use raftpool_coin_traits::Addresses;
 use raftpool_config::ConfigError;
 use raftpool_ledger::cluster::BoxFuture;
@@ -148,6 +152,13 @@ impl CoinKind for Xelis {
             let wallet = chain::wallet_client(config, network_of(config)?, None)?;
             Ok(wallet.context("no wallet is configured")?.address().await?)
         })
+    }
+
+    fn wallet_use<'a>(
+        &'a self,
+        config: &'a ChainConfig,
+    ) -> BoxFuture<'a, anyhow::Result<Option<WalletUse>>> {
+        Box::pin(wallet_use::find(config))
     }
 
     fn diagnose<'a>(&'a self, config: &'a ChainConfig) -> BoxFuture<'a, Vec<Finding>> {

@@ -159,9 +159,9 @@ impl ClusterAdmin {
             authority: self.raft.trusted_authorities().context("no [cluster] section")?,
             authority_key: shares_key.then(|| authority.key_pem().to_owned()),
             config: if is_mining_only {
-                SharedConfig::for_mining_node(&self.config_file)?
+                SharedConfig::for_mining_node(&self.config.file)?
             } else {
-                SharedConfig::read(&self.config_file, &pending)?
+                SharedConfig::read(&self.config.file, &pending)?
             },
         })
     }

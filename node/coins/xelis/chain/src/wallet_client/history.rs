@@ -19,8 +19,34 @@ use crate::{
 /// Number of entries per request. An entry with 255 payees is about 60 KB, or more if its transfers
 /// carry data.
 const PAGE_SIZE: usize = 20;
+/// Number of incoming transactions that count as a wallet's deposits.
+const DEPOSITS_MAX: usize = 100;
 
 impl WalletClient {
+    /// Returns the native asset that the newest incoming transfers have brought. Block rewards are
+    /// not transfers.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the wallet does not respond.
+    pub async fn deposits_atomic(&self) -> Result<u64, ChainError> {
+        let params = json!({
+            "accept_incoming": true,
+            "accept_outgoing": false,
+            "accept_coinbase": false,
+            "accept_burn": false,
+            "accept_blob": false,
+            "limit": DEPOSITS_MAX,
+        });
+        let entries: Vec<DepositEntry> = self.rpc.call("list_transactions", params).await?;
+        Ok(entries
+            .into_iter()
+            .filter_map(|entry| entry.incoming)
+            .flat_map(|incoming| incoming.transfers)
+            .filter(|transfer| transfer.asset == NATIVE_ASSET)
+            .fold(0, |sum, transfer| sum.saturating_add(transfer.amount)))
+    }
+
     /// Reads pages until there are no new entries, or a nonce below `from_nonce` is reached.
     ///
     /// A short page may have a successor if the wallet has its own limit. If the wallet ignores the
@@ -102,6 +128,22 @@ struct RawEntry {
     /// Includes one field that is named after the entry's type.
     #[serde(flatten)]
     rest: BTreeMap<String, Value>,
+}
+
+#[derive(Deserialize)]
+struct DepositEntry {
+    incoming: Option<Incoming>,
+}
+
+#[derive(Deserialize)]
+struct Incoming {
+    transfers: Vec<IncomingTransfer>,
+}
+
+#[derive(Deserialize)]
+struct IncomingTransfer {
+    asset: Hash,
+    amount: u64,
 }
 
 #[derive(Deserialize)]

@@ -1,0 +1,60 @@
+//! `raftpool pool create`
+
+use std::path::PathBuf;
+
+use anyhow::ensure;
+use clap::Args;
+use raftpool_client::admin_client::{AdminClient, is_not_running};
+use raftpool_server::config::{Config, environment};
+use raftpool_server::{new_pool, recovery};
+use raftpool_store::stored_identity;
+
+use crate::command::ledger::read_stopped;
+use crate::confirmation::confirm;
+
+#[derive(Debug, Args)]
+pub(crate) struct CreateArgs {
+    /// Configuration file
+    config: PathBuf,
+    /// Do not prompt for confirmation
+    #[arg(long)]
+    yes: bool,
+}
+
+pub(super) async fn execute(args: &CreateArgs) -> anyhow::Result<()> {
+    let config = Config::load_without_secrets(&args.config, environment()?)?;
+    let directory = &config.raw.node.data_directory;
+    recovery::create_service_directories(&config)?;
+    recovery::write_as_owner(directory)?;
+    ensure!(
+        !has_pool(&config).await?,
+        "nothing was changed: {} already has a pool",
+        directory.display()
+    );
+    println!(
+        "the new pool in {} will owe nothing: miners of a former pool with this wallet lose their \
+         unpaid balances, unless you add them with `raftpool import`",
+        directory.display()
+    );
+    confirm("Create an empty pool?", args.yes)?;
+    new_pool::permit(directory)?;
+    if config.raw.cluster.is_some() {
+        println!("to create the pool, start the node and run `raftpool cluster init`");
+    } else {
+        println!("the node creates the pool when it starts");
+    }
+    Ok(())
+}
+
+async fn has_pool(config: &Config) -> anyhow::Result<bool> {
+    if stored_identity(&config.raw.node.data_directory)?.is_none() {
+        return Ok(false);
+    }
+    match AdminClient::new(config, &config.file)?.settings().await {
+        Err(error) if is_not_running(&error) => {
+            read_stopped(config, |view| Ok(view.settings()?.is_some()))
+        }
+        // A node that waits for its pool has no settings to return.
+        settings => Ok(settings.is_ok()),
+    }
+}
