@@ -36,6 +36,8 @@ pub struct RestoreInfo {
     /// Ledger time up to which history is complete. Anything revoked later is valid again.
     pub kept_until_ms: u64,
     pub reason: String,
+    /// ID of the cluster that the ledger came from. Recorded since [`Rule::RestorePredecessor`].
+    pub predecessor: Option<[u8; 16]>,
 }
 
 impl RestoreInfo {
@@ -59,11 +61,12 @@ pub(crate) fn begin(
     crate::node_invitations::drop_all(draft)?;
     notifications::outbox::reset_after_restore(draft)?;
     raise(draft, version, &command.reason)?;
-    draft.in_each_coin(|draft| restore_coin(draft, &command.reason))?;
+    draft.in_each_coin(|draft| restore_coin(draft, command))?;
     Ok(Outcome::Done)
 }
 
-fn restore_coin(draft: &mut Draft<'_>, reason: &str) -> Result<(), CommandError> {
+fn restore_coin(draft: &mut Draft<'_>, command: &RecordRestore) -> Result<(), CommandError> {
+    let reason = &command.reason;
     let before = draft.get_or_default(&key::head())?;
     end_sessions(draft)?;
     // Guarantee P3. A restore pauses the default coin with a separate command, but cannot know
@@ -83,7 +86,8 @@ fn restore_coin(draft: &mut Draft<'_>, reason: &str) -> Result<(), CommandError>
         time_ms: draft.time_ms,
         kept_until_ms: before.time_ms,
         author: draft.author.to_owned(),
-        reason: reason.to_owned(),
+        reason: reason.clone(),
+        predecessor: command.predecessor.clone(),
         unscanned_topoheight: unscanned_topoheight(draft)?,
         work: strays::ownership::record_restore(draft)?,
         awaits_recovery: draft.has_rule(Rule::RecoveryStatus)?,
@@ -153,6 +157,7 @@ impl LedgerView<'_> {
             time_ms: last_restore.time_ms,
             kept_until_ms: last_restore.kept_until_ms,
             reason: last_restore.reason,
+            predecessor: last_restore.predecessor.as_slice().try_into().ok(),
         }))
     }
 }

@@ -50,7 +50,11 @@ impl Pool {
     /// Restores the ledger, and recovers one payout.
     fn recover(&self, paid: &BTreeMap<String, u64>) {
         let version = self.view(|view| view.finalized_version()).version;
-        self.done(Body::RecordRestore(RecordRestore { version, reason: "test".into() }));
+        self.done(Body::RecordRestore(RecordRestore {
+            version,
+            reason: "test".into(),
+            ..RecordRestore::default()
+        }));
         self.done(Body::PausePayouts(PausePayouts {
             paused: true,
             until_reconciled: true,

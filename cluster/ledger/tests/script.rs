@@ -410,6 +410,7 @@ fn owner_command(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
         "begin" => Body::RecordRestore(RecordRestore {
             version: args.name(0)?.parse().map_err(|_| "want a version")?,
             reason: args.text("reason", "restored").into(),
+            ..RecordRestore::default()
         }),
         "session" => Body::OpenOwnerSession(OpenOwnerSession {
             miner,
@@ -469,6 +470,7 @@ fn share(miner: &str, difficulty: &str, args: &ScriptArgs<'_>) -> Result<Share> 
         expected_reward_atomic: args.number("reward", 0)?,
         listener_scheme: Scheme::Unspecified.into(),
         rates: None,
+        name_source: 0,
         referral_code: String::new(),
     })
 }

@@ -329,6 +329,7 @@ fn miner_controls() -> Vec<Body> {
             worker: "w".into(),
             reason: reason(),
             until_ms: 90_000_000,
+            is_password_name: false,
         })
     };
     vec![
@@ -391,7 +392,11 @@ fn by_owner() -> Vec<Body> {
 /// A restore from a backup, followed by an owner signing in again.
 fn restore() -> Vec<Body> {
     vec![
-        Body::RecordRestore(RecordRestore { version: 3, reason: reason() }),
+        Body::RecordRestore(RecordRestore {
+            version: 3,
+            reason: reason(),
+            ..RecordRestore::default()
+        }),
         Body::OpenOwnerSession(OpenOwnerSession {
             miner: "b".into(),
             session_hash: vec![3; 32],

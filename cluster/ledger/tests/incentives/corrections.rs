@@ -20,6 +20,7 @@ impl TestLedger {
         self.apply_ok(Body::RecordRestore(RecordRestore {
             version: COMMAND_VERSION,
             reason: "restored".into(),
+            ..RecordRestore::default()
         }));
         self.apply_ok(pause(true));
     }

@@ -272,6 +272,7 @@ fn share() -> impl Strategy<Value = Share> {
                 expected_reward_atomic,
                 listener_scheme,
                 rates: None,
+                name_source: 0,
                 referral_code: String::new(),
             }
         },
@@ -398,7 +399,11 @@ fn lift(miner: String) -> Body {
 }
 
 fn record_restore(version: u32) -> Body {
-    Body::RecordRestore(RecordRestore { version, reason: "test".into() })
+    Body::RecordRestore(RecordRestore {
+        version,
+        reason: "test".into(),
+        ..RecordRestore::default()
+    })
 }
 
 fn sample(position: u64, fees: u64) -> Body {

@@ -317,7 +317,11 @@ pub fn create_credential(kind: CredentialKind, text: &str) -> Body {
 }
 
 pub fn record_restore() -> Body {
-    Body::RecordRestore(RecordRestore { version: 3, reason: "test".into() })
+    Body::RecordRestore(RecordRestore {
+        version: 3,
+        reason: "test".into(),
+        ..RecordRestore::default()
+    })
 }
 
 pub fn hold(miner: &str, is_held: bool) -> Body {

@@ -96,7 +96,11 @@ fn cancelled_invitation_admits_nobody_and_makes_room() {
 fn restore_drops_invitations() {
     let mut ledger = TestLedger::new();
     ledger.apply_ok(invite(1, HOUR_MS));
-    let restore = RecordRestore { version: COMMAND_VERSION, reason: "test".into() };
+    let restore = RecordRestore {
+        version: COMMAND_VERSION,
+        reason: "test".into(),
+        ..RecordRestore::default()
+    };
     ledger.apply_ok(Body::RecordRestore(restore));
     ledger.assert_rejected(redeem(1, 7, 1), rejection("not known to this cluster"));
 }

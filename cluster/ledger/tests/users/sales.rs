@@ -91,7 +91,11 @@ fn restore(ledger: &mut TestLedger) {
 /// Simulates a restore by a binary that supports command version `version`.
 fn restore_with(ledger: &mut TestLedger, version: u32) {
     ledger.now_ms += HOUR_MS;
-    ledger.apply_ok(Body::RecordRestore(RecordRestore { version, reason: "test".into() }));
+    ledger.apply_ok(Body::RecordRestore(RecordRestore {
+        version,
+        reason: "test".into(),
+        ..RecordRestore::default()
+    }));
 }
 
 fn reconcile_and_resume(ledger: &mut TestLedger) {

@@ -248,6 +248,7 @@ impl GatewayFixture {
         self.apply(Body::RecordRestore(RecordRestore {
             version: COMMAND_VERSION,
             reason: "restored".into(),
+            ..RecordRestore::default()
         }));
         self.elect();
     }

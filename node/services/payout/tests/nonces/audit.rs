@@ -150,7 +150,11 @@ async fn every_block_of_a_returning_branch_is_credited_and_none_is_a_surplus() {
 async fn branch_that_returns_after_a_restore_is_scanned_for_lost_blocks() {
     let fixture = PayoutFixture::new();
     let mut scanner = fixture.scanner();
-    let restore = RecordRestore { version: COMMAND_VERSION, reason: "test".into() };
+    let restore = RecordRestore {
+        version: COMMAND_VERSION,
+        reason: "test".into(),
+        ..RecordRestore::default()
+    };
     assert_eq!(fixture.propose(Body::RecordRestore(restore)), Outcome::Done);
     fixture.pause(true);
     let height = fixture.chain.lock().top();

@@ -289,6 +289,7 @@ async fn lost_first_payout_is_found_after_scanner_passed_it() {
     restored.propose(Body::RecordRestore(RecordRestore {
         version: COMMAND_VERSION,
         reason: "test".into(),
+        ..RecordRestore::default()
     }));
     let mut scanner = restored.scanner();
     scanner.run_steps(50).await;

@@ -106,6 +106,7 @@ async fn restored_ledger_skips_neither_old_nor_pruned_blocks() {
     fixture.apply(Body::RecordRestore(RecordRestore {
         version: COMMAND_VERSION,
         reason: reason.clone(),
+        ..RecordRestore::default()
     }));
     fixture.apply(Body::PausePayouts(PausePayouts {
         paused: true,

@@ -44,8 +44,11 @@ async fn lose_first_payout(fixture: &mut PayoutFixture, backup: MemoryState) {
     fixture.finish(&mut fixture.driver()).await;
     fixture.mine(200);
     fixture.ledger = Arc::new(MemoryCluster::with_state(backup));
-    let begin =
-        Body::RecordRestore(RecordRestore { version: COMMAND_VERSION, reason: "test".into() });
+    let begin = Body::RecordRestore(RecordRestore {
+        version: COMMAND_VERSION,
+        reason: "test".into(),
+        ..RecordRestore::default()
+    });
     assert_eq!(fixture.propose(begin), Outcome::Done);
     fixture.pause(true);
 }

@@ -71,7 +71,11 @@ async fn move_in_restored_ledger_scans_again_from_the_backup() {
     let mut lost = Vec::new();
     // The second restore is of a backup from the middle of the first recovery.
     for _ in 0..2 {
-        let begin = RecordRestore { version: COMMAND_VERSION, reason: "test".into() };
+        let begin = RecordRestore {
+            version: COMMAND_VERSION,
+            reason: "test".into(),
+            ..RecordRestore::default()
+        };
         assert_eq!(fixture.propose(Body::RecordRestore(begin)), Outcome::Done);
         lost.insert(0, pass_block(&fixture));
     }

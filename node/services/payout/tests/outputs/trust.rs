@@ -40,6 +40,7 @@ fn restore(fixture: &mut PayoutFixture, backup: MemoryState) {
     fixture.apply(Body::RecordRestore(RecordRestore {
         version: COMMAND_VERSION,
         reason: "test".into(),
+        ..RecordRestore::default()
     }));
 }
 

@@ -16,6 +16,7 @@ impl<N: Network> Pool<N> {
         self.apply(Body::RecordRestore(RecordRestore {
             version: COMMAND_VERSION,
             reason: "restored".into(),
+            ..RecordRestore::default()
         }));
         self.pause(true, true);
     }

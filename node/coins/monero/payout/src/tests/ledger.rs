@@ -55,6 +55,7 @@ impl Ledger {
         restored.apply(Body::RecordRestore(RecordRestore {
             version: self.view(|view| view.finalized_version()).version,
             reason: "test".into(),
+            ..RecordRestore::default()
         }));
         Arc::new(Self(restored))
     }
