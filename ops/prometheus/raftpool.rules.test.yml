@@ -934,11 +934,11 @@ tests:
               summary: 'miners have repeatedly been unable to mine on any node'
               runbook: raftpool help MiningInterrupted
       - alertname: NoBackup
-        eval_time: 361m
+        eval_time: 61m
         exp_alerts:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
-              summary: 'no node has a backup of the ledger'
+              summary: 'what the pool owes is recorded on a single disk'
               runbook: raftpool help NoBackup
       - alertname: CertificateFaulty
         eval_time: 11m

@@ -39,7 +39,10 @@ pub use self::contents::{Attachment, BackupFile, backup_files};
 use self::fill::{Attached, Filler};
 pub use self::recorded::ARCHIVE_ATTACHMENT;
 use self::recorded::recorded_files;
-pub use self::restore::{BACKUP_MANIFEST, Bootstrap, bootstrap_new_cluster, restore_backup};
+pub use self::restore::{
+    BACKUP_MANIFEST, BACKUPS_DIRECTORY, Bootstrap, bootstrap_new_cluster, ensure_empty,
+    restore_backup,
+};
 pub use self::restore_attachments::SkippedFile;
 pub use self::retention::{backup_time_ms, expired_backups};
 use crate::database::{family, open_checkpoint, peek_checkpoint};
@@ -320,6 +323,17 @@ impl BackupInfo {
         self.node == identity.node_id && self.cluster == hex::encode(identity.cluster_id)
     }
 
+    /// Returns the cluster's ID. `path` is the name for errors.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the ID is malformed.
+    pub fn cluster_id(&self, path: &Path) -> Result<[u8; 16], StoreError> {
+        let id = hex::decode(&self.cluster);
+        let id = id.ok().and_then(|id| id.try_into().ok());
+        id.ok_or_else(|| damaged(path, "invalid cluster ID: expected 16 bytes".to_owned()))
+    }
+
     fn read(path: &Path) -> Result<Self, StoreError> {
         let file = path.join(FILE_NAME);
         let bytes = std::fs::read(&file).map_err(StoreError::file("read", &file))?;
@@ -351,12 +365,6 @@ impl BackupInfo {
         let text = text.map_err(|error| damaged(path, error.to_string()))?;
         self.check = blake3::hash(&text).to_hex().to_string();
         Ok(self)
-    }
-
-    fn cluster_id(&self, path: &Path) -> Result<[u8; 16], StoreError> {
-        let id = hex::decode(&self.cluster);
-        let id = id.ok().and_then(|id| id.try_into().ok());
-        id.ok_or_else(|| damaged(path, "invalid cluster ID: expected 16 bytes".to_owned()))
     }
 }
 

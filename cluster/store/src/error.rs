@@ -141,7 +141,7 @@ pub enum StoreError {
     /// A backup can be restored only into an empty directory.
     #[error(
         "data directory {} is not empty: a backup can be restored only into an empty directory; \
-         move the existing data aside, because it may be newer than the backup", path.display()
+         move everything but `backups` aside, because it may be newer than the backup", path.display()
     )]
     NotEmpty { path: PathBuf },
     /// The backup's cluster has already used the node ID.

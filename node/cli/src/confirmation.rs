@@ -1,22 +1,30 @@
-//! Asks the operator to confirm a change that was just shown.
+//! Asks the operator to confirm a change that was just shown, or to choose.
 
 use std::io::{BufRead, IsTerminal, Write};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 
 /// Fails unless the operator agrees, or has agreed in advance with `--yes`.
 pub(crate) fn confirm(question: &str, is_agreed: bool) -> anyhow::Result<()> {
     if is_agreed {
         return Ok(());
     }
+    let response = ask(&format!("{question} [y/N]"))?.context(
+        "nothing was changed: cannot prompt for confirmation without a terminal; pass --yes",
+    )?;
+    ensure!(matches!(response.as_str(), "y" | "Y" | "yes"), "nothing was changed");
+    Ok(())
+}
+
+/// Returns the operator's response, or `None` without a terminal.
+pub(crate) fn ask(question: &str) -> anyhow::Result<Option<String>> {
     let stdin = std::io::stdin();
     if !stdin.is_terminal() {
-        bail!("nothing was changed: cannot prompt for confirmation without a terminal; pass --yes");
+        return Ok(None);
     }
-    print!("{question} [y/N] ");
+    print!("{question} ");
     std::io::stdout().flush().context("cannot show the prompt")?;
     let mut response = String::new();
-    stdin.lock().read_line(&mut response).context("cannot read the confirmation")?;
-    ensure!(matches!(response.trim(), "y" | "Y" | "yes"), "nothing was changed");
-    Ok(())
+    stdin.lock().read_line(&mut response).context("cannot read the response")?;
+    Ok(Some(response.trim().to_owned()))
 }

@@ -33,7 +33,7 @@ use crate::config::Config;
 pub use download::{download, list_remote, verify_remote_archive};
 pub use index::Index;
 pub use lost_ledger::{LostLedger, UnreadableRemote, find_lost_ledger};
-pub(crate) use lost_ledger::{clusters_with_backups, wait_for_lost_ledger_check};
+pub(crate) use lost_ledger::{add_clusters_with_backups, wait_for_lost_ledger_check};
 pub(crate) use maintenance::{CheckProgress, Maintenance};
 pub(crate) use own::OwnBackups;
 pub use summary::{LedgerSummary, RestoreSummary};

@@ -97,6 +97,8 @@ pub struct Config {
     pub file: PathBuf,
     /// Whether the file or the environment sets `node.id`.
     pub has_node_id: bool,
+    /// `backup.directory`, or its default at the time of loading.
+    backup_directory: PathBuf,
     /// Wallet passwords by coin name; empty if secrets were not loaded. See [`Config::coin`].
     wallet_passwords: BTreeMap<String, String>,
 }
@@ -189,7 +191,10 @@ impl Config {
             };
             raw.node.id = known.unwrap_or(raw.node.id);
         }
-        Ok(Self { raw, file: path.into(), has_node_id, wallet_passwords: BTreeMap::new() })
+        let default = || backup::default_directory(&raw.node.data_directory);
+        let backup_directory = raw.backup.directory.clone().unwrap_or_else(default);
+        let wallet_passwords = BTreeMap::new();
+        Ok(Self { raw, file: path.into(), has_node_id, backup_directory, wallet_passwords })
     }
 
     /// Returns warnings about values that are valid but probably unintended.

@@ -103,7 +103,7 @@ pub struct Node {
     background: Background,
     health: Option<HealthServer>,
     name_server: Option<NameServer>,
-    backup_tasks: Option<BackupTasks>,
+    backup_tasks: BackupTasks,
     acme_manager: Option<AcmeManager>,
     fatal: Mutex<mpsc::Receiver<String>>,
     /// Lasts until the end of a shutdown, which can hang too.
@@ -458,7 +458,7 @@ pub fn raft_config(config: &Config, on_fatal: OnFatal) -> anyhow::Result<RaftNod
     raft.certificate_clock = Some(Arc::new(CertificateClock));
     raft.instance = rand::random();
     raft.free_bytes = |directory| Space::of(directory).ok().map(|space| space.free_bytes);
-    raft.backup_directory = config.raw.backup.as_ref().map(|backup| backup.directory.clone());
+    raft.backup_directory = Some(config.backup_directory().to_owned());
     raft.buffer_bytes = storage.buffer_bytes;
     raft.log_policy = storage.log_policy();
     raft.snapshot_bytes_per_second = storage.snapshot_bytes_per_second;

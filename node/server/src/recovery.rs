@@ -16,7 +16,7 @@ use raftpool_raft::certificates::CertificateStore;
 use raftpool_raft::certified_name;
 use raftpool_store::{Bootstrap, Identity, OfflineLedger, StoreOptions, stored_identity};
 
-pub use self::identity::{Origin, ensure_empty};
+pub use self::identity::Origin;
 use crate::config::Config;
 use crate::host::service;
 use crate::host::unix_user::{ReadAccess, become_owner};
@@ -78,7 +78,8 @@ pub fn new_identity(config: &Config, old_cluster: &str) -> anyhow::Result<Identi
 }
 
 /// Returns the first commands of a recovered cluster, which pause payouts until a reconciliation.
-pub fn bootstrap(config: &Config, reason: &str) -> Bootstrap {
+/// `predecessor` is the ID of the cluster that the ledger comes from.
+pub fn bootstrap(config: &Config, predecessor: [u8; 16], reason: &str) -> Bootstrap {
     let pause = PausePayouts {
         paused: true,
         reason: format!("{reason}; the ledger must be reconciled with the chain"),
@@ -86,7 +87,11 @@ pub fn bootstrap(config: &Config, reason: &str) -> Bootstrap {
         ..PausePayouts::default()
     };
     // Anything that was closed or revoked after this state was saved is open again in it.
-    let restart = RecordRestore { version: COMMAND_VERSION, reason: reason.to_owned() };
+    let restart = RecordRestore {
+        version: COMMAND_VERSION,
+        reason: reason.to_owned(),
+        predecessor: predecessor.into(),
+    };
     let commands = [Body::RecordRestore(restart), Body::PausePayouts(pause)];
     let command = |body| compose(user_name(), now_ms(), body);
     let cluster = config.raw.cluster.as_ref();

@@ -11,7 +11,7 @@ use raftpool_ledger::command::{PausePayouts, ReleasePayout};
 use raftpool_ledger::{Cluster, Outcome, compose};
 use raftpool_raft::{CertificateAuthority, Identity, RaftNode};
 use raftpool_server::simulation;
-use raftpool_store::{BackupRequest, StoreOptions, restore_backup};
+use raftpool_store::{BackupRequest, StoreOptions, backup_files, restore_backup};
 
 use crate::chain::Wallet;
 use crate::node::{Machine, ca_directory};
@@ -107,7 +107,8 @@ pub async fn lose_and_restore(world: &Arc<World>, backup: &Backup) -> anyhow::Re
     let identity = Identity { cluster_id, node_id: first.id };
     let options =
         StoreOptions::new(first.data_directory(), identity, Arc::new(|it: &str| fail(it)));
-    let bootstrap = simulation::bootstrap(&first.config, REASON);
+    let predecessor = backup_files(&backup.path)?.0.cluster_id(&backup.path)?;
+    let bootstrap = simulation::bootstrap(&first.config, predecessor, REASON);
     restore_backup(&backup.path, &options, &bootstrap, &[], &|_, _| {})?;
     note("the backup is restored");
     // Responses that were on their way arrive before the new cluster starts.

@@ -122,7 +122,6 @@ async fn check_history(demo: &Demo, browser: &mut TestBrowser) -> Result<()> {
         let status = run_cli(&["cluster", "status", &config, "--output=json"])?;
         let status: Value = serde_json::from_str(&status)?;
         let mut findings = status["findings"].as_array().context("no list")?.iter();
-        // The demo has no backups, which is only an informational finding.
         ensure!(findings.all(|it| it["severity"] == "info"), "{status}");
         Ok(())
     })

@@ -39,6 +39,9 @@ use crate::types::{
 /// The file of a backup that has its cluster's membership.
 pub const BACKUP_MANIFEST: &str = MANIFEST_NAME;
 
+/// The directory in which a node may keep backups inside its data directory.
+pub const BACKUPS_DIRECTORY: &str = "backups";
+
 /// Initial configuration of a new cluster.
 #[derive(Debug, Clone)]
 pub struct Bootstrap {
@@ -66,9 +69,7 @@ pub fn restore_backup(
     progress: Progress<'_>,
 ) -> Result<Vec<SkippedFile>, StoreError> {
     let directory = &options.directory;
-    if directory.exists() && !files::names(directory)?.is_empty() {
-        return Err(StoreError::NotEmpty { path: directory.into() });
-    }
+    ensure_empty(directory)?;
     let Contents { info, snapshot, attached, .. } = Contents::read(backup)?;
     // The total covers verifying the ledger and then copying all files.
     let total_bytes = snapshot.size_bytes() + info.size_bytes;
@@ -100,6 +101,19 @@ pub fn restore_backup(
     generation::switch(&state, &current)?;
     bootstrap_new_cluster(options, bootstrap, old)?;
     Ok(skipped)
+}
+
+/// Checks that a restore can use a data directory.
+///
+/// # Errors
+///
+/// Fails if it has anything but backups, and what a new file system has at its mount point.
+pub fn ensure_empty(directory: &Path) -> Result<(), StoreError> {
+    let is_data = |name: &String| ![BACKUPS_DIRECTORY, "lost+found"].contains(&name.as_str());
+    if directory.exists() && files::names(directory)?.iter().any(is_data) {
+        return Err(StoreError::NotEmpty { path: directory.into() });
+    }
+    Ok(())
 }
 
 /// Makes a stopped node the only member of the cluster in `options`, keeping all that remains of

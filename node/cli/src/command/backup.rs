@@ -5,8 +5,9 @@ mod download_dir;
 mod source;
 
 use std::collections::BTreeSet;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
@@ -20,21 +21,22 @@ use raftpool_object_storage::StorageError;
 use raftpool_server::backup::{
     attachments, list_remote, missing_archive_files, verify_remote_archive,
 };
-use raftpool_server::config::{BackupSection, Config, environment};
+use raftpool_server::config::{Config, environment};
 use raftpool_server::host::unix_user::{is_safe_to_write_in, leave_root_to_read};
 use raftpool_server::ledger_verifier::pruned_segments;
 use raftpool_server::recovery::{
-    bootstrap, ensure_empty, identity_mismatch, identity_of, new_identity, print_next_steps,
-    restore_as_owner, store_options, write_as_owner,
+    bootstrap, identity_mismatch, identity_of, new_identity, print_next_steps, restore_as_owner,
+    store_options, write_as_owner,
 };
 use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::{duration, error_chain, pluralize};
 use raftpool_server::terminal::progress::Progress;
 use raftpool_store::{
-    BackupInfo, BackupRequest, Bootstrap, Checks, Store, StoreOptions, backup_files, list_backups,
-    restore_backup, verify_backup_ledger, verify_backup_with,
+    BackupInfo, BackupRequest, Bootstrap, Checks, Store, StoreOptions, backup_files, ensure_empty,
+    list_backups, restore_backup, verify_backup_ledger, verify_backup_with,
 };
 
+use self::choice::Choice;
 use self::source::{Location, Purpose, Source};
 use super::examples;
 use crate::arguments::ConfigArgs;
@@ -42,8 +44,8 @@ use crate::own_address;
 
 /// Create, list, verify and restore ledger backups
 ///
-/// A node with a `[backup]` section also creates backups automatically. A restore needs an empty
-/// data directory and starts a new cluster.
+/// A running node also creates backups automatically. A restore needs an empty data directory and
+/// starts a new cluster.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
     /// Create a backup of a node's ledger
@@ -79,7 +81,7 @@ pub(crate) struct RestoreArgs {
     #[command(flatten)]
     node: ConfigArgs,
     /// Name of a backup in the configured directory or remote location, or path to a backup;
-    /// defaults to the newest one in either place, unless they hold several ledgers
+    /// defaults to the newest one in either place, and asks if it is unclear which ledger is the pool's
     backup: Option<PathBuf>,
     /// Use the copy in the remote location even if there is a local one
     #[arg(long)]
@@ -114,11 +116,6 @@ fn load(config: &Path) -> anyhow::Result<Config> {
     Ok(Config::load_without_secrets(config, environment()?)?)
 }
 
-fn section(config: &Config) -> anyhow::Result<&BackupSection> {
-    let section = config.raw.backup.as_ref();
-    section.context("cannot find the backup directory: the configuration has no [backup] section")
-}
-
 async fn create(config_file: &Path) -> anyhow::Result<()> {
     let config = load(config_file)?;
     let client = AdminClient::new(&config, config_file)?;
@@ -138,7 +135,6 @@ async fn create(config_file: &Path) -> anyhow::Result<()> {
 
 /// Creates a backup directly from the data directory of a stopped node.
 async fn create_stopped(config: &Config) -> anyhow::Result<()> {
-    let section = section(config)?;
     let directory = &config.raw.node.data_directory;
     write_as_owner(directory)?;
     let identity = identity_of(directory)?;
@@ -146,10 +142,10 @@ async fn create_stopped(config: &Config) -> anyhow::Result<()> {
         format!("cannot open {} (the node must be stopped)", directory.display())
     })?;
     let request = BackupRequest {
-        directory: section.directory.clone(),
+        directory: config.backup_directory().to_owned(),
         created_at_ms: now_ms(),
         program: env!("CARGO_PKG_VERSION").to_owned(),
-        kept_max: section.keep as usize,
+        kept_max: config.raw.backup.keep as usize,
         attachments: attachments(config),
     };
     let progress = Progress::bytes("copying", 0);
@@ -171,10 +167,9 @@ fn report_missing(name: &str) {
 }
 
 async fn list(config: &Config) -> anyhow::Result<()> {
-    let section = section(config)?;
-    let found = list_backups(&section.directory)?;
+    let found = list_backups(config.backup_directory())?;
     if found.is_empty() {
-        println!("no backups in {}", section.directory.display());
+        println!("no backups in {}", config.backup_directory().display());
     }
     for backup in found {
         let name = backup.name();
@@ -298,9 +293,13 @@ async fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
         Some(name) => {
             (Location::named(&config.file, name, args.remote, Purpose::Restore).await?, 0)
         }
-        None => choice::newest(&config, args.remote)
-            .await
-            .context("cannot choose the newest backup; name one from `raftpool backup list`")?,
+        None => {
+            let choice = choice::newest(&config, args.remote).await;
+            match choice.context("cannot choose the newest backup")? {
+                Choice::Newest { location, replaced } => (location, replaced),
+                Choice::Named(name) => return Err(restart_with(&name)),
+            }
+        }
     };
     let origin = location.origin(&config).await?;
     restore_as_owner(&mut config, &origin).await?;
@@ -314,6 +313,14 @@ async fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     own_address::advise_for_peers(&config).await;
     own_address::advise_for_miners(&config).await;
     Ok(())
+}
+
+/// Replaces the process with this command for the backup `name`, so that root's switch to the node's
+/// user, which repeats the command, does not ask again. Returns only on failure.
+fn restart_with(name: &str) -> anyhow::Error {
+    let restart = |binary| Command::new(binary).args(std::env::args_os().skip(1)).arg(name).exec();
+    let error = std::env::current_exe().map_or_else(|error| error, restart);
+    anyhow::Error::new(error).context(format!("cannot run `raftpool backup restore {name}`"))
 }
 
 fn restore_from(config: &Config, source: &Source) -> anyhow::Result<()> {
@@ -340,14 +347,13 @@ fn restore_from(config: &Config, source: &Source) -> anyhow::Result<()> {
     }
     let identity = new_identity(config, &info.cluster)?;
     let directory = &config.raw.node.data_directory;
-    // A later restore recognizes by the cluster ID that this ledger has replaced that one.
     let reason =
         format!("restored from the backup at log index {} of cluster {}", info.index, info.cluster);
     restore_files(
         config,
         source,
         &store_options(directory, identity),
-        &bootstrap(config, &reason),
+        &bootstrap(config, info.cluster_id(path)?, &reason),
     )?;
     println!("{}: {}", path.file_name().unwrap_or_default().display(), describe(&info));
     println!("restored the ledger into {} up to log index {}", directory.display(), info.index);

@@ -34,8 +34,8 @@ pub(crate) enum ConfigCommand {
     Reference,
     /// Generate a short configuration file for a new node
     ///
-    /// The file has the values that you pass, and enables backups. For the systemd service, write
-    /// it to /etc/raftpool/raftpool.toml, where it replaces the installed example. No other file is
+    /// The file has the values that you pass. For the systemd service, write it to
+    /// /etc/raftpool/raftpool.toml, where it replaces the installed example. No other file is
     /// overwritten. After writing the file, the command prints the next steps.
     #[command(after_help = examples::CONFIG_INIT)]
     Init(Box<InitArgs>),

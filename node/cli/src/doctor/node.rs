@@ -192,6 +192,10 @@ fn convert_finding(finding: &HealthFinding) -> Finding {
     };
     match finding.severity {
         Severity::Critical => Finding::problem("cluster", finding.line(), &advice),
+        // It is not urgent, but the node is not set up for real funds.
+        Severity::Warning if finding.kind() == Some(AlarmKind::SingleDisk) => {
+            Finding::problem("backup", finding.line(), &advice)
+        }
         Severity::Warning => Finding::warning("cluster", finding.line(), &advice),
         Severity::Info => Finding::note("status", format!("{}; {advice}", finding.line())),
     }

@@ -1,4 +1,4 @@
-//! Checks that the remote storage of backups and of the archive can be used.
+//! Checks that the backups have space, and that their and the archive's remote storage can be used.
 
 use std::time::Duration;
 
@@ -6,6 +6,8 @@ use raftpool_object_storage::{Storage, StorageError};
 use raftpool_server::config::{Config, ConfigError};
 use raftpool_server::finding::{Finding, error_chain};
 use raftpool_server::host::unix_user::Place;
+
+use super::host::{nearest_existing, space};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -16,7 +18,9 @@ pub(super) async fn examine(config: &Config) -> Vec<Finding> {
         probe("backup.remote", config.open_backup_remote(), &name, true),
         probe("archive.remote", config.open_archive_remote(), &name, false),
     );
-    backups.into_iter().chain(archive).collect()
+    let space = space(&nearest_existing(config.backup_directory()));
+    let space = Finding { subject: "backup space".into(), ..space };
+    [space].into_iter().chain(backups).chain(archive).collect()
 }
 
 async fn probe(

@@ -36,7 +36,8 @@ const NAMES: [&str; 15] = [
     "wallet-password",
 ];
 /// Files and directories in each node's directory.
-const NODE_NAMES: [&str; 4] = ["addresses.json", "certificates", "data", "raftpool.toml"];
+const NODE_NAMES: [&str; 5] =
+    ["addresses.json", "certificates", "data", "data-backups", "raftpool.toml"];
 
 /// Marks the directory as the demo's, unless it is already marked.
 ///

@@ -70,9 +70,7 @@ pub(crate) async fn wait_for_lost_ledger_check(
 /// standalone node, also fails with [`UnreadableRemote`] (guarantee P19).
 pub async fn find_lost_ledger(config: &Config) -> anyhow::Result<Option<LostLedger>> {
     let data_directory = &config.raw.node.data_directory;
-    let Some(section) = &config.raw.backup else {
-        return Ok(None);
-    };
+    let directory = config.backup_directory();
     let stored = stored_identity(data_directory)
         .with_context(|| format!("cannot read the header of {}", data_directory.display()))?;
     if stored.is_some() {
@@ -83,13 +81,13 @@ pub async fn find_lost_ledger(config: &Config) -> anyhow::Result<Option<LostLedg
         let name = certified_name(&cluster.certificates).context("cluster.certificates")?;
         member = Some(Identity { cluster_id: name.cluster_id, node_id: config.raw.node.id });
     }
-    let local = list_backups(&section.directory)
-        .with_context(|| format!("cannot inspect {}", section.directory.display()))?;
+    let local = list_backups(directory)
+        .with_context(|| format!("cannot inspect {}", directory.display()))?;
     let counts = |backup: &FoundBackup| {
         member.is_none_or(|member| backup.info.as_ref().is_ok_and(|info| info.is_of(member)))
     };
     let location = if local.iter().any(counts) {
-        Some(section.directory.display().to_string())
+        Some(directory.display().to_string())
     } else if member.is_none() {
         find_remote(config, None).await.context(UnreadableRemote)?
     } else {
@@ -114,15 +112,17 @@ async fn find_remote(config: &Config, member: Option<Identity>) -> anyhow::Resul
     Ok(is_found.then_some(location))
 }
 
-/// Returns the IDs of the clusters that have backups, as far as the locations can be read.
-pub(crate) async fn clusters_with_backups(config: &Config) -> BTreeSet<String> {
-    let local = config.raw.backup.iter().filter_map(|it| list_backups(&it.directory).ok());
-    let mut clusters =
-        BTreeSet::from_iter(local.flatten().filter_map(|it| Some(it.info.ok()?.cluster)));
-    if let Ok(Some((_, backups))) = remote_backups(config).await {
+/// Adds the IDs of the clusters that have backups. After an error, some may be missing.
+pub(crate) async fn add_clusters_with_backups(
+    config: &Config,
+    clusters: &mut BTreeSet<String>,
+) -> anyhow::Result<()> {
+    let local = list_backups(config.backup_directory())?;
+    clusters.extend(local.into_iter().filter_map(|it| Some(it.info.ok()?.cluster)));
+    if let Some((_, backups)) = remote_backups(config).await? {
         clusters.extend(backups.iter().map(|it| it.cluster().to_owned()));
     }
-    clusters
+    Ok(())
 }
 
 /// Returns the name of the remote location and its backups.

@@ -22,8 +22,14 @@ pub struct RestoreSummary {
     pub time_ms: u64,
     /// Ledger time of the state that was restored.
     pub kept_until_ms: u64,
-    /// Contains the old cluster's ID, unless a release up to 0.9 restored a backup.
+    /// Release 0.10.0 cannot read an index without it.
     pub reason: String,
+    /// ID of the cluster that the ledger came from, in hexadecimal. Absent up to release 0.10.0.
+    #[serde(default)]
+    pub predecessor: Option<String>,
+    /// Whether payouts of any coin were running again.
+    #[serde(default)]
+    pub has_resumed: bool,
 }
 
 impl LedgerSummary {
@@ -33,15 +39,18 @@ impl LedgerSummary {
     }
 
     pub(super) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
-        let mut owed = Vec::new();
+        let (mut owed, mut has_resumed) = (Vec::new(), false);
         for coin in view.coins()? {
             let accounts = view.in_coin(coin.params.id, |view| view.accounts())?;
             owed.push(coin.params.currency.amount(accounts.owed_atomic()).to_string());
+            has_resumed |= view.in_coin(coin.params.id, |view| view.payouts_paused())?.is_none();
         }
         let restore = view.last_restore()?.map(|restore| RestoreSummary {
             time_ms: restore.time_ms,
             kept_until_ms: restore.kept_until_ms,
             reason: restore.reason,
+            predecessor: restore.predecessor.map(hex::encode),
+            has_resumed,
         });
         Ok(Self { owed, restore })
     }

@@ -16,9 +16,6 @@ const HEADER: &str = "\
 # `raftpool config check FILE` validates this file. Relative paths start at its directory.
 # To see and change fees and payout thresholds, use `raftpool pool show` and `raftpool pool set`.
 ";
-/// Fewer than the key's default, because compactions leave each day's backup with files of its own.
-/// These take about five times the ledger's size.
-const BACKUPS_KEPT: i64 = 4;
 
 /// The values to configure for a new node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -82,8 +79,7 @@ impl NewNode {
             listen.set_ip(wildcard);
         }
         let comment = "The site and the API. Set up HTTPS before you make them public.";
-        let keys = [("listen", listen.to_string().into()), ("serves_diagnostics", false.into())];
-        text += &section("api", comment, keys);
+        text += &section("api", comment, [("listen", listen.to_string().into())]);
         Ok(text)
     }
 
@@ -171,19 +167,7 @@ impl NewNode {
             ];
             text += &section("wallet", "", keys);
         }
-        let comment = "Hourly backups. Prefer another disk, and add a remote copy.";
-        let keys = [("directory", self.backup_directory().into()), ("keep", BACKUPS_KEPT.into())];
-        text + &section("backup", comment, keys)
-    }
-
-    /// Returns a sibling of the data directory, because backups must outlive its contents.
-    fn backup_directory(&self) -> String {
-        let data = Path::new(&self.data_directory);
-        let sibling = match data.file_name() {
-            Some(name) => data.with_file_name(format!("{}-backups", name.display())),
-            None => data.join("../backups"),
-        };
-        sibling.display().to_string()
+        text
     }
 }
 
@@ -232,12 +216,10 @@ mod tests {
     }
 
     #[test]
-    fn generated_file_is_short_and_has_given_values_and_backups() {
+    fn generated_file_is_short_and_has_given_values() {
         let standalone = config_of(&node());
         assert_eq!((standalone.node.id, standalone.daemon.urls.len()), (2, 2));
         assert_eq!(standalone.node.data_directory, Path::new("/var/lib/raftpool"));
-        let backup = standalone.backup.unwrap();
-        assert_eq!((&*backup.directory, backup.keep), (Path::new("/var/lib/raftpool-backups"), 4));
         assert!(
             standalone.cluster.is_none() && standalone.wallet.is_none() && standalone.dns.is_none()
         );

@@ -53,12 +53,12 @@ pub(super) fn resolve(raw: &mut RawConfig, config: &Path) -> Result<(), ConfigEr
             resolve(key, path)?;
         }
     }
-    if let Some(backup) = &mut raw.backup {
-        resolve("backup.directory", &mut backup.directory)?;
-        if let Some(remote) = &mut backup.remote {
-            for (key, path) in remote.paths_mut(&REMOTE_KEYS) {
-                resolve(key, path)?;
-            }
+    if let Some(directory) = &mut raw.backup.directory {
+        resolve("backup.directory", directory)?;
+    }
+    if let Some(remote) = &mut raw.backup.remote {
+        for (key, path) in remote.paths_mut(&REMOTE_KEYS) {
+            resolve(key, path)?;
         }
     }
     if let Some(cluster) = &mut raw.cluster {

@@ -25,7 +25,7 @@ impl RawConfig {
         if let Some(accounts) = &mut self.accounts {
             files.push(("accounts.key_file", &mut accounts.key_file));
         }
-        let remote = self.backup.as_mut().and_then(|it| it.remote.as_mut());
+        let remote = self.backup.remote.as_mut();
         files.extend(remote.and_then(|remote| remote.secret_file_mut(&REMOTE_KEYS)));
         let (remote, keys) = (self.archive.remote.as_mut(), &super::archive::REMOTE_KEYS);
         files.extend(remote.and_then(|remote| remote.secret_file_mut(keys)));

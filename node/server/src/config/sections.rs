@@ -66,8 +66,9 @@ pub struct RawConfig {
     /// The listener for health checks and metrics.
     #[serde(default)]
     pub health: HealthSection,
-    /// Automatic ledger backups. Without this section, the node creates no backups.
-    pub backup: Option<BackupSection>,
+    /// Automatic ledger backups. Every node creates them, unless it is mining-only.
+    #[serde(default)]
+    pub backup: BackupSection,
     /// The archive of history that is older than `settings.history_days`.
     #[serde(default)]
     pub archive: ArchiveSection,
@@ -222,9 +223,6 @@ impl RawConfig {
         }
         self.storage.check()?;
         self.archive.check()?;
-        if let Some(backup) = &self.backup {
-            backup.check()?;
-        }
-        Ok(())
+        self.backup.check()
     }
 }

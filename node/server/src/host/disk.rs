@@ -1,5 +1,6 @@
 //! Free disk space and its warning thresholds.
 
+mod devices;
 mod forecast;
 
 use std::io;
@@ -7,6 +8,7 @@ use std::path::Path;
 
 use rustix::fs::statvfs;
 
+pub(crate) use devices::are_on_separate_disks;
 pub(crate) use forecast::Usage;
 pub use forecast::forecast_text;
 

@@ -27,6 +27,8 @@ use crate::host::files::{AtomicFile, PRIVATE};
 
 /// Path to this binary that works even if another user cannot traverse its real path.
 const CURRENT_EXE: &str = "/proc/self/exe";
+/// Set for a command that root has re-executed as the node's user.
+const LEFT_ROOT_VARIABLE: &str = "RAFTPOOL_LEFT_ROOT";
 /// The file that marks a data directory.
 const HEADER: &str = "FORMAT";
 
@@ -167,6 +169,11 @@ pub fn is_safe_to_write_in(directory: &Path) -> bool {
     !geteuid().is_root() || Place::is_fixed(&directory.join(HEADER))
 }
 
+/// Returns whether root has already run this command up to its switch of users.
+pub(crate) fn has_left_root() -> bool {
+    std::env::var_os(LEFT_ROOT_VARIABLE).is_some()
+}
+
 fn leave_root(directory: &Path, access: ReadAccess) -> anyhow::Result<()> {
     if !geteuid().is_root() {
         return Ok(());
@@ -190,7 +197,7 @@ fn leave_root(directory: &Path, access: ReadAccess) -> anyhow::Result<()> {
         not_owner.owner
     );
     // `exec` returns only on failure.
-    let error = command.args(arguments).exec();
+    let error = command.args(arguments).env(LEFT_ROOT_VARIABLE, "1").exec();
     Err(anyhow::Error::new(error).context(not_owner))
 }
 

@@ -96,7 +96,7 @@ pub(super) fn open(
 }
 
 fn open_backups(config: &Config) -> Option<OpenBackups> {
-    config.raw.backup.as_ref()?.remote.as_ref()?;
+    config.raw.backup.remote.as_ref()?;
     let config = config.clone();
     Some(Arc::new(move || {
         let opened = config.open_backup_remote();

@@ -1,17 +1,19 @@
 //! Creates backups on a schedule, on request, and when a payout is signed or becomes final.
 //!
-//! Every node with a `[backup]` section backs up its own ledger, whether or not it leads, because
-//! each additional copy survives another disk failure.
+//! Every node backs up its own ledger, whether or not it leads, because each additional copy survives
+//! another disk failure. A mining-only node does so only on request: nobody trusts its copy, and a
+//! restore must not find it.
 
 mod problems;
 mod remote;
+mod single_disk;
 mod uploader;
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::Context;
 use prometheus::{IntCounter, IntGauge, Registry};
 use raftpool_api::{BackupControl, CreatedBackup};
 use raftpool_leader::time::Timer;
@@ -31,9 +33,10 @@ use crate::config::{BackupSection, Config};
 use crate::system::now_ms;
 use crate::terminal::formatting::error_chain;
 pub(super) use problems::BackupProblems;
+use single_disk::Copies;
 use uploader::{BackupUploader, LocalBackup};
 
-/// Interval for checking whether a backup is due or a payout has advanced.
+/// Longest interval for checking whether a backup is due or a payout has advanced.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Delay before a failed backup is retried.
 const RETRY_INTERVAL: Duration = Duration::from_secs(300);
@@ -43,7 +46,9 @@ const PAYOUT_RETRY_INTERVAL: Duration = Duration::from_secs(30);
 /// Creates this node's backups.
 pub(super) struct Backups {
     raft: Arc<RaftNode>,
-    section: Option<BackupSection>,
+    section: BackupSection,
+    directory: PathBuf,
+    copies: Arc<Copies>,
     attachments: Vec<Attachment>,
     newest_timestamp: IntGauge,
     newest_bytes: IntGauge,
@@ -80,8 +85,8 @@ impl Payouts {
     }
 }
 
-/// Aborts the scheduler and the uploader when dropped.
-pub(super) struct BackupTasks([JoinHandle<()>; 2]);
+/// Aborts the tasks when dropped.
+pub(super) struct BackupTasks([JoinHandle<()>; 3]);
 
 impl Drop for BackupTasks {
     fn drop(&mut self) {
@@ -90,31 +95,30 @@ impl Drop for BackupTasks {
 }
 
 impl Backups {
-    /// Registers the metrics and, if backups are configured, starts the scheduler and the uploader.
-    /// Otherwise the metrics stay 0.
+    /// Registers the metrics, and starts the scheduler, the uploader and the check for a single disk.
     pub(super) fn start(
         raft: &Arc<RaftNode>,
         config: &Config,
         registry: &Registry,
         observed: &Observations,
-    ) -> anyhow::Result<(Arc<Self>, Option<BackupTasks>)> {
-        let uploader = BackupUploader::new(config, raft.identity(), registry, observed)?;
-        let gauges = &observed.gauges;
-        let backups = Self::new(raft.clone(), config, registry, gauges, uploader.subscribe())?;
-        let backups = Arc::new(backups);
-        let section = backups.section.clone();
-        let uploading = uploader.run(backups.newest.subscribe());
-        let run = |section| {
-            let tasks = tokio::spawn(backups.clone().run(section));
-            BackupTasks([tasks, tokio::spawn(uploading)])
-        };
-        let tasks = section.map(run);
+    ) -> anyhow::Result<(Arc<Self>, BackupTasks)> {
+        let copies = Copies::new(config);
+        let uploader = BackupUploader::new(config, raft.identity(), registry, observed, &copies)?;
+        let (gauges, copied) = (&observed.gauges, uploader.subscribe());
+        let backups = Arc::new(Self::new(raft.clone(), config, registry, gauges, copied, &copies)?);
+        // A signed payout waits for this scheduler, which must keep up with the payout's steps.
+        let poll_interval = POLL_INTERVAL.min(config.raw.payout.step_interval);
+        let tasks = BackupTasks([
+            tokio::spawn(uploader.run(backups.newest.subscribe())),
+            tokio::spawn(backups.clone().run(poll_interval)),
+            tokio::spawn(copies.watch(raft.clone(), observed.backups.clone())),
+        ]);
         Ok((backups, tasks))
     }
 
     /// Returns the backups for which payouts wait, or `None` if this node creates none for them.
     pub(super) fn for_payouts(&self) -> Option<watch::Receiver<BackedUp>> {
-        self.section.as_ref()?.after_payouts.then(|| self.copied.clone())
+        self.section.after_payouts.then(|| self.copied.clone())
     }
 
     fn new(
@@ -123,8 +127,8 @@ impl Backups {
         registry: &Registry,
         gauges: &SharedGauges,
         copied: watch::Receiver<BackedUp>,
+        copies: &Arc<Copies>,
     ) -> anyhow::Result<Self> {
-        let (identity, section) = (raft.identity(), config.raw.backup.clone());
         let newest_timestamp = IntGauge::new(
             "raftpool_backup_newest_timestamp_seconds",
             "Unix time of this node's latest backup, or 0 if there is none",
@@ -140,45 +144,63 @@ impl Backups {
         registry.register(Box::new(newest_timestamp.clone()))?;
         registry.register(Box::new(newest_bytes.clone()))?;
         registry.register(Box::new(failures.clone()))?;
-        let newest = watch::Sender::new(None);
-        if let Some(section) = &section {
-            let found = list_backups(&section.directory)
-                .with_context(|| format!("cannot inspect {}", section.directory.display()))?;
-            let own = found.into_iter().filter_map(|backup| {
-                let (name, path) = (backup.name(), backup.path);
-                let info = backup.info.ok().filter(|info| info.is_of(identity))?;
-                Some((info, name, path))
-            });
-            if let Some((info, name, path)) = own.max_by_key(|(info, ..)| info.made_at_ms) {
-                newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
-                gauges.lock().backup_at_ms = Some(info.made_at_ms);
-                newest_bytes.set(info.size_bytes.cast_signed());
-                let created_at_ms = info.made_at_ms;
-                let contents = BackedUp::default();
-                newest.send_replace(Some(LocalBackup { path, name, created_at_ms, contents }));
-            }
-        }
-        Ok(Self {
+        let backups = Self {
             raft,
-            section,
+            section: config.raw.backup.clone(),
+            directory: config.backup_directory().to_owned(),
+            copies: copies.clone(),
             attachments: attachments(config),
             newest_timestamp,
             newest_bytes,
             failures,
             gauges: gauges.clone(),
-            newest,
+            newest: watch::Sender::new(None),
             copied,
-        })
+        };
+        // An unreadable directory must not stop the node. The first backup then fails and reports it.
+        let found = list_backups(&backups.directory).unwrap_or_default();
+        let own = found.into_iter().filter_map(|backup| {
+            let (name, path) = (backup.name(), backup.path);
+            let info = backup.info.ok().filter(|info| info.is_of(backups.raft.identity()))?;
+            Some((info, name, path))
+        });
+        if let Some((info, name, path)) = own.max_by_key(|(info, ..)| info.made_at_ms) {
+            let (created_at_ms, contents) = (info.made_at_ms, BackedUp::default());
+            backups.publish(LocalBackup { path, name, created_at_ms, contents }, info.size_bytes);
+        }
+        Ok(backups)
     }
 
-    async fn run(self: Arc<Self>, section: BackupSection) {
+    /// Makes a backup the newest one.
+    fn publish(&self, backup: LocalBackup, size_bytes: u64) {
+        if self.is_mining_only() {
+            return;
+        }
+        self.gauges.lock().backup_at_ms = Some(backup.created_at_ms);
+        self.newest_timestamp.set((backup.created_at_ms / 1_000).cast_signed());
+        self.newest_bytes.set(size_bytes.cast_signed());
+        self.copies.record_local(&backup);
+        self.newest.send_replace(Some(backup));
+    }
+
+    fn is_mining_only(&self) -> bool {
+        self.raft.is_mining_only(self.raft.identity().node_id)
+    }
+
+    async fn run(self: Arc<Self>, poll_interval: Duration) {
         self.wait_until_caught_up().await;
+        let section = &self.section;
         let interval = Duration::from_millis(section.interval_ms);
         let mut failed_at: Option<Instant> = None;
         let mut final_count = Payouts::read(&*self.raft).map(|payouts| payouts.final_count);
         let mut timer = Timer::default();
-        loop {
-            timer.sleep(POLL_INTERVAL.min(interval)).await;
+        while !self.is_mining_only() {
+            timer.sleep(poll_interval).await;
+            // A backup from before the pool is created would pass for a ledger.
+            let settings = read(&*self.raft, |state| LedgerView::new(state).settings());
+            if matches!(settings, Ok(None)) {
+                continue;
+            }
             let may_retry = |delay| failed_at.is_none_or(|at| at.elapsed() >= interval.min(delay));
             // Recompute the age each time, because the node's time catches up late after a long
             // downtime.
@@ -195,6 +217,9 @@ impl Backups {
                 failed_at = self.create().await.is_err().then(Instant::now);
             }
         }
+        // The backups from before a restriction must not be reported as overdue.
+        self.gauges.lock().backup_at_ms = None;
+        self.newest_timestamp.set(0);
     }
 
     /// Waits until this node has applied everything that the cluster has committed. An earlier
@@ -221,16 +246,11 @@ impl Backups {
     }
 
     async fn create(&self) -> Result<CreatedBackup, String> {
-        let Some(section) = &self.section else {
-            return Err(
-                "no backup directory is configured: this node has no [backup] section".to_owned()
-            );
-        };
         let request = BackupRequest {
-            directory: section.directory.clone(),
+            directory: self.directory.clone(),
             created_at_ms: now_ms(),
             program: env!("CARGO_PKG_VERSION").to_owned(),
-            kept_max: section.keep as usize,
+            kept_max: self.section.keep as usize,
             attachments: self.attachments.clone(),
         };
         // Read first, so that the backup is certain to contain them.
@@ -239,15 +259,13 @@ impl Backups {
         let created = created.map(|found| (found.name(), found.path, found.info));
         match created {
             Ok((name, path, Ok(info))) => {
-                self.gauges.lock().backup_at_ms = Some(info.made_at_ms);
-                self.newest_timestamp.set((info.made_at_ms / 1_000).cast_signed());
-                self.newest_bytes.set(info.size_bytes.cast_signed());
-                self.newest.send_replace(Some(LocalBackup {
+                let backup = LocalBackup {
                     path: path.clone(),
                     name: name.clone(),
                     created_at_ms: info.made_at_ms,
                     contents: BackedUp { index: info.index, transactions },
-                }));
+                };
+                self.publish(backup, info.size_bytes);
                 tracing::info!(name, index = info.index, "backup created");
                 Ok(CreatedBackup {
                     name,

@@ -45,10 +45,7 @@ impl DiskWatch {
         registry.register(Box::new(data.clone()))?;
         registry.register(Box::new(backup.clone()))?;
         let directory = &config.raw.node.data_directory;
-        let mut volumes = vec![(directory.clone(), data)];
-        if let Some(section) = &config.raw.backup {
-            volumes.push((section.directory.clone(), backup));
-        }
+        let volumes = vec![(directory.clone(), data), (config.backup_directory().into(), backup)];
         let file = directory.join(FILE_NAME);
         Ok(Self { file, volumes, reported })
     }

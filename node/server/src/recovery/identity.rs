@@ -3,6 +3,7 @@
 //! This precedes the switch to the node's user, who may change neither the configuration nor the
 //! certificates. Whatever already fits is kept, so a repetition changes nothing.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -10,11 +11,11 @@ use std::path::Path;
 use anyhow::{Context, ensure};
 use raftpool_raft::certificates::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY, CertificateStore};
 use raftpool_raft::{CertificateAuthority, certified_name};
-use raftpool_store::{Identity, StoreError};
+use raftpool_store::{Identity, ensure_empty};
 
-use crate::backup::clusters_with_backups;
+use crate::backup::add_clusters_with_backups;
 use crate::config::{ClusterSection, Config};
-use crate::host::unix_user::NodeUser;
+use crate::host::unix_user::{NodeUser, has_left_root};
 use crate::system::now_ms;
 
 /// The cluster that created a backup.
@@ -25,13 +26,6 @@ pub struct Origin {
     pub used_node_id: u64,
 }
 
-/// Fails if the data directory has any file.
-pub fn ensure_empty(data_directory: &Path) -> anyhow::Result<()> {
-    let is_used = fs::read_dir(data_directory).is_ok_and(|mut entries| entries.next().is_some());
-    ensure!(!is_used, StoreError::NotEmpty { path: data_directory.into() });
-    Ok(())
-}
-
 /// Sets `node.id` in `config`, and changes the host's files to match it.
 pub(super) async fn prepare(config: &mut Config, origin: &Origin) -> anyhow::Result<()> {
     // A node that has data keeps its ID and its certificate.
@@ -40,10 +34,25 @@ pub(super) async fn prepare(config: &mut Config, origin: &Origin) -> anyhow::Res
         return choose_node_id(config, None, origin);
     };
     // The host may belong to a cluster that an earlier restore created.
-    let mut old_clusters = clusters_with_backups(config).await;
-    old_clusters.insert(origin.cluster.clone());
+    let mut old_clusters = BTreeSet::from([origin.cluster.clone()]);
+    let listed = add_clusters_with_backups(config, &mut old_clusters).await;
     let is_new = |cluster_id: [u8; 16]| !old_clusters.contains(&hex::encode(cluster_id));
     let provided = certified_name(&cluster.certificates).ok().filter(|it| is_new(it.cluster_id));
+    let directory = cluster.ca_directory.as_ref().unwrap_or(&cluster.certificates);
+    let existing = CertificateAuthority::load(directory).ok().filter(|it| is_new(it.cluster_id()));
+    let shown = cluster.certificates.display();
+    // Two ledgers with one cluster ID would prune and hide each other's backups (guarantee P19).
+    // After the switch from root, the certificate is the one that root has checked or issued.
+    if (provided.is_some() || existing.is_some()) && !has_left_root() {
+        let held = if provided.is_some() { &cluster.certificates } else { directory };
+        listed.with_context(|| {
+            format!(
+                "cannot check whether an earlier cluster has used the CA in {}: make the backup \
+                 locations readable, or empty that directory to get a new CA",
+                held.display()
+            )
+        })?;
+    }
     choose_node_id(config, provided.map(|name| name.node_id), origin)?;
     let node_id = config.raw.node.id;
     if provided
@@ -52,9 +61,6 @@ pub(super) async fn prepare(config: &mut Config, origin: &Origin) -> anyhow::Res
         return Ok(());
     }
 
-    let directory = cluster.ca_directory.as_ref().unwrap_or(&cluster.certificates);
-    let existing = CertificateAuthority::load(directory).ok().filter(|it| is_new(it.cluster_id()));
-    let shown = cluster.certificates.display();
     // The operator keeps that CA's key elsewhere, and would not notice that it is no longer used.
     ensure!(
         existing.is_some() || provided.is_none(),

@@ -26,6 +26,6 @@ pub trait BackupControl: Send + Sync + 'static {
     ///
     /// # Errors
     ///
-    /// Returns a message for the operator if backups are not configured or the backup fails.
+    /// Returns a message for the operator if the backup fails.
     fn back_up(&self) -> BoxFuture<'_, Result<CreatedBackup, String>>;
 }

@@ -67,9 +67,9 @@ alerts! {
             Warning, Node, NoEffect, 10 min, Fault, Once, Minutes(2), [], PrometheusOnly;
         SlowCommit "Shares are stored slowly":
             Warning, Node, NoEffect, 10 min, Fault, Once, Minutes(2), [], PrometheusOnly;
-        NoBackup "The ledger has no backup":
-            Info, Pool, NoEffect, 360 min, Fault, Once, Minutes(2), [NodeDown],
-            Generated("no node has a backup of the ledger");
+        NoBackup "The ledger is on a single disk":
+            Warning, Node, NoEffect, 60 min, Fault, Once, Minutes(2), [],
+            Generated("what the pool owes is recorded on a single disk");
         BackupOld "There is no recent backup":
             Warning, Node, NoEffect, 10 min, Fault, Once, Minutes(2), [], Handwritten;
         BackupNotCopied "Backups are not copied off the host":
@@ -361,6 +361,8 @@ kinds! {
         NotReplicating "not_replicating" => FollowerLags;
         /// The node lacks a key that the ledger's secrets need.
         AccountsKey "accounts_key" => AccountsKeyMismatch;
+        /// A mainnet pool owes funds, and has neither a second node nor a recent backup on another disk.
+        SingleDisk "single_disk" => NoBackup;
         /// Uploads to the remote location of the backups keep failing.
         BackupUpload "backup_upload" => BackupNotCopied;
         /// Expired remote backups cannot be deleted.

@@ -18,7 +18,8 @@ use crate::{ClusterNode, ClusterStatus, Daemon, Gauges, Health, HealthFinding, S
 /// Wide, because the reports have different ages. For a coin with slow blocks, each node raises
 /// [`AlarmKind::DaemonBehind`] much earlier.
 const DAEMONS_APART_HEIGHTS_MAX: u64 = 20;
-const BACKUP_AGE_MS_MAX: u64 = 6 * HOUR_MS;
+/// The age up to which a backup counts as recent.
+pub const BACKUP_AGE_MS_MAX: u64 = 6 * HOUR_MS;
 const BACKUP_COPY_MS_MAX: u64 = 10 * MINUTE_MS;
 const DISK_LEFT_MS_MIN: u64 = 14 * DAY_MS;
 const CERTIFICATE_LEFT_MS_MIN: u64 = 14 * DAY_MS;
@@ -165,13 +166,6 @@ impl FindingCollector {
             let summary = "only one node votes, so the pool stops if that node fails; make two \
                            learners voters with `raftpool cluster promote`";
             self.add(Check::Learners, summary);
-        }
-        let lacks_backup = |node: &ClusterNode| {
-            let report = node.vitals.as_ref();
-            report.is_some_and(|report| report.gauges.backup_at_ms.is_none())
-        };
-        if all > 0 && cluster.trusted_nodes().all(lacks_backup) {
-            self.add(Alert::NoBackup, "no node has a backup of the ledger");
         }
         let digests: BTreeSet<_> = nodes().filter_map(|node| node.digest.as_ref()).collect();
         if digests.len() > 1 {

@@ -44,7 +44,9 @@ mod service;
 
 pub use assessment::{Assessment, Mining};
 pub use causes::causes;
-pub use checks::{evaluate, findings, mark_recovery, public_health, update_pause};
+pub use checks::{
+    BACKUP_AGE_MS_MAX, evaluate, findings, mark_recovery, public_health, update_pause,
+};
 pub use cluster::{ClusterNode, ClusterStatus, Endpoint, Health, PublicInfo, is_open_phase};
 pub use coins::{merge_coin_findings, qualify_commands};
 pub use finding::{HealthFinding, Severity};

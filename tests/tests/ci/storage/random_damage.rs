@@ -63,6 +63,11 @@ pub(crate) async fn damage_standalone(seed: u64, rounds: u64) -> Result<()> {
     node.append_to_config(&format!(
         "\n[storage]\nsnapshot_entries = {SNAPSHOT_ENTRIES}\nlog_entries_kept = {ENTRIES_KEPT}\n"
     ))?;
+    // A backup would outlive the rounds that return to an earlier copy of the data.
+    node.append_to_config(&format!(
+        "[backup]\ndirectory = \"unused\"\ninterval_ms = {}\n",
+        i64::MAX
+    ))?;
     let data = pool.directory().join("data");
     let mut run = Run::new(seed);
     for _ in 0..rounds {

@@ -133,8 +133,7 @@ impl AlertFixture {
 #[tokio::test(flavor = "multi_thread")]
 async fn node_and_daemon_failures_raise_alerts() -> Result<()> {
     let mut fixture = AlertFixture::begin().await?;
-    fixture.prometheus.wait_firing(&["NoBackup"]).await?;
-    none_fires_except(&fixture.prometheus, &["NoBackup"]).await?;
+    none_fires_except(&fixture.prometheus, &[]).await?;
     fixture.bad_shares().await?;
     fixture.drained().await?;
     fixture.daemon_down().await?;
@@ -190,9 +189,8 @@ async fn monitored_pool(options: PoolOptions) -> Result<(Pool, Prometheus)> {
     let mut prometheus = Prometheus::start().await?;
     prometheus.set_targets(&[&pool.node])?;
     prometheus.wait_for_scrapes().await?;
-    // `TemplateStale` is expected because no blocks arrive, and `NoBackup` because backups are not
-    // configured.
-    none_fires_except(&prometheus, &["TemplateStale", "NoBackup"]).await?;
+    // `TemplateStale` is expected because no blocks arrive.
+    none_fires_except(&prometheus, &["TemplateStale"]).await?;
     Ok((pool, prometheus))
 }
 

@@ -36,7 +36,7 @@ async fn assert_shown_everywhere(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn missing_backup_and_pending_approval_are_reported_consistently() -> Result<()> {
+async fn pending_approval_is_reported_consistently() -> Result<()> {
     let pool = Pool::start(options(String::new())).await?;
     let node = &pool.node;
     pool.control("auto_mine", json!({"every_ms": 1_000})).await?;
@@ -44,7 +44,6 @@ async fn missing_backup_and_pending_approval_are_reported_consistently() -> Resu
     node.run_cli(&["account", "role"], &["boss", "owner"])?;
     let mut operator = TestBrowser::new(panel(node)?);
     operator.log_in("boss", PASSWORD).await?.expect(201)?;
-    assert_shown_everywhere(node, &mut operator, "NoBackup").await?;
 
     node.apply_settings("payout_approval_above_atomic = 0")?;
     find_block(&pool).await?;

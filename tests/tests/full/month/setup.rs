@@ -96,8 +96,9 @@ impl Month {
     fn copy_backups(&self) -> Result<()> {
         for member in self.stage.pool.members() {
             let copy = member.directory().join("backup.tar").display().to_string();
-            let section = format!("[backup]\ncopy_command = {:?}", ["tar", "-cf", &copy, "{path}"]);
-            member.process.replace_in_config("[backup]", &section)?;
+            let section =
+                format!("\n[backup]\ncopy_command = {:?}\n", ["tar", "-cf", &copy, "{path}"]);
+            member.process.append_to_config(&section)?;
         }
         Ok(())
     }

@@ -1,20 +1,27 @@
 //! Chooses the backup for a restore without a name.
 //!
 //! Each cluster ID stands for one ledger. Among several, the command chooses only one that has
-//! replaced all others, directly or in turn (guarantee P19).
+//! replaced all others, directly or in turn, and otherwise asks (guarantee P19).
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, ensure};
 use raftpool_base::time::DAY_MS;
-use raftpool_server::backup::{LedgerSummary, list_remote};
+use raftpool_server::backup::{LedgerSummary, RestoreSummary, list_remote};
 use raftpool_server::config::Config;
 use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::{ago, date_time, error_chain};
-use raftpool_store::{backup_files, backup_time_ms, list_backups};
+use raftpool_store::{backup_time_ms, list_backups};
 
-use super::section;
 use super::source::{Location, Purpose, open_remote};
+use crate::confirmation::ask;
+
+pub(super) enum Choice {
+    /// The newest backup of any node, and the number of ledgers that its own has replaced.
+    Newest { location: Location, replaced: usize },
+    /// The backup that the operator has chosen.
+    Named(String),
+}
 
 /// A backup that may be the newest.
 struct Candidate {
@@ -30,49 +37,59 @@ struct Ledger {
     /// The one with the longest history. A node that lags creates late backups of an early state.
     newest: Candidate,
     last_backup_ms: u64,
-    /// Ledger time of the newest backup, if it has been read.
-    time_ms: Option<u64>,
     summary: Option<LedgerSummary>,
     /// Why the newest backup cannot be read.
     failure: Option<String>,
 }
 
-/// Returns the newest backup of any node, and the number of ledgers that its own has replaced. A
-/// remote location that cannot be listed is an error, because it may have a newer one.
-pub(super) async fn newest(config: &Config, is_remote: bool) -> anyhow::Result<(Location, usize)> {
+/// Chooses among all backups. A remote location that cannot be listed is an error, because it may
+/// have a newer one.
+pub(super) async fn newest(config: &Config, is_remote: bool) -> anyhow::Result<Choice> {
     let mut candidates = candidates(config, is_remote).await?;
+    ensure!(!candidates.is_empty(), "the configured locations have no backup");
     if let Some(position) = damaged_latest(&candidates) {
-        return Ok((candidates.swap_remove(position).location, 0));
+        return Ok(Choice::Newest {
+            location: candidates.swap_remove(position).location,
+            replaced: 0,
+        });
     }
     let mut ledgers = by_cluster(candidates);
     if ledgers.len() > 1 {
-        for (position, ledger) in ledgers.iter_mut().enumerate() {
-            // The ledger that ended first cannot have replaced another.
-            ledger.read(config, position > 0).await;
+        for ledger in &mut ledgers {
+            ledger.read(config, false).await;
         }
     }
     if let Some(position) = successor(&ledgers) {
-        return Ok((ledgers.swap_remove(position).newest.location, ledgers.len()));
+        let location = ledgers.swap_remove(position).newest.location;
+        return Ok(Choice::Newest { location, replaced: ledgers.len() });
     }
-    ledgers
-        .first_mut()
-        .context("the configured locations have no backup")?
-        .read(config, true)
-        .await;
-    let lines = Vec::from_iter(ledgers.iter().map(Ledger::describe));
-    bail!(
-        "the backups are of {} different ledgers, whose newest backups are:\n{}\nrun `raftpool \
-         backup restore NAME` with the one that the pool has used",
+    for ledger in ledgers.iter_mut().filter(|it| it.summary.is_none()) {
+        ledger.read(config, true).await;
+    }
+    ask_operator(&ledgers).map(Choice::Named)
+}
+
+fn ask_operator(ledgers: &[Ledger]) -> anyhow::Result<String> {
+    let lines =
+        ledgers.iter().zip(1..).map(|(it, number)| format!("  {number}. {}\n", it.describe()));
+    let list = format!(
+        "the backups are of {} different ledgers, whose newest backups are:\n{}",
         ledgers.len(),
-        lines.join("\n")
-    )
+        String::from_iter(lines)
+    );
+    let response = ask(&format!("{list}Enter the number of the one that the pool has used:"))?;
+    let response = response.with_context(|| {
+        format!("{list}run `raftpool backup restore NAME` with the one that the pool has used")
+    })?;
+    let chosen =
+        response.parse().ok().and_then(|number: usize| ledgers.get(number.checked_sub(1)?));
+    Ok(chosen.context("nothing was changed: expected a number from the list")?.newest.name.clone())
 }
 
 /// Returns the remote backups before the local ones.
 async fn candidates(config: &Config, is_remote: bool) -> anyhow::Result<Vec<Candidate>> {
-    let section = section(config)?;
     let mut candidates = Vec::new();
-    if is_remote || section.remote.is_some() {
+    if is_remote || config.raw.backup.remote.is_some() {
         let storage = open_remote(config, Purpose::Restore)?;
         candidates.extend(list_remote(&storage).await?.into_iter().map(|it| {
             let (name, cluster) = (it.name.clone(), Some(it.cluster().to_owned()));
@@ -80,7 +97,7 @@ async fn candidates(config: &Config, is_remote: bool) -> anyhow::Result<Vec<Cand
         }));
     }
     if !is_remote {
-        candidates.extend(list_backups(&section.directory)?.into_iter().map(|it| {
+        candidates.extend(list_backups(config.backup_directory())?.into_iter().map(|it| {
             let (name, cluster) = (it.name(), it.info.ok().map(|info| info.cluster));
             Candidate { name, cluster, location: Location::Local(it.path) }
         }));
@@ -111,7 +128,6 @@ fn by_cluster(candidates: Vec<Candidate>) -> Vec<Ledger> {
             cluster,
             last_backup_ms: last_backup_ms.unwrap_or(0),
             newest: backups.into_iter().max_by(|a, b| a.name.cmp(&b.name))?,
-            time_ms: None,
             summary: None,
             failure: None,
         })
@@ -130,18 +146,22 @@ fn successor(ledgers: &[Ledger]) -> Option<usize> {
 }
 
 impl Ledger {
-    /// Returns whether this ledger was restored from `old`, which has not been backed up since.
+    /// Returns whether this ledger was restored from `old`, which has not been backed up since, and
+    /// has then served as the pool.
     fn has_replaced(&self, old: &Self) -> bool {
-        let Some(restore) = self.summary.as_ref().and_then(|it| it.restore.as_ref()) else {
+        let Some(restore) = self.restore() else {
             return false;
         };
-        let is_source = self.cluster != old.cluster
-            && (restore.reason.contains(&old.cluster)
-                || old.time_ms == Some(restore.kept_until_ms));
-        // A restore of an older backup can be a drill that the pool's loss has followed closely.
-        let has_all_history = old.time_ms.is_some_and(|time_ms| time_ms <= restore.kept_until_ms);
-        let has_lasted = self.last_backup_ms.saturating_sub(restore.time_ms) >= DAY_MS;
-        is_source && old.last_backup_ms <= restore.time_ms && (has_all_history || has_lasted)
+        // A drill that the pool's loss has followed closely differs from a successor only in this.
+        let has_served =
+            restore.has_resumed && self.last_backup_ms.saturating_sub(restore.time_ms) >= DAY_MS;
+        restore.predecessor.as_ref() == Some(&old.cluster)
+            && old.last_backup_ms <= restore.time_ms
+            && has_served
+    }
+
+    fn restore(&self) -> Option<&RestoreSummary> {
+        self.summary.as_ref()?.restore.as_ref()
     }
 
     /// Reads the newest backup's details. The summary of a remote backup of a release up to 0.9
@@ -153,14 +173,10 @@ impl Ledger {
 
     async fn try_read(&mut self, config: &Config, may_download: bool) -> anyhow::Result<()> {
         let location = &self.newest.location;
-        match location {
-            Location::Local(path) => self.time_ms = Some(backup_files(path)?.0.ledger_time_ms),
-            Location::Remote(backup) => {
-                let index = backup.index(&open_remote(config, Purpose::Compare)?).await??;
-                (self.time_ms, self.summary) = (Some(index.info.ledger_time_ms), index.ledger);
-            }
+        if let Location::Remote(backup) = location {
+            self.summary = backup.index(&open_remote(config, Purpose::Compare)?).await??.ledger;
         }
-        if self.summary.is_none() && may_download {
+        if self.summary.is_none() && (may_download || matches!(location, Location::Local(_))) {
             let source = location.fetch(&config.file, Purpose::Compare).await?;
             self.summary = Some(LedgerSummary::of_backup(&source.path)?);
         }
@@ -171,21 +187,23 @@ impl Ledger {
         let (at_ms, name) = (self.last_backup_ms, &self.newest.name);
         let time = format!("{} ({})", date_time(at_ms), ago(at_ms, now_ms()));
         let content = match &self.summary {
-            Some(LedgerSummary { owed, restore }) => {
-                let restored =
-                    restore.as_ref().map(|it| format!(", restored {}", date_time(it.time_ms)));
-                format!("owes {} to miners{}", owed.join(" and "), restored.unwrap_or_default())
+            Some(summary) => {
+                let origin = self.restore().map(describe_origin).unwrap_or_default();
+                format!("owes {} to miners{origin}", summary.owed.join(" and "))
             }
             None => format!("NOT USABLE, {}", self.failure.as_deref().unwrap_or_default()),
         };
-        format!("  {name}: cluster {}, last backed up {time}, {content}", self.cluster)
+        format!("{name}: cluster {}, last backed up {time}, {content}", self.cluster)
     }
+}
+
+fn describe_origin(restore: &RestoreSummary) -> String {
+    let source = restore.predecessor.as_ref().map(|it| format!(" from cluster {it}"));
+    format!(", restored {}{}", date_time(restore.time_ms), source.unwrap_or_default())
 }
 
 #[cfg(test)]
 mod tests {
-    use raftpool_server::backup::RestoreSummary;
-
     use super::*;
 
     fn candidate(cluster: Option<&str>, index: u64, time_ms: u64, path: usize) -> Candidate {
@@ -208,18 +226,19 @@ mod tests {
         })
     }
 
-    /// A ledger that last changed at `time_ms`, and was backed up a millisecond later. `restore` has
-    /// the old cluster, the time of the restored state, and that of the restore.
-    fn ledger(cluster: &str, time_ms: u64, restore: Option<(&str, u64, u64)>) -> Ledger {
-        let restore = restore.map(|(old, kept_until_ms, time_ms)| RestoreSummary {
+    /// A ledger whose last backup is from `time_ms`. `restore` has the old cluster and the time of the
+    /// restore, after which payouts were resumed.
+    fn ledger(cluster: &str, time_ms: u64, restore: Option<(&str, u64)>) -> Ledger {
+        let restore = restore.map(|(old, time_ms)| RestoreSummary {
             time_ms,
-            kept_until_ms,
-            reason: format!("restored from the backup at log index 1 of cluster {old}"),
+            kept_until_ms: 0,
+            reason: "restored from the backup at log index 1 of cluster AA".into(),
+            predecessor: Some(old.into()),
+            has_resumed: true,
         });
         Ledger {
-            time_ms: Some(time_ms),
             summary: Some(LedgerSummary { owed: Vec::new(), restore }),
-            ..by_cluster(vec![candidate(Some(cluster), 1, time_ms + 1, 0)]).remove(0)
+            ..by_cluster(vec![candidate(Some(cluster), 1, time_ms, 0)]).remove(0)
         }
     }
 
@@ -237,19 +256,24 @@ mod tests {
         let after_first = |others: Vec<Ledger>| {
             successor(&Vec::from_iter([ledger("AA", 100, None)].into_iter().chain(others)))
         };
-        let restored = || ledger("BB", 300, Some(("AA", 100, 200)));
+        let restored = || ledger("BB", DAY_MS + 200, Some(("AA", 200)));
+        let changed = |change: fn(&mut RestoreSummary)| {
+            let mut ledger = restored();
+            change(ledger.summary.as_mut().unwrap().restore.as_mut().unwrap());
+            vec![ledger]
+        };
+        let third = |old| ledger("CC", 9 * DAY_MS, Some((old, 2 * DAY_MS)));
         for (case, others, expected) in [
             ("one ledger", vec![], Some(0)),
             ("an accident, or another pool", vec![ledger("BB", 300, None)], None),
             ("a restore", vec![restored()], Some(1)),
-            ("two restores", vec![restored(), ledger("CC", 500, Some(("BB", 300, 400)))], Some(2)),
-            ("a restore by 0.9", vec![ledger("BB", 300, Some(("", 100, 200)))], Some(1)),
-            ("another pool's restore", vec![ledger("BB", 300, Some(("ZZ", 150, 200)))], None),
-            ("a drill", vec![ledger("BB", 2 * DAY_MS, Some(("AA", 50, 60)))], None),
-            ("a drill on an idle pool", vec![ledger("BB", 300, Some(("AA", 100, 100)))], None),
-            ("a drill just before the loss", vec![ledger("BB", 300, Some(("AA", 50, 200)))], None),
-            ("a lasting rollback", vec![ledger("BB", 2 * DAY_MS, Some(("AA", 50, 200)))], Some(1)),
-            ("one backup twice", vec![restored(), ledger("CC", 500, Some(("AA", 100, 400)))], None),
+            ("two restores", vec![restored(), third("BB")], Some(2)),
+            ("one backup twice", vec![restored(), third("AA")], None),
+            ("a restore by 0.10.0", changed(|it| it.predecessor = None), None),
+            ("another pool's restore", changed(|it| it.predecessor = Some("ZZ".into())), None),
+            ("a drill while the pool ran", changed(|it| it.time_ms = 99), None),
+            ("a drill just before the loss", changed(|it| it.time_ms = 201), None),
+            ("a drill that was left running", changed(|it| it.has_resumed = false), None),
         ] {
             assert_eq!(after_first(others), expected, "{case}");
         }

@@ -1,7 +1,7 @@
 //! The private directory into which a remote backup is downloaded.
 //!
 //! It is on the backup volume, which has room for a backup, or else in the system's temporary
-//! directory. The backup directory itself is not created, because the node must own it.
+//! directory. The backup directory is created only by the node's user, who must own it.
 
 use std::fs::{self, DirBuilder, Permissions};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -40,6 +40,10 @@ impl DownloadDir {
         backup_directory: &Path,
         data_directory: &Path,
     ) -> anyhow::Result<Self> {
+        // Anywhere else in the data directory, the download would keep the restore from using it.
+        if backup_directory.parent() == Some(&std::path::absolute(data_directory)?) {
+            create_private(backup_directory);
+        }
         let mut hasher = DefaultHasher::new();
         data_directory.hash(&mut hasher);
         let name = format!("{PREFIX}{:016x}", hasher.finish());

@@ -14,7 +14,7 @@ use raftpool_server::system::now_ms;
 use raftpool_store::{BACKUP_MANIFEST, Checks, StoreError, backup_files, backup_time_ms};
 
 use super::download_dir::DownloadDir;
-use super::{load, section};
+use super::load;
 
 /// How long a restore repeats a request to a provider that fails.
 const RESTORE_RETRIES: Retries =
@@ -63,9 +63,8 @@ impl Location {
             return Ok(Self::Local(name.to_owned()));
         }
         let config = load(config_file)?;
-        let section = section(&config)?;
-        let path = section.directory.join(name);
-        if !is_remote && (path.exists() || section.remote.is_none()) {
+        let path = config.backup_directory().join(name);
+        if !is_remote && (path.exists() || config.raw.backup.remote.is_none()) {
             return Ok(Self::Local(path));
         }
         let (storage, name) = (open_remote(&config, purpose)?, name.to_string_lossy());
@@ -151,7 +150,7 @@ async fn fetch_remote(
     purpose: Purpose,
 ) -> anyhow::Result<Source> {
     let storage = open_remote(config, purpose)?;
-    let directory: &Path = &section(config)?.directory;
+    let directory = config.backup_directory();
     let scratch = match purpose {
         Purpose::Restore => DownloadDir::resumable(directory, &config.raw.node.data_directory)?,
         Purpose::Verify { .. } | Purpose::Compare => DownloadDir::temporary(directory)?,

@@ -43,8 +43,8 @@ pub(super) fn execute(args: &ForceNewArgs) -> anyhow::Result<()> {
     );
     write_as_owner(directory)?;
     let identity = new_identity(&config, &old_cluster)?;
-    let membership =
-        bootstrap(&config, &format!("recovered after cluster {old_cluster} lost its quorum"));
+    let reason = format!("recovered after cluster {old_cluster} lost its quorum");
+    let membership = bootstrap(&config, old.cluster_id, &reason);
     bootstrap_new_cluster(&store_options(directory, identity), &membership, old.cluster_id)?;
     println!("node {} is the only member of a new cluster", identity.node_id);
     print_next_steps(&config, identity);

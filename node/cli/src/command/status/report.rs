@@ -179,5 +179,5 @@ impl ShareFigures {
 }
 
 fn gauges(status: &ClusterStatus) -> impl Iterator<Item = &Gauges> {
-    status.nodes.iter().filter_map(|node| Some(&node.vitals.as_ref()?.gauges))
+    status.trusted_nodes().filter_map(|node| Some(&node.vitals.as_ref()?.gauges))
 }

@@ -29,8 +29,8 @@ fn variables_are_parsed_by_the_type_of_their_key() {
     assert_eq!(raw.public.region.as_deref(), Some("1.10"));
     assert_eq!(raw.public.pool_name.as_deref(), Some("true"));
     assert_eq!(raw.node.id, 7);
-    let backup = raw.backup.unwrap();
-    assert_eq!(backup.directory, Path::new("/etc/raftpool/2026-01-01"));
+    let backup = raw.backup;
+    assert_eq!(backup.directory.unwrap(), Path::new("/etc/raftpool/2026-01-01"));
     assert!(!backup.after_payouts);
     assert_eq!(raw.stratum.listen.len(), 2);
     assert_eq!(raw.daemon.urls, ["http://a:1", "http://b:2"]);

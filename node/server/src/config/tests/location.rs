@@ -12,7 +12,7 @@ secret_key_file = "s3-secret"
 "#;
 
 fn with(keys: &str) -> String {
-    format!("{MINIMAL}[backup]\ndirectory = \"backups\"\n[backup.remote]\n{keys}")
+    format!("{MINIMAL}[backup.remote]\n{keys}")
 }
 
 #[test]
@@ -20,7 +20,7 @@ fn location_is_normalized_and_paths_are_resolved() {
     let raw = parse(&with(BUCKET), &[]).unwrap().raw;
     let secret = Path::new("/etc/raftpool/s3-secret").to_owned();
     assert_eq!(raw.secret_files(), [("backup.remote.secret_key_file", secret)]);
-    let remote = raw.backup.unwrap().remote.unwrap();
+    let remote = raw.backup.remote.unwrap();
     assert_eq!(remote.url.unwrap(), "https://s3.example.org");
     assert_eq!(remote.prefix.unwrap(), "main/backups");
 

@@ -30,12 +30,12 @@ pub struct Directory {
 
 pub fn directories(config: &Config) -> Vec<Directory> {
     let raw = &config.raw;
-    let backup = raw.backup.as_ref();
-    let remote_backups = backup.and_then(|it| it.remote.as_ref()?.directory.as_ref());
+    let backups = config.backup_directory().to_owned();
+    let remote_backups = raw.backup.remote.as_ref().and_then(|it| it.directory.as_ref());
     let remote_archive = raw.archive.remote.as_ref().and_then(|it| it.directory.as_ref());
     let all = [
         ("node.data_directory", Some(&raw.node.data_directory), false),
-        ("backup.directory", backup.map(|it| &it.directory), true),
+        ("backup.directory", Some(&backups), true),
         ("archive.directory", raw.archive.directory.as_ref(), true),
         ("backup.remote.directory", remote_backups, false),
         ("archive.remote.directory", remote_archive, false),

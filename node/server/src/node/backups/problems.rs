@@ -1,5 +1,5 @@
-//! The results of the three jobs on the remote location. Each has its own alarm, so that none hides
-//! another.
+//! The alarms about backups. Each of the three jobs on the remote location has its own, so that none
+//! hides another.
 
 use std::collections::BTreeMap;
 
@@ -20,30 +20,34 @@ pub(super) enum Job {
     Check,
 }
 
-/// For each failing job, the number of failures in a row and the latest cause.
 #[derive(Default)]
-pub(in crate::node) struct BackupProblems(Mutex<BTreeMap<Job, (u32, String)>>);
+pub(in crate::node) struct BackupProblems {
+    /// For each failing job, the number of failures in a row and the latest cause.
+    failures: Mutex<BTreeMap<Job, (u32, String)>>,
+    pub(super) single_disk: Mutex<Option<Alarm>>,
+}
 
 impl BackupProblems {
     pub(in crate::node) fn alarms(&self) -> Vec<Alarm> {
-        let failures = self.0.lock();
+        let failures = self.failures.lock();
         let lasting = failures.iter().filter(|(_, (count, _))| *count >= FAILURES_MIN);
-        lasting.map(|(job, (_, cause))| job.alarm(cause)).collect()
+        let single_disk = self.single_disk.lock().clone();
+        lasting.map(|(job, (_, cause))| job.alarm(cause)).chain(single_disk).collect()
     }
 
     pub(super) fn record_failure(&self, job: Job, error: &anyhow::Error) {
-        let mut failures = self.0.lock();
+        let mut failures = self.failures.lock();
         let (count, cause) = failures.entry(job).or_default();
         *count = count.saturating_add(1);
         *cause = sanitize(&error_chain(error)).chars().take(CAUSE_CHARS_MAX).collect();
     }
 
     pub(super) fn record_success(&self, job: Job) {
-        self.0.lock().remove(&job);
+        self.failures.lock().remove(&job);
     }
 
     pub(super) fn is_failing(&self, job: Job) -> bool {
-        self.0.lock().contains_key(&job)
+        self.failures.lock().contains_key(&job)
     }
 }
 

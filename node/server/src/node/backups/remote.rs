@@ -1,5 +1,6 @@
 //! Schedules the jobs on `[backup.remote]`, and records their results.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use tokio::time::timeout;
 use super::problems::{BackupProblems, Job};
 use super::uploader::{COPY_TIMEOUT, RETRY_INTERVAL};
 use crate::backup::{CheckProgress, Maintenance, OwnBackups, absent_from_archive};
-use crate::config::{BackupSection, Config};
+use crate::config::Config;
 use crate::system::now_ms;
 use crate::terminal::formatting::error_chain;
 
@@ -41,14 +42,15 @@ struct CheckPause {
 }
 
 impl RemoteDestination {
-    pub(super) fn new(
-        config: &Config,
-        section: &BackupSection,
-        identity: Identity,
-        problems: Arc<BackupProblems>,
-    ) -> Self {
-        let own = OwnBackups::new(identity, section.directory.clone(), section.keep as usize);
+    pub(super) fn new(config: &Config, identity: Identity, problems: Arc<BackupProblems>) -> Self {
+        let (directory, keep) = (config.backup_directory().to_owned(), config.raw.backup.keep);
+        let own = OwnBackups::new(identity, directory, keep as usize);
         Self { config: Arc::new(config.clone()), own, problems, attempts: watch::Sender::new(()) }
+    }
+
+    /// Returns the location's path, unless it is a bucket.
+    pub(super) fn directory(&self) -> Option<PathBuf> {
+        self.config.raw.backup.remote.as_ref()?.directory.clone()
     }
 
     /// Uploads a local backup's ledger, and returns the archive files that it relies on.

@@ -10,6 +10,7 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
@@ -23,6 +24,7 @@ use tokio::process::Command;
 use tokio::sync::watch;
 
 use super::remote::RemoteDestination;
+use super::single_disk::Copies;
 use crate::config::Config;
 use crate::node::gauges::SharedGauges;
 use crate::node::sampler::Observations;
@@ -67,6 +69,7 @@ pub(super) struct BackupUploader {
     copied_timestamp: IntGauge,
     failures: IntCounter,
     gauges: SharedGauges,
+    copies: Arc<Copies>,
 }
 
 impl BackupUploader {
@@ -76,6 +79,7 @@ impl BackupUploader {
         identity: Identity,
         registry: &Registry,
         observed: &Observations,
+        copies: &Arc<Copies>,
     ) -> prometheus::Result<Self> {
         let copied_timestamp = IntGauge::new(
             "raftpool_backup_copied_timestamp_seconds",
@@ -89,15 +93,13 @@ impl BackupUploader {
         registry.register(Box::new(copied_timestamp.clone()))?;
         registry.register(Box::new(failures.clone()))?;
         let mut destinations = Vec::new();
-        if let Some(section) = &config.raw.backup {
-            if !section.copy_command.is_empty() {
-                destinations.push(Destination::Command(section.copy_command.clone()));
-            }
-            if section.remote.is_some() {
-                let problems = observed.backups.clone();
-                let remote = RemoteDestination::new(config, section, identity, problems);
-                destinations.push(Destination::Remote(Box::new(remote)));
-            }
+        let section = &config.raw.backup;
+        if !section.copy_command.is_empty() {
+            destinations.push(Destination::Command(section.copy_command.clone()));
+        }
+        if section.remote.is_some() {
+            let remote = RemoteDestination::new(config, identity, observed.backups.clone());
+            destinations.push(Destination::Remote(Box::new(remote)));
         }
         Ok(Self {
             received: Mutex::new(vec![BackedUp::default(); destinations.len()]),
@@ -107,6 +109,7 @@ impl BackupUploader {
             copied_timestamp,
             failures,
             gauges: observed.gauges.clone(),
+            copies: copies.clone(),
         })
     }
 
@@ -177,6 +180,11 @@ impl BackupUploader {
             Destination::Remote(remote) => remote.upload(&backup.name).await,
         };
         let archive = copied.inspect_err(|error| self.record_failure(backup, error)).ok()?;
+        let directory = match &self.destinations[destination] {
+            Destination::Command(_) => None,
+            Destination::Remote(remote) => remote.directory(),
+        };
+        self.copies.record_copy(backup, directory);
         let mut received = self.received.lock();
         received[destination] = backup.contents.clone();
         let oldest = received.iter().min_by_key(|it| it.index);
@@ -227,6 +235,7 @@ impl BackupUploader {
     }
 
     fn record_failure(&self, backup: &LocalBackup, error: &anyhow::Error) {
+        self.copies.record_failure();
         self.gauges.lock().backup_copy_failures += 1;
         self.failures.inc();
         let error = error_chain(error);

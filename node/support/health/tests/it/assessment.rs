@@ -24,7 +24,7 @@ fn problem_persists_while_another_replaces_it_or_prevents_its_check() {
         (Alert::ReserveLow.into(), Alert::ReserveExhausted),
         (Alert::HashrateDrop.into(), Alert::NoSharesAccepted),
         (Alert::TemplateStale.into(), Alert::JobsStopped),
-        (Alert::NoBackup.into(), Alert::NodeDown),
+        (Alert::MixedVersions.into(), Alert::NodeDown),
         (Check::NotServing.into(), Alert::JobsStopped),
         (Check::AwaitsRecovery.into(), Alert::PayoutsPaused),
         (Alert::PayoutStuck.into(), Alert::PayoutsPaused),

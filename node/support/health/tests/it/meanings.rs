@@ -74,6 +74,7 @@ const KINDS: &str = "
     sale_backlog             PayoutBacklog           Warning   coin  -
     sale_unresolved          SaleUnresolved          Warning   coin  -
     settings_differ          PayoutAlarm             Warning   coin  delayed
+    single_disk              NoBackup                Warning   node  -
     standstill               PayoutStuck             Warning   coin  delayed
     stopped                  NodeStopped             Critical  node  degraded
     stray_blocks             StrayBlocks             Warning   coin  -
@@ -101,12 +102,11 @@ fn reported_kinds_keep_their_meaning() {
 fn alerts_derived_from_the_status_keep_their_meaning() {
     type Cause = fn(&mut ClusterStatus);
     #[rustfmt::skip]
-    let rows: [(&str, Cause); 13] = [
+    let rows: [(&str, Cause); 12] = [
         ("NoLeader Critical pool no_quorum", |it| it.leader_id = None),
         ("InsufficientMembers Critical pool no_quorum", |it| it.is_member = false),
         ("LedgerDiverged Critical pool degraded", |it| it.nodes[0].digest = Some("ffff".into())),
         ("MixedVersions Info pool -", |it| it.nodes[0].version = Some("2.0.0".into())),
-        ("NoBackup Info pool -", |it| gauges(it, 0).backup_at_ms = None),
         ("NodeDown Warning node degraded", |it| it.nodes[2].reachable = false),
         ("DrainedTooLong Info node -", |it| it.nodes[2].drain_phase = Some("drained".to_owned().into())),
         ("DaemonsApart Warning coin -", |it| report(it, 2).daemons = vec![daemon(1), daemon(99)]),
