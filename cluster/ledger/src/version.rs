@@ -7,10 +7,12 @@
 //! it from the log. It is never lowered.
 
 pub(crate) mod finalize;
+mod hidden_miners;
 mod rules;
 pub(crate) mod supported;
 pub(crate) mod verify;
 
+pub use hidden_miners::PUBLIC_MINERS_REASON;
 pub use raftpool_proto::ledger::FinalizedVersion;
 pub use rules::Rule;
 pub use supported::{

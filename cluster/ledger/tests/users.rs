@@ -10,6 +10,7 @@ mod destinations;
 mod effects;
 pub mod fixture;
 mod groups;
+mod hidden_miners;
 mod invitations;
 mod log_in;
 mod luck;

@@ -14,7 +14,6 @@ mod members;
 mod names;
 mod node;
 mod price;
-mod privacy;
 mod public_ports;
 mod regions;
 mod service;
@@ -50,7 +49,6 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     for mode in config.raw.test_modes_on_mainnet() {
         findings.push(Finding::problem(&mode.key, mode.problem, mode.advice));
     }
-    findings.extend(privacy::examine_diagnostics(&config.raw.api));
     findings.extend(accounts::examine(&config.raw));
     findings.extend(gateways::examine(&config.raw).await);
     findings.extend(names::examine(config, &client).await);
@@ -62,7 +60,6 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
         findings.extend(members::examine(&client).await);
         findings.extend(public_ports::examine(config, &client).await);
         findings.extend(regions::examine(&client).await);
-        findings.extend(privacy::examine(config, &client).await);
     }
     drop_contradicted_probes(&mut findings);
     // The sort is stable, so findings of equal severity stay in startup order.

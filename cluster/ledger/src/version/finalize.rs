@@ -1,6 +1,6 @@
 //! Finalizes a command version, and migrates the records that its rules affect.
 
-use super::{COMMAND_VERSION, FinalizedVersion};
+use super::{COMMAND_VERSION, FinalizedVersion, hidden_miners};
 use crate::check::{check_reason, invalid};
 use crate::command::FinalizeVersion;
 use crate::draft::Draft;
@@ -52,6 +52,10 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
     if starts(Rule::LastingShortage) {
         draft.in_each_coin(sales::funds::forget_ended)?;
     }
+    // This reads when the previous version was finalized.
+    if starts(Rule::HiddenByDefault) {
+        draft.in_each_coin(hidden_miners::hide)?;
+    }
     let record = FinalizedVersion {
         version,
         index: draft.entry.index,
@@ -65,6 +69,9 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
     }
     if starts(Rule::PayoutQueue) {
         draft.in_each_coin(queue::start_review)?;
+    }
+    if starts(Rule::PasswordNames) {
+        draft.in_each_coin(crate::password_names::hide_existing)?;
     }
     if starts(Rule::HourlyEarnings) {
         earnings::start(draft);

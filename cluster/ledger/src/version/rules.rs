@@ -201,6 +201,8 @@ rules! {
         FinalSaleFailures "Rejecting a sale that has failed leaves it as it is";
         HiddenByDefault "A Monero pool hides its miners unless an operator has chosen otherwise";
         PasswordNames "A worker name that comes from a password is private";
+        DefaultRegionCap "Leaving the default of `mining_only_hashrate_max` is a [restricted change](../features/panel.md#restricted-settings)";
+        RestorePredecessor "A restored ledger [names the cluster](../reference/backups.md#after-a-restore) that it came from";
     }
 }
 

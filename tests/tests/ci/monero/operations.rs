@@ -44,7 +44,6 @@ pub async fn inspect(fixture: &MoneroFixture) -> Result<()> {
         let is_fine = found.is_some_and(|it| it["severity"] == "fine");
         ensure!(is_fine, "doctor on {subject}: {printed}");
     }
-    ensure!(!printed.contains("miners_hidden"), "{printed}");
     let public = format!("{printed}{}", node.log());
     for login in [fixture.daemon.login(), fixture.wallet.login()] {
         ensure!(!public.contains(&login.password), "a password was printed");

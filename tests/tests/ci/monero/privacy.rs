@@ -2,7 +2,6 @@
 
 use anyhow::{Context, Result, ensure};
 use raftpool_monero_chain::{Address, Network, regtest};
-use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::DEADLINE;
 use serde_json::Value;
@@ -78,17 +77,13 @@ pub(crate) async fn check_routes(node: &NodeProcess, root: &str, payee: &Address
     Ok(())
 }
 
-/// Checks that `doctor` advises a pool with public lists to hide them, and that a file without the
-/// key leaves them public.
+/// Checks that a file without the key leaves public lists public.
 pub(super) fn check_public_pool(node: &NodeProcess) -> Result<()> {
     let set =
         |value| node.run_cli(&["pool", "set"], &["miners_hidden", value, "--yes", "--coin", COIN]);
     set("false")?;
     let preview = node.run_cli(&["pool", "apply"], &["--dry-run", "--coin", COIN])?;
     ensure!(!preview.contains("miners_hidden"), "{preview}");
-    let config = node.config_file().display().to_string();
-    let findings = run(&["doctor", config.as_str(), "--output", "json"])?.stdout;
-    ensure_contains(&String::from_utf8(findings)?, "pool set miners_hidden true")?;
     set("true").map(drop)
 }
 
