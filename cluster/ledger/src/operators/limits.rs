@@ -104,7 +104,13 @@ fn settings_restriction(
     } else if requires_two_approvals(current) {
         let restricts_schemes = view.has_rule(Rule::RestrictedSchemes)?;
         let scheme_change = scheme_change(current, proposed).filter(|_| restricts_schemes);
-        restricted_change(current, proposed).or(scheme_change.map(|field| (field, "changed")))
+        // The default follows the network, so the ledger cannot tell whether a value is higher.
+        let leaves_default_cap = view.has_rule(Rule::DefaultRegionCap)?
+            && current.mining_only_hashrate_max == 0
+            && proposed.mining_only_hashrate_max != 0;
+        restricted_change(current, proposed)
+            .or(scheme_change.map(|field| (field, "changed")))
+            .or(leaves_default_cap.then_some(("mining_only_hashrate_max", "set")))
     } else {
         None
     };

@@ -205,6 +205,17 @@ fn credential_permissions_match_the_table() {
 }
 
 #[test]
+fn one_owner_cannot_replace_the_default_cap_of_regions() {
+    for (version, is_accepted) in [(18, true), (19, false)] {
+        let mut pool = Pool::new(version, false, 0);
+        assert!(pool.run(create_user(10, "ann", Role::Owner)));
+        assert!(pool.log_in(10, CredentialKind::PanelSession, "ann"));
+        let raised = Settings { mining_only_hashrate_max: u64::MAX, ..pool.settings() };
+        assert_eq!(pool.run_as("ann", as_operator("ann", change_settings(raised))), is_accepted);
+    }
+}
+
+#[test]
 fn owner_settings_permissions_match_the_table() {
     let mut pool = Pool::new(COMMAND_VERSION, false, 0);
     assert!(pool.run(create_user(10, "ann", Role::Owner)));
