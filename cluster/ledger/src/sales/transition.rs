@@ -84,6 +84,9 @@ pub(super) fn enter_state(
     sale.set_state(state);
     sale.changed_at_ms = ledger.time_ms;
     set_reason(sale, reason);
+    if state == SaleState::Returned && ledger.has_rule(Rule::FinalSaleFailures)? {
+        sale.is_replaced = Some(cause == Cause::Temporary);
+    }
     let to = account_of(sale);
     if from != to {
         move_coins(ledger, sale, from, to)?;

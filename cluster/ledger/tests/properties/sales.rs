@@ -24,6 +24,7 @@ enum Step {
     Attempt(usize),
     Note(usize, Told),
     Resolve(usize, State),
+    Reject(usize),
     Settle(usize),
 }
 
@@ -42,6 +43,7 @@ fn step() -> impl Strategy<Value = Step> {
         6 => back().prop_map(Step::Attempt),
         6 => (back(), result).prop_map(|(back, result)| Step::Note(back, result)),
         2 => (back(), state).prop_map(|(back, state)| Step::Resolve(back, state)),
+        2 => back().prop_map(Step::Reject),
         2 => back().prop_map(Step::Settle),
     ]
 }
@@ -84,6 +86,9 @@ struct Sale {
     first_ms: u64,
     is_refunded: bool,
     is_settled: bool,
+    /// Whether it was returned only for another sale to replace it.
+    is_replaced: bool,
+    is_rejected: bool,
 }
 
 impl Sale {
@@ -189,6 +194,8 @@ impl Model {
                 first_ms: 0,
                 is_refunded: false,
                 is_settled: false,
+                is_replaced: false,
+                is_rejected: false,
             });
         }
         is_possible
@@ -258,7 +265,7 @@ impl Model {
         let sale = &mut self.sales[position];
         sale.is_counted &= !(is_underway && is_returned(to));
         if state == State::Reserved {
-            sale.state = to;
+            (sale.state, sale.is_replaced) = (to, true);
             self.sellers[sale.miner].next_ms = self.now_ms;
         }
         self.transition(position, to, result == Told::Failed);
@@ -268,17 +275,33 @@ impl Model {
     fn resolve(&mut self, position: usize, to: State) -> bool {
         let Sale { state, attempts, .. } = self.sales[position];
         let is_allowed = match to {
+            State::Returned if state == State::Reserved => return self.reject(position),
             State::Unknown => matches!(state, State::Sending | State::Sent),
             State::Paid => state == State::Unknown || is_returned(state) && attempts > 0,
             _ if state == State::Paid => {
                 !self.sales[position].is_settled && self.sales[position].amount <= self.bought
             }
-            _ => matches!(state, State::Reserved | State::Unknown),
+            _ => state == State::Unknown,
         };
         if is_allowed {
             self.transition(position, to, false);
         }
         is_allowed
+    }
+
+    fn reject(&mut self, position: usize) -> bool {
+        let Sale { miner, state, is_replaced, is_rejected, .. } = self.sales[position];
+        let next = (position + 1..self.sales.len()).find(|it| self.sales[*it].miner == miner);
+        if let Some(next) = next.filter(|_| is_replaced) {
+            return self.reject(next);
+        }
+        if state != State::Reserved && !is_replaced {
+            return is_returned(state) && is_rejected;
+        }
+        let (sale, seller) = (&mut self.sales[position], &mut self.sellers[miner]);
+        (sale.state, sale.is_replaced, sale.is_rejected) = (State::Returned, false, true);
+        (seller.next_ms, seller.approval) = (self.now_ms + DAY_MS, None);
+        true
     }
 
     fn settle(&mut self, position: usize) -> bool {
@@ -298,6 +321,7 @@ impl Model {
         let sale = &mut self.sales[position];
         let from = std::mem::replace(&mut sale.state, to);
         let seller = &mut self.sellers[sale.miner];
+        sale.is_replaced &= from == to;
         if from != to && to == State::Paid {
             self.bought += sale.amount;
             seller.has_been_paid = true;
@@ -354,6 +378,10 @@ impl Model {
             Step::Resolve(back, to) => {
                 let (position, id) = find(back)?;
                 (resolve_sale(id, self.sales[position].state, to), self.resolve(position, to))
+            }
+            Step::Reject(back) => {
+                let (position, id) = find(back)?;
+                (resolve_sale(id, State::Reserved, State::Returned), self.reject(position))
             }
             Step::Settle(back) => {
                 let (position, id) = find(back)?;

@@ -34,7 +34,7 @@ pub(crate) enum GatewayCommand {
     /// Reject a sale that has not been sent, and return its coins to the balance
     ///
     /// This also ends its approval, and stops a sale that has replaced it. If the payment has
-    /// already been sent, the command fails and names the amount.
+    /// already been sent or has failed, the command changes nothing, fails and names the amount.
     Reject(changes::SaleArgs),
     /// Record the outcome of a sale after you have looked it up at the provider
     ///

@@ -51,6 +51,52 @@ fn a_rejection_fails_and_names_the_amount_once_the_replacement_is_sent() {
     ledger.assert_invalid(reject(2), "from");
 }
 
+/// Returns a ledger at `version` whose sale 1 through `provider` was returned with `result`.
+fn returned(version: u32, provider: Provider, result: SaleResult) -> TestLedger {
+    let mut ledger = pending_in(version, sample_settings());
+    ledger.apply_ok(sample_destination("t", "a", provider, 8));
+    ledger.apply_ok(sign_destination("a", 8));
+    ledger.advance(DELAY_MS);
+    ledger.apply_ok(reserve_sale(1, "a"));
+    if result != SaleResult::Cancelled {
+        ledger.apply_ok(attempt_sale(1, 1));
+    }
+    ledger.apply_ok(record_sale_result(1, result));
+    ledger.advance(HOUR_MS);
+    ledger
+}
+
+#[test]
+fn a_rejection_concludes_a_returned_sale_only_if_it_waits_for_its_replacement() {
+    let (new, old) = (Rule::FinalSaleFailures.version(), Rule::FinalSaleFailures.version() - 1);
+    // The versions at the return and at the rejection, and whether a failed sale changes.
+    for (before, after, is_rewritten) in [(old, old, true), (old, new, false), (new, new, false)] {
+        for provider in [Paypal, Stripe] {
+            for result in [SaleResult::Failed, SaleResult::Declined, SaleResult::Cancelled] {
+                let mut ledger = returned(before, provider, result);
+                ledger.apply_ok(finalize_at(after, 1));
+                let observe = |it: &TestLedger| (sale(it, 1), it.notifications(), sale_blocker(it));
+                let seen = observe(&ledger);
+                let outcome = ledger.run(reject(1));
+                let is_changed = is_rewritten || result == SaleResult::Cancelled;
+                let case = format!("{before} {after} {provider:?} {result:?}: {outcome:?}");
+                assert_eq!(observe(&ledger) != seen, is_changed, "{case}");
+                assert_eq!(outcome == Outcome::Done, is_changed, "{case}");
+                assert_eq!(case.contains("has already failed"), !is_changed, "{case}");
+            }
+        }
+    }
+}
+
+#[test]
+fn rejecting_a_failed_sale_does_not_stop_the_next_days() {
+    let mut ledger = returned(raftpool_ledger::COMMAND_VERSION, Paypal, SaleResult::Failed);
+    ledger.advance(DAY_MS);
+    next_sale(&mut ledger);
+    ledger.assert_invalid(reject(1), "from");
+    assert_eq!(sale(&ledger, 2).state(), State::Reserved);
+}
+
 #[test]
 fn a_debit_of_its_coins_cancels_a_sale_and_the_rest_is_sold_at_once() {
     let mut ledger = active(sample_settings());
