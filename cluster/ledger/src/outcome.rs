@@ -167,6 +167,10 @@ pub enum Rejection {
     #[error("{0} is on hold: exclude it, or lift the hold first")]
     AddressHeld(String),
     #[error(
+        "this hold was not placed, because {author} has already put the address on hold: {reason}"
+    )]
+    AlreadyHeld { author: String, reason: String },
+    #[error(
         "a payout of {} would exceed the daily limit of {} ({} already used today): wait until \
          midnight UTC, or raise the limit",
         .currency.amount(*.requested_atomic),

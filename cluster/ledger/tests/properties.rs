@@ -3,6 +3,7 @@
 //!
 //! A failing case is printed, and its seed is written to `properties/regressions.txt`.
 
+mod holds;
 mod incentives;
 mod long_running;
 mod model;

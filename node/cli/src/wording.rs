@@ -3,9 +3,10 @@
 use raftpool_api::audit::types::ChangeByHand;
 use raftpool_api::finance::undo::Undone;
 use raftpool_api::gateways::types::ApprovedSale;
+use raftpool_api::payouts::admin_types::Hold;
 use raftpool_api::payouts::types::PayoutSummary;
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::terminal::formatting::{date_time, sanitize};
+use raftpool_server::terminal::formatting::{ago, date_time, sanitize};
 
 /// Maximum number of facts in the line of a change.
 const FACTS_MAX: usize = 8;
@@ -73,4 +74,13 @@ pub(crate) fn approval_line(approved: &ApprovedSale, coin: &PoolCoin) -> String 
         date_time(approved.until_ms),
         coin.command(&format!("gateway reject {}", sale.id)),
     )
+}
+
+/// Describes each hold on an address, in the order in which they are removed.
+pub(crate) fn hold_lines(hold: &Hold, now_ms: u64) -> Vec<String> {
+    let line = |author: &str, since_ms: u64, reason: &str| {
+        format!("by {} {}: {}", sanitize(author), ago(since_ms, now_ms), sanitize(reason))
+    };
+    let queued = hold.queued.iter().map(|it| line(&it.author, it.since_ms, &it.reason));
+    std::iter::once(line(&hold.author, hold.since_ms, &hold.reason)).chain(queued).collect()
 }

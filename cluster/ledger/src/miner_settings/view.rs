@@ -40,6 +40,14 @@ pub struct Hold {
     pub author: String,
     /// Whether Support placed it, and may therefore lift it.
     pub is_by_support: bool,
+    /// The holds that take this one's place, in turn, when it is lifted.
+    pub queued: Vec<Hold>,
+}
+
+impl Hold {
+    /// The reason of the holds that a wallet move places. The ledger recognizes them by it, so it
+    /// cannot change.
+    pub const FORMER_WALLET_REASON: &str = "belongs to a former wallet of the pool";
 }
 
 /// Queries for preferences, holds and payees.
@@ -155,6 +163,7 @@ impl LedgerView<'_> {
 }
 
 fn read_hold(miner: String, hold: row::Hold) -> Hold {
-    let row::Hold { reason, since_ms, author, is_by_support } = hold;
-    Hold { miner, reason, since_ms, author, is_by_support }
+    let row::Hold { reason, since_ms, author, is_by_support, queued } = hold;
+    let queued = queued.into_iter().map(|next| read_hold(miner.clone(), next)).collect();
+    Hold { miner, reason, since_ms, author, is_by_support, queued }
 }

@@ -136,11 +136,12 @@ fn support_lifts_only_the_holds_that_support_placed() {
         let histories: [&[u64]; 6] =
             [&[SUPPORT], &[0], &[10], &[11], &[10, SUPPORT], &[SUPPORT, 11]];
         histories.map(|authors| {
+            let mut pool = pool.clone();
             for &author in authors {
                 match author {
-                    0 => pool.apply_ok(hold("a", true)),
-                    id => assert_eq!(act(&mut pool, id, hold("a", true)), Outcome::Done),
-                }
+                    0 => pool.run(hold("a", true)),
+                    id => act(&mut pool, id, hold("a", true)),
+                };
             }
             let outcome = act(&mut pool, SUPPORT, hold("a", false));
             if outcome != Outcome::Done {
@@ -152,6 +153,37 @@ fn support_lifts_only_the_holds_that_support_placed() {
         })
     });
     assert_eq!(lifted, [[true; 6], [true, false, false, false, false, false]]);
+}
+
+#[test]
+fn a_second_hold_is_rejected_or_both_stay() {
+    let reasons = [Rule::SingleHold.version() - 1, COMMAND_VERSION].map(|version| {
+        [(11, SUPPORT), (10, 11), (SUPPORT, 11)].map(|(first, second)| {
+            let mut pool = with_operators(version, sample_settings());
+            pool.apply_ok(create_user(SUPPORT, "sam", Role::Support));
+            let outcomes = [(first, "paperwork"), (second, "theft")].map(|(id, reason)| {
+                let hold = HoldAddress { miner: "a".into(), is_held: true, reason: reason.into() };
+                act(&mut pool, id, Body::HoldAddress(hold))
+            });
+            let mut lifted = Vec::new();
+            while let Some(current) = pool.view().miner_settings("a").unwrap().hold {
+                lifted.push(current.reason);
+                pool.apply_ok(hold("a", false));
+            }
+            match &outcomes[1] {
+                Outcome::Rejected(rejection) => rejection.to_string(),
+                _ => lifted.join(", "),
+            }
+        })
+    });
+    let rejected = |author| {
+        format!(
+            "this hold was not placed, because {author} has already put the address on hold: \
+             paperwork"
+        )
+    };
+    assert_eq!(reasons[0], ["paperwork", "theft", "theft"]);
+    assert_eq!(reasons[1], [rejected("bob"), rejected("ann"), "theft, paperwork".into()]);
 }
 
 #[test]

@@ -13,7 +13,7 @@ import { MinerLink } from "./parts";
 import { List } from "./table";
 import { UndoPreview } from "./undo";
 
-export function ChallengeExpiry() {
+export function Holds() {
   const hold = (
     <ChangeButton
       path="/holds"
@@ -33,7 +33,15 @@ export function ChallengeExpiry() {
         keyOf={(row) => row.address}
         columns={[
           { name: columns.address, cell: (row) => <MinerLink address={row.address} /> },
-          { name: columns.reason, cell: (row) => row.reason },
+          {
+            name: columns.reason,
+            cell: (row) => (
+              <>
+                {row.reason}
+                <QueuedHolds hold={row} />
+              </>
+            ),
+          },
           { name: columns.by, cell: (row) => row.author },
           { name: columns.when, cell: (row) => <When at_ms={row.since_ms} /> },
           {
@@ -66,6 +74,15 @@ function HoldFields() {
 
 type Hold = Schemas["Hold"] | null | undefined;
 
+/** The holds that remain when this one is removed. */
+export function QueuedHolds({ hold }: { hold: Hold }) {
+  return hold?.queued?.map(({ author, reason }) => (
+    <span key={author + reason} className="block">
+      {undo.alsoHeld(author, reason)}
+    </span>
+  ));
+}
+
 export function HoldButton({ address, hold }: { address: string; hold: Hold }) {
   const { role } = useOperator();
   if (hold && !hold.is_by_support && role === "support")
@@ -74,10 +91,11 @@ export function HoldButton({ address, hold }: { address: string; hold: Hold }) {
     <ChangeButton
       path="/holds"
       {...(hold ? messages.unhold : messages.hold)}
+      {...(hold?.queued?.length ? { text: undo.staysHeld(hold.reason) } : {})}
       about={address}
       body={() => ({ address, is_held: !hold })}
     >
-      {!hold && <UndoPreview of={{ address }} />}
+      {hold ? <QueuedHolds hold={hold} /> : <UndoPreview of={{ address }} />}
     </ChangeButton>
   );
 }

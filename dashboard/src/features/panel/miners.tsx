@@ -30,7 +30,7 @@ import { ChangeButton, useOperator } from "./change";
 import { Destination } from "./destination";
 import { AdjustButton } from "./funds";
 import { ApprovedSales } from "./gateways";
-import { HoldButton } from "./holds";
+import { HoldButton, QueuedHolds } from "./holds";
 import { Histories, Summary } from "./miner-view";
 import { Back, DetailItem, MinerLink, Options, useUrlState } from "./parts";
 import { List } from "./table";
@@ -204,6 +204,7 @@ function Terms({ address, preferences, hold, luck, ...miner }: Read<"/miners/{ad
           <State tone="warn">{messages.held}</State>
           <span className="min-w-0">
             {hold.author}, <When at_ms={hold.since_ms} />: {hold.reason}
+            <QueuedHolds hold={hold} />
           </span>
         </p>
       )}

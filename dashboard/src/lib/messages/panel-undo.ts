@@ -7,5 +7,7 @@ export const undo = {
   tooLate: (amount: string) => `Too late for ${amount}, which has already been signed or sent.`,
   rejected: (cause: string) => `This would fail: ${cause}`,
   unknown: "It is unknown whether a payment has already been signed or sent.",
+  alsoHeld: (author: string, reason: string) => `Also held by ${author}: ${reason}`,
+  staysHeld: (reason: string) => `This removes the hold “${reason}”. The address stays on hold.`,
   needsCashier: "Only a cashier or an owner can remove this hold",
 } as const;

@@ -22,6 +22,7 @@ use raftpool_api::finance::admin::WithdrawRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
+use raftpool_ledger::view::Hold;
 use raftpool_server::coins;
 use raftpool_server::config::{Config, environment};
 use raftpool_server::system::user_name;
@@ -57,11 +58,11 @@ pub(crate) enum PoolCommand {
     Set(SetArgs),
     /// Apply the settings from a configuration file
     ///
-    /// Reads the `[settings]` section, or `[coins.NAME.settings]` for another coin (omitted keys take
-    /// their default value), shows the changes
-    /// line by line, and applies them after confirmation. New fees apply to jobs issued after the
-    /// change. Only `raftpool pool move-wallet` changes the network and the wallet address. For new
-    /// incentives, the command estimates what they would have cost over the last 30 days.
+    /// Reads the `[settings]` section, or `[coins.NAME.settings]` for another coin, shows the changes
+    /// line by line, and applies them after confirmation. An omitted setting keeps its value. New
+    /// fees apply to jobs issued after the change. Only `raftpool pool move-wallet` changes the
+    /// network and the wallet address. For new incentives, the command estimates what they would
+    /// have cost over the last 30 days.
     #[command(after_help = examples::POOL_APPLY)]
     Apply(ApplyArgs),
     /// List manual changes with their author, time and reason, newest first
@@ -232,11 +233,17 @@ async fn move_wallet(args: &MoveWalletArgs, option: &CoinOption) -> anyhow::Resu
     Ok(())
 }
 
+/// Returns the addresses that wallet moves have put on hold.
 async fn held_addresses(client: &AdminClient) -> anyhow::Result<BTreeSet<String>> {
     let mut addresses = BTreeSet::new();
     let mut page = client.get(paths::HOLDS).await?.value.holds;
     loop {
-        addresses.extend(page.items.into_iter().map(|hold| hold.address));
+        for hold in page.items {
+            let mut reasons = hold.queued.iter().map(|it| &it.reason).chain([&hold.reason]);
+            if reasons.any(|reason| reason == Hold::FORMER_WALLET_REASON) {
+                addresses.insert(hold.address);
+            }
+        }
         let Some(after) = &page.next_after else {
             return Ok(addresses);
         };

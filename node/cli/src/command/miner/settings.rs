@@ -18,7 +18,7 @@ use raftpool_server::terminal::formatting::{ago, date_time, sanitize, table};
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};
-use crate::wording::{approval_line, payout_status};
+use crate::wording::{approval_line, hold_lines, payout_status};
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowMinerArgs {
@@ -72,7 +72,7 @@ pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Res
         return clear_thresholds(&client, args).await;
     }
     let terms = read_terms(&client, &args.address).await?;
-    client.post(paths::SET_PREFERENCES, &request(args, &terms, threshold)).await?;
+    client.post(paths::SET_PREFERENCES, &request(args, &terms.address, threshold)).await?;
     print!("{}", describe(&read_terms(&client, &args.address).await?, now_ms(), coin));
     Ok(())
 }
@@ -88,7 +88,8 @@ async fn clear_thresholds(client: &AdminClient, args: &SetMinerArgs) -> anyhow::
             let Some(threshold) = terms.preferences.own_threshold_atomic else {
                 continue;
             };
-            client.post(paths::SET_PREFERENCES, &request(args, &terms, Some(Decimal(0)))).await?;
+            let request = request(args, &miner.address, Some(Decimal(0)));
+            client.post(paths::SET_PREFERENCES, &request).await?;
             println!("{} had a threshold of {}", miner.address, client.coin().amount(threshold));
             cleared += 1;
         }
@@ -104,27 +105,15 @@ async fn read_terms(client: &AdminClient, address: &str) -> anyhow::Result<Miner
 }
 
 /// Builds a request that changes the specified preferences and keeps the others.
-fn request(
-    args: &SetMinerArgs,
-    terms: &MinerTerms,
-    threshold: Option<Decimal>,
-) -> PreferencesRequest {
-    let own = &terms.preferences;
-    // The ledger would reject a saved scheme that the pool no longer offers.
-    let saved_scheme = own.own_scheme.as_ref().filter(|scheme| **scheme == own.scheme);
+fn request(args: &SetMinerArgs, address: &str, threshold: Option<Decimal>) -> PreferencesRequest {
     PreferencesRequest {
         author: user_name(),
         reason: args.reason.text("preferences changed"),
-        address: terms.address.clone(),
-        payout_threshold_atomic: threshold.or(own.own_threshold_atomic).unwrap_or_default(),
-        scheme: match args.scheme.as_deref() {
-            Some("default") => None,
-            Some(scheme) => Some(scheme.to_owned()),
-            None => saved_scheme.map(ToString::to_string),
-        },
-        // A node before 0.10.0 would reject these.
-        keeps_threshold: false,
-        keeps_scheme: false,
+        address: address.to_owned(),
+        payout_threshold_atomic: threshold.unwrap_or_default(),
+        scheme: args.scheme.clone().map(|scheme| (scheme != "default").then_some(scheme)),
+        keeps_threshold: threshold.is_none(),
+        keeps_scheme: args.scheme.is_none(),
     }
 }
 
@@ -215,10 +204,8 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
              this many: {probability})"
         );
     }
-    if let Some(hold) = &terms.hold {
-        let (author, reason) = (sanitize(&hold.author), sanitize(&hold.reason));
-        let when = ago(hold.since_ms, now_ms);
-        let _ = writeln!(lines, "held        by {author} {when}: {reason}");
+    for hold in terms.hold.iter().flat_map(|hold| hold_lines(hold, now_ms)) {
+        let _ = writeln!(lines, "held        {hold}");
     }
     if let Some(destination) = &terms.destination {
         let account = destination.account.as_deref();

@@ -1,15 +1,16 @@
 //! `raftpool payout hold`, `unhold` and `holds`
 
+use anyhow::Context;
 use clap::Args;
 use raftpool_api::paths;
 use raftpool_api::payouts::admin_types::{Hold, HoldRequest};
+use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::{now_ms, user_name};
-use raftpool_server::terminal::formatting::{ago, sanitize};
 use serde_json::json;
 
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};
-use crate::wording::undone_lines;
+use crate::wording::{hold_lines, undone_lines};
 
 #[derive(Debug, Args)]
 pub(crate) struct HoldArgs {
@@ -36,10 +37,22 @@ pub(super) async fn hold(
         is_held,
     };
     let changed = client.post(paths::HOLD, &request).await?;
-    if is_held {
-        println!("payouts to {} are on hold; the address continues to earn", args.address)
-    } else {
-        println!("removed the hold on {}", args.address)
+    let path = paths::MINER_TERMS.with_segment(&encode_path_segment(&args.address));
+    let terms = client.get(path).await;
+    let terms =
+        terms.with_context(|| format!("{action}, but the address's holds cannot be read"))?;
+    let remaining = terms.value.hold;
+    match (is_held, &remaining) {
+        (true, _) => {
+            println!("payouts to {} are on hold; the address continues to earn", args.address)
+        }
+        (false, None) => println!("removed the hold on {}", args.address),
+        (false, Some(_)) => {
+            println!("removed one hold on {}, which is still on hold", args.address)
+        }
+    }
+    if let Some(hold) = remaining.filter(|hold| !is_held || !hold.queued.is_empty()) {
+        print!("{}", hold_list(&[hold], now_ms()));
     }
     print!("{}", undone_lines(changed.undone, client.coin()));
     Ok(())
@@ -67,16 +80,16 @@ fn hold_list(holds: &[Hold], now_ms: u64) -> String {
     if holds.is_empty() {
         return "no address is on hold\n".into();
     }
-    let line = |hold: &Hold| {
-        let (author, reason) = (sanitize(&hold.author), sanitize(&hold.reason));
-        let since = ago(hold.since_ms, now_ms);
-        format!("{}: held by {author} {since}: {reason}\n", hold.address)
-    };
-    holds.iter().map(line).collect()
+    let lines = holds.iter().flat_map(|hold| {
+        hold_lines(hold, now_ms).into_iter().map(|line| format!("{}: held {line}\n", hold.address))
+    });
+    lines.collect()
 }
 
 #[cfg(test)]
 mod tests {
+    use raftpool_api::payouts::admin_types::QueuedHold;
+
     use super::*;
 
     #[test]
@@ -87,8 +100,12 @@ mod tests {
             since_ms: 0,
             author: "eve".into(),
             is_by_support: false,
+            queued: vec![QueuedHold { reason: "theft".into(), since_ms: 0, author: "sam".into() }],
         };
-        assert_eq!(hold_list(&[hold], 60_000), "xel:a: held by eve 1 minute ago: looked at\n");
+        assert_eq!(
+            hold_list(&[hold], 60_000),
+            "xel:a: held by eve 1 minute ago: looked at\nxel:a: held by sam 1 minute ago: theft\n"
+        );
         assert_eq!(hold_list(&[], 0), "no address is on hold\n");
     }
 }

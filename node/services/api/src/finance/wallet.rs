@@ -5,14 +5,13 @@ use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{HoldAddress, MoveWallet};
 use raftpool_ledger::compose;
+use raftpool_ledger::view::Hold;
 
 use crate::admin::body::{AdminResult, Authored};
 use crate::admin::changes::Admin;
 use crate::admin::types::{Changed, MoveWalletRequest};
 use crate::dto::enums::ChangeKind;
 use crate::http::problem::{self, Problem};
-
-const HOLD_REASON: &str = "belongs to a former wallet of the pool";
 
 pub(crate) async fn move_wallet(
     State(admin): State<Admin>,
@@ -42,7 +41,7 @@ pub(crate) async fn move_wallet(
     });
     // The holds come first, so that an interruption cannot leave the former wallet payable.
     for miner in addresses_to_hold(&admin, &body).await? {
-        let hold = HoldAddress { miner, is_held: true, reason: HOLD_REASON.into() };
+        let hold = HoldAddress { miner, is_held: true, reason: Hold::FORMER_WALLET_REASON.into() };
         admin.propose(&author, ChangeKind::AddressHeld, Body::HoldAddress(hold)).await?;
     }
     admin.propose(&author, ChangeKind::SettingsChanged, body).await
