@@ -163,7 +163,6 @@ function Review({
         <Warnings settings={after} />
         <Difference before={before} after={after} />
         {draft.incentives && isOn(after) && <Cost settings={after} />}
-        <p className="text-sm text-muted">{messages.updateFiles}</p>
       </ChangeButton>
     </div>
   );

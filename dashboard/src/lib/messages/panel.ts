@@ -363,8 +363,6 @@ export const settings = {
     gateways: "Gateways",
     advanced: "Advanced",
   },
-  updateFiles:
-    "If you use “raftpool pool apply”, also update its file, or it will revert these changes.",
   twoApprovals:
     "Two approvals are required, so some changes, such as raising a fee or a limit, need the command line.",
   /** By key, for the settings whose limits the node states in stored units. */

@@ -2,9 +2,11 @@
 
 use raftpool_api::input::trimmed;
 use raftpool_api::settings::types::incentives::canonicalize_addresses;
-use raftpool_api::settings::types::{AdminSettings, SettingsSection};
+use raftpool_api::settings::types::{AdminSettings, SettingsSection, keep_omitted};
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::settings::check_settings;
+use serde::Deserialize;
+use serde_json::{Value, json};
 use toml::de::DeTable;
 
 use super::sections::RawConfig;
@@ -24,20 +26,10 @@ impl CoinConfig {
     /// Fails if an address does not belong to the network, or if the ledger would reject the
     /// settings.
     pub fn ledger_settings(&self) -> Result<Settings, ConfigError> {
-        self.convert(self.sections.settings.clone())
-    }
-
-    fn convert_keeping_terms(&self, current: &SettingsSection) -> Result<Settings, ConfigError> {
-        let mut section = self.sections.settings.clone();
-        section.gateway.keep_minimum_of(&current.gateway);
-        self.convert(section)
-    }
-
-    fn convert(&self, section: SettingsSection) -> Result<Settings, ConfigError> {
         let (pool, params) = (self.sections.pool.clone(), &self.kind.coin().params);
         let invalid = |problem: String| ConfigError::value(&self.key("settings"), problem);
         let addresses = self.kind.addresses(&pool.network).map_err(invalid)?;
-        let mut settings = section.held(pool.network, pool.address);
+        let mut settings = self.sections.settings.clone().held(pool.network, pool.address);
         let canonical = |input: &str| addresses.canonical_input(trimmed(input));
         canonicalize_addresses(&mut settings, canonical)
             .map_err(|error| invalid(error.to_string()))?;
@@ -58,34 +50,73 @@ impl CoinConfig {
         Ok(settings)
     }
 
-    /// Returns the settings for a pool that already has `current`. Only a file that says so
-    /// publishes or hides its miners, because the coin's default is meant for new pools.
+    /// Returns `current` with the values that the file and the environment set (guarantee P20). The
+    /// ledger checks whether they fit the others.
     ///
     /// # Errors
     /// Fails like [`Self::ledger_settings`].
     pub fn settings_replacing(&self, current: &AdminSettings) -> Result<Settings, ConfigError> {
-        let mut settings = self.convert_keeping_terms(&current.known())?;
-        if !self.written_settings.iter().any(|key| key == "miners_hidden") {
-            settings.miners_hidden = current.known().miners_hidden;
+        let own = self.ledger_settings()?;
+        let mut section = json!(self.sections.settings);
+        self.retain_written(&mut section, "");
+        let mut kept = current.to_table();
+        // A newer node may have keys that this version cannot parse.
+        let known = json!(SettingsSection::default());
+        kept.as_object_mut()
+            .into_iter()
+            .for_each(|it| it.retain(|key, _| known.get(key).is_some()));
+        keep_omitted(&mut section, &kept);
+        let section = SettingsSection::deserialize(section);
+        let section =
+            section.map_err(|it| ConfigError::value(&self.key("settings"), it.to_string()))?;
+        let mut settings = section.held(own.network, own.pool_address);
+        // The recipients' shares add up to 100%, so they change together. Each rebate stands alone.
+        if self.is_written("fee_recipients_bps") {
+            settings.fee_recipients_bps = own.fee_recipients_bps;
+        }
+        for (address, rebate_bps) in own.incentives.unwrap_or_default().address_rebates_bps {
+            let incentives = settings.incentives.get_or_insert_default();
+            incentives.address_rebates_bps.insert(address, rebate_bps);
         }
         Ok(settings)
     }
 
-    /// Returns the full keys of the settings that the file sets to another value than `stored`. An
-    /// omitted key is no difference, because it may have been changed on another node.
+    /// Returns the full keys of the settings that the file sets to another value than `stored`.
     ///
     /// # Errors
     /// Fails like [`Self::ledger_settings`].
     pub fn unapplied_settings(&self, stored: &Settings) -> Result<Vec<String>, ConfigError> {
-        let own = self.convert_keeping_terms(&stored.clone().into())?;
-        let [own, stored] = [own, stored.clone()].map(AdminSettings::from);
+        let stored = AdminSettings::from(stored.clone());
+        let own = AdminSettings::from(self.settings_replacing(&stored)?);
         let keys = self.written_settings.iter();
         let different = keys.filter(|key| own.0.get(*key) != stored.0.get(*key));
         Ok(different.map(|key| self.key(&format!("settings.{key}"))).collect())
     }
+
+    /// Returns whether the operator has written `miners_hidden = false`.
+    pub(crate) fn asks_for_public_miners(&self) -> bool {
+        self.is_written("miners_hidden") && !self.sections.settings.miners_hidden
+    }
+
+    fn is_written(&self, key: &str) -> bool {
+        self.written_settings.iter().any(|written| written == key)
+    }
+
+    /// Removes the defaults from a table, and the tables of addresses, which are not canonical yet.
+    fn retain_written(&self, table: &mut Value, prefix: &str) {
+        let Value::Object(table) = table else {
+            return;
+        };
+        table.retain(|name, value| {
+            let key = format!("{prefix}{name}");
+            self.retain_written(value, &format!("{key}."));
+            self.is_written(&key) && !(value.is_object() && name.ends_with("_bps"))
+        });
+    }
 }
 
-/// Returns the full keys in every `[settings]` table. Call it before a coin's defaults are added.
+/// Returns the full keys in every `[settings]` table and in the tables within it. Call it before a
+/// coin's defaults are added.
 pub(super) fn written_keys(document: &DeTable<'_>) -> Vec<String> {
     fn table<'a, 't>(parent: &'a DeTable<'t>, name: &str) -> Option<&'a DeTable<'t>> {
         parent.get(name)?.get_ref().as_table()
@@ -96,8 +127,22 @@ pub(super) fn written_keys(document: &DeTable<'_>) -> Vec<String> {
     });
     let mut keys = Vec::new();
     for (prefix, sections) in coins.chain([(String::new(), document)]) {
-        let written = table(sections, "settings").into_iter().flat_map(DeTable::keys);
-        keys.extend(written.map(|key| format!("{prefix}settings.{}", key.get_ref())));
+        if let Some(settings) = table(sections, "settings") {
+            add_keys(&mut keys, settings, &format!("{prefix}settings"));
+        }
     }
     keys
 }
+
+fn add_keys(keys: &mut Vec<String>, table: &DeTable<'_>, path: &str) {
+    for (name, value) in table {
+        let key = format!("{path}.{}", name.get_ref());
+        if let Some(inner) = value.get_ref().as_table() {
+            add_keys(keys, inner, &key);
+        }
+        keys.push(key);
+    }
+}
+
+#[cfg(test)]
+mod tests;

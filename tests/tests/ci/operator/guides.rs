@@ -38,10 +38,11 @@ async fn each_guide_changes_only_the_settings_that_it_names() -> Result<()> {
     for limit in LIMITS {
         set(&limit)?;
     }
-    let preview = pool.node.run_cli(&["pool", "apply"], &["--dry-run"])?;
-    for [key, _] in LIMITS {
-        ensure_contains(&preview, &format!("warning: this undoes the change of settings.{key}"))?;
-    }
+    // The file sets only the first of the limits.
+    let applied = pool.node.apply_settings("donation_bps = 7")?;
+    let changed = Vec::from_iter(applied.lines().filter_map(|line| line.strip_prefix("+ ")));
+    let expected = ["settings.pplns_fee_bps = 100  # 1%", "settings.donation_bps = 7  # 0.07%"];
+    ensure!(changed == expected, "{applied}");
     let other_settings = |key: &str| -> Result<_> {
         let shown = pool.node.run_cli_json(&["pool", "show"], &[])?["settings"].take();
         let shown: AdminSettings = serde_json::from_value(shown)?;

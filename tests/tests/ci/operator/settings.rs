@@ -117,7 +117,8 @@ async fn incentives_are_previewed_applied_funded_and_disabled() -> Result<()> {
     node.cli_error(&["pool", "move"], &move_args("bonus", "reserve"))?;
 
     write("")?;
-    node.run_cli(APPLY, &["--yes"])?;
+    ensure!(node.run_cli(APPLY, &[])?.starts_with("nothing to change"));
+    node.run_cli(&["pool", "set"], &["incentives", "off", "--yes"])?;
     ensure_contains(&node.run_cli(&["pool", "history"], &[])?, &format!("- {rebate}"))
 }
 

@@ -124,12 +124,17 @@ async fn undo(observer: &Observer<'_>, cause: &str) -> Result<()> {
     let cli = |command, options| node.run_cli(command, options).map(drop);
     match cause {
         "DrainedTooLong" => cli(&["node", "undrain"], &[]),
-        "reserve_exhausted" | "pool_fees_too_low" => cli(&["pool", "apply"], &["--yes"]),
+        "reserve_exhausted" => {
+            cli(&["pool", "set"], &["schemes", "pplns,solo,pps", "--yes"])?;
+            cli(&["pool", "set"], &["default_scheme", "pplns", "--yes"])?;
+            cli(&["pool", "set"], &["schemes", "pplns,solo", "--yes"])
+        }
+        "pool_fees_too_low" => cli(&["pool", "set"], &["network_fee_payer", "miners", "--yes"]),
         "no_daemon" => network.control("daemon", json!({"on": true})).await.map(drop),
         "PayoutsPaused" => cli(&["payout", "resume"], &[]),
         "approval_wanted" => {
             cli(&["payout", "approve"], &[])?;
-            cli(&["pool", "apply"], &["--yes"])
+            cli(&["pool", "set"], &["payout_approval_above", "none", "--yes"])
         }
         "insolvent" => network.fund_wallet(5_000 * XEL).await,
         "no_wallet" | "wallet_unusable" => restart(node).await,

@@ -54,7 +54,7 @@ fn every_toml_example_passes_config_check_without_a_warning() -> Result<()> {
 }
 
 #[test]
-fn no_feature_guide_or_runbook_replaces_all_settings() -> Result<()> {
+fn feature_guides_and_runbooks_change_settings_with_pool_set() -> Result<()> {
     for folder in ["docs/features", "ops/runbooks"] {
         for page in files_under(&repository().join(folder), |_| false)? {
             let text = std::fs::read_to_string(&page)?;

@@ -32,7 +32,7 @@ pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::
     let client = args.query.node.coin_client(option, Access::Ordinary).await?;
     // Fetch all changes: a settings change is shown as a diff from the previous one, which may be
     // arbitrarily far back.
-    let changes = all_changes(&client, None).await?;
+    let changes = all_changes(&client).await?;
     let entries = change_history(&changes, now_ms(), client.coin());
     let shown = entries.len().min(args.limit);
     match args.query.output {
@@ -46,18 +46,12 @@ pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::
     Ok(())
 }
 
-/// Fetches all changes, or those that match `search`, newest first.
-pub(super) async fn all_changes(
-    client: &AdminClient,
-    search: Option<&str>,
-) -> anyhow::Result<Vec<ChangeByHand>> {
+/// Fetches all changes, newest first.
+async fn all_changes(client: &AdminClient) -> anyhow::Result<Vec<ChangeByHand>> {
     let mut changes = Vec::new();
     let mut before = None;
     loop {
         let mut request = paths::CHANGES.with("limit", PAGE_SIZE);
-        if let Some(search) = search {
-            request = request.with("search", search);
-        }
         if let Some(before) = before {
             request = request.with("before", before);
         }

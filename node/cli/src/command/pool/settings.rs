@@ -87,8 +87,7 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
     let client = client.select(option, Access::financial_if(!args.confirmation.dry_run)).await?;
     let coin = client.coin();
     let current = require_settings(client.get(paths::SETTINGS).await?.value)?;
-    let coin_config = config.coin(Some(&coin.name))?;
-    let configured = coin_config.settings_replacing(&current)?;
+    let configured = config.coin(Some(&coin.name))?.settings_replacing(&current)?;
     let has_incentives = configured.incentives.is_some();
     let proposed = for_node(configured.into(), &current)?;
     let changes = difference(&current, &proposed, coin);
@@ -101,15 +100,7 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
         println!("nothing to change: the settings in {file} are already in effect");
         return Ok(());
     }
-    if coin_config.written_settings.is_empty() {
-        println!(
-            "warning: {file} has no settings, so this restores the defaults; to change one \
-             setting, use {}",
-            coin.command("pool set")
-        );
-    }
     review::check(&client, &proposed).await?;
-    review::warn_about_undone_changes(&client, &proposed).await;
     if !args.confirmation.confirm()? {
         return Ok(());
     }
@@ -127,7 +118,7 @@ fn for_node(mut proposed: AdminSettings, current: &AdminSettings) -> anyhow::Res
             bail!("the node does not support settings.{name}: upgrade it first");
         }
     }
-    Ok(proposed.with_newer_keys_from(current))
+    Ok(proposed.completed_from(current))
 }
 
 pub(super) fn require_settings(response: SettingsInForce) -> anyhow::Result<AdminSettings> {
@@ -189,7 +180,7 @@ fn assignment(name: &str, value: &Value, settings: &AdminSettings, coin: &PoolCo
 
 /// Returns every value with its name. Tables are flattened into dotted names, so that each value
 /// gets its own line.
-pub(super) fn flat_entries(settings: &AdminSettings) -> Vec<(String, Value)> {
+fn flat_entries(settings: &AdminSettings) -> Vec<(String, Value)> {
     let entries = settings.entries().into_iter();
     entries.flat_map(|(name, value)| flatten(name.into(), value)).collect()
 }
@@ -217,7 +208,7 @@ fn to_toml(value: &Value) -> Option<String> {
 }
 
 /// Returns a setting's key in the configuration file.
-pub(super) fn key(name: &str, coin: &PoolCoin) -> String {
+fn key(name: &str, coin: &PoolCoin) -> String {
     match name {
         "network" => coin.key("pool.network"),
         "pool_address" => coin.key("pool.address"),

@@ -92,8 +92,8 @@ pub(crate) async fn change(
     admin.propose(&author, ChangeKind::SettingsChanged, body).await
 }
 
-/// Converts submitted settings to the ledger's representation. Newer keys that the client omitted
-/// keep their current values.
+/// Converts submitted settings to the ledger's representation. Omitted keys keep their current
+/// values.
 pub(crate) fn complete_settings(
     admin: &Admin,
     submitted: AdminSettings,
@@ -101,7 +101,7 @@ pub(crate) fn complete_settings(
 ) -> AdminResult<Settings> {
     let current = current.cloned().unwrap_or_default().into();
     let complete_settings =
-        Settings::try_from(submitted.with_newer_keys_from(&current)).and_then(|mut settings| {
+        Settings::try_from(submitted.completed_from(&current)).and_then(|mut settings| {
             canonicalize_addresses(&mut settings, |input| admin.issuer.canonical_address(input))?;
             Ok(settings)
         });

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use self::gateway::{GatewaySection, RELEASED_MIN_MINOR};
+use self::gateway::GatewaySection;
 use crate::dto::Decimal;
 use crate::http::problem::Problem;
 use crate::input::shorten;
@@ -38,10 +38,8 @@ const V0_1_KEYS: [&str; 18] = [
     "pps_fee_bps", "fpps_fee_bps", "reserve_ruin_per_million", "reserve_floor_atomic", "donation_bps",
     "payout_daily_limit_atomic", "payout_approval_above_atomic", "network_fee_payer",
 ];
-/// Number of leading [`V0_1_KEYS`] that are required. All other keys have defaults.
-const REQUIRED_KEY_COUNT: usize = 15;
 
-/// A setting that is unknown, missing or invalid.
+/// A setting that is unknown or invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{key}: {problem}")]
 pub struct SettingsError {
@@ -96,17 +94,28 @@ impl AdminSettings {
         Ok(self)
     }
 
-    /// Fills in omitted keys introduced after 0.1.0 from `current`.
-    pub fn with_newer_keys_from(mut self, current: &Self) -> Self {
-        for (key, value) in current.0.iter().filter(|(key, _)| is_newer_key(key)) {
-            self.0.entry(key.clone()).or_insert_with(|| value.clone());
-        }
-        if let Some(Value::Object(terms)) = self.0.get_mut("gateway")
-            && current.known().gateway.has_released_minimum()
+    /// Fills in every omitted key from `current`, also within tables.
+    pub fn completed_from(self, current: &Self) -> Self {
+        let mut all = json!(self);
+        keep_omitted(&mut all, &current.without_unset_terms(json!(current)));
+        serde_json::from_value(all).expect("it is still an object")
+    }
+
+    /// Returns the settings as a table in the format of the configuration file, to which changes
+    /// are applied.
+    pub fn to_table(&self) -> Value {
+        self.without_unset_terms(self.entries().into_iter().collect())
+    }
+
+    /// A pool's first terms get the default minimum, which differs from the one in the description
+    /// of a pool without terms.
+    fn without_unset_terms(&self, mut all: Value) -> Value {
+        if let Some(Value::Object(terms)) = all.get_mut("gateway")
+            && self.known().gateway.is_unset()
         {
-            terms.entry("min_minor").or_insert(RELEASED_MIN_MINOR.into());
+            terms.remove("min_minor");
         }
-        self
+        all
     }
 
     /// Gives a pool without gateway terms those from which an operator starts.
@@ -136,11 +145,6 @@ impl TryFrom<AdminSettings> for Settings {
     /// Fails only if the settings cannot be represented in the ledger's type. The ledger validates
     /// the rest.
     fn try_from(mut submitted: AdminSettings) -> Result<Self, SettingsError> {
-        if let Some(key) =
-            V0_1_KEYS[..REQUIRED_KEY_COUNT].iter().find(|key| !submitted.0.contains_key(**key))
-        {
-            return Err(invalid_setting(key, "is missing: provide the complete settings"));
-        }
         let [network, pool_address] = ["network", "pool_address"].map(|key| {
             let value = submitted.0.remove(key).unwrap_or_default();
             String::deserialize(value).map_err(|error| invalid_setting(key, error))
@@ -149,6 +153,20 @@ impl TryFrom<AdminSettings> for Settings {
             validate_value(key, value)?;
         }
         Ok(submitted.known().held(network?, pool_address?))
+    }
+}
+
+/// Copies the keys that the table `new` omits from `current`, at every depth. A list, and a table
+/// of addresses and their shares, are single values.
+pub fn keep_omitted(new: &mut Value, current: &Value) {
+    let (Value::Object(new), Value::Object(current)) = (new, current) else {
+        return;
+    };
+    for (key, kept) in current {
+        let value = new.entry(key).or_insert_with(|| kept.clone());
+        if !key.ends_with("_bps") {
+            keep_omitted(value, kept);
+        }
     }
 }
 
@@ -215,7 +233,7 @@ mod tests {
         newer.0.insert("moon_fee_bps".into(), json!(7));
         assert!(newer.entries().contains(&("moon_fee_bps", json!(7))));
         assert_eq!(newer.known().solo_fee_bps, 50);
-        assert_eq!(own.with_newer_keys_from(&newer), newer);
+        assert_eq!(own.completed_from(&newer), newer);
         assert_eq!(Settings::try_from(newer).unwrap_err().key, "moon_fee_bps");
     }
 }

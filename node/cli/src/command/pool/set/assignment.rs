@@ -3,6 +3,7 @@
 use anyhow::{Context, bail, ensure};
 use raftpool_api::admin::types::AdminSettings;
 use raftpool_api::input::{ParsedNumber, number, trimmed};
+use raftpool_api::settings::types::keep_omitted;
 use raftpool_base::time::DAY_MS;
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::sales::fiat_decimals;
@@ -98,13 +99,7 @@ impl Assignment {
     /// Returns `current` with only this setting changed. Fails if the value has the wrong type; the
     /// ledger checks its range.
     pub(super) fn applied_to(&self, current: &AdminSettings) -> anyhow::Result<AdminSettings> {
-        let mut settings = as_table(current);
-        // A pool's first terms get the default minimum, which the node's description lacks.
-        if let Some(Value::Object(terms)) = settings.get_mut("gateway")
-            && current.known().gateway.is_unset()
-        {
-            terms.remove("min_minor");
-        }
+        let mut settings = current.to_table();
         let (key, tables) = self.path.split_last().context("the key is empty")?;
         let table = tables.iter().fold(&mut settings, |table, name| &mut table[name]);
         match table {
@@ -112,6 +107,10 @@ impl Assignment {
                 table.remove(key);
             }
             _ => table[key] = self.value.clone(),
+        }
+        // An empty table turns its section off.
+        if self.value.as_object().is_some_and(|table| !table.is_empty()) {
+            keep_omitted(&mut settings, &current.to_table());
         }
         let name = &self.path[0];
         Ok(current.clone().with(name, settings[name].take())?)
@@ -411,6 +410,12 @@ mod tests {
         assert_eq!(terms_after(None, ["gateway.providers paypal"]).min_minor, 2_000);
         assert_eq!(terms_after(None, ["gateway.first_max 10USD"]).min_minor, 1_000);
         assert_eq!(terms_after(Some(sample_gateway()), ["gateway.spread 3%"]).min_minor, 500);
+    }
+
+    #[test]
+    fn a_table_keeps_the_keys_that_it_omits() {
+        let terms = terms_after(Some(sample_gateway()), ["gateway {spread_bps = 300}"]);
+        assert_eq!(terms, GatewaySettings { spread_bps: 300, ..sample_gateway() });
     }
 
     #[test]

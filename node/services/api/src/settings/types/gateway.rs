@@ -12,7 +12,7 @@ use crate::input::trimmed;
 const DEFAULT_MIN_MINOR: u64 = 2_000;
 /// The default up to 0.8.0. On the admin socket, the default terms with this minimum mean that the
 /// pool has none, and nodes and commands of those releases would store any others.
-pub(super) const RELEASED_MIN_MINOR: u64 = 500;
+const RELEASED_MIN_MINOR: u64 = 500;
 
 /// `[settings.gateway]`
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -32,7 +32,7 @@ pub struct GatewaySection {
     /// Fixed part of the fee, in the currency's smallest unit, such as cents.
     fee_minor: u64,
     /// Minimum amount of a sale before the fee, in the currency's smallest unit. Defaults to 2000,
-    /// or to `first_max_minor` if that is lower. If omitted, a pool that has 500 keeps it.
+    /// or to `first_max_minor` if that is lower.
     min_minor: Option<u64>,
     /// Maximum amount of the first sale to a destination, in the currency's smallest unit.
     first_max_minor: u64,
@@ -46,17 +46,6 @@ pub struct GatewaySection {
 }
 
 impl GatewaySection {
-    /// Keeps the minimum of a pool that got it as a default, unless this section names one.
-    pub fn keep_minimum_of(&mut self, current: &Self) {
-        if current.has_released_minimum() {
-            self.min_minor.get_or_insert(RELEASED_MIN_MINOR);
-        }
-    }
-
-    pub(super) fn has_released_minimum(&self) -> bool {
-        !self.is_unset() && self.min_minor == Some(RELEASED_MIN_MINOR)
-    }
-
     /// Returns whether the section describes a pool without terms.
     pub fn is_unset(&self) -> bool {
         Option::<Box<GatewaySettings>>::from(self.clone()).is_none()

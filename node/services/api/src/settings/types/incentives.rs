@@ -25,8 +25,8 @@ pub struct IncentivesSection {
     /// Referral commission, in hundredths of a percent of the fee that a referred miner pays after
     /// the rebate. 0 disables referrals.
     referral_bps: u32,
-    /// A bonus pool that is distributed in proportion to work. Omit the section to disable the
-    /// bonus.
+    /// A bonus pool that is distributed in proportion to work. `raftpool pool set
+    /// incentives.bonus off` ends it.
     bonus: Option<BonusSection>,
 }
 

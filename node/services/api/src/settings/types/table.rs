@@ -165,7 +165,7 @@ settings! {
         incentives: IncentivesSection = IncentivesSection::default(), Input::Incentives, "Incentives";
     }
     "Privacy" {
-        /// Whether all miners are hidden from public lists. If omitted, `pool apply` keeps it.
+        /// Whether all miners are hidden from public lists.
         miners_hidden: bool = false,
             Switch(&[("false", "Public"), ("true", "Hidden")]), "Miners’ addresses",
             "Applies to past blocks and payouts too.";
@@ -180,9 +180,11 @@ settings! {
     }
     "Mining-only nodes" {
         /// Maximum hashrate that the leader accepts from each mining-only node, in hashes per
-        /// second. A node above it releases its miners. 0 means no limit.
+        /// second. A node above it releases its miners. 0 selects the default: a quarter of the
+        /// network's hashrate plus twice the pool's.
         mining_only_hashrate_max: u64 = 0,
-            Number(0), "Maximum hashrate per node (H/s)", "Enter 0 for no limit.";
+            Number(0), "Maximum hashrate per node (H/s)",
+            "Enter 0 for a quarter of the network's hashrate plus twice the pool's.";
     }
     "Payment gateways" {
         /// The terms on which the pool buys miners' balances and pays for them through PayPal or

@@ -44,7 +44,12 @@ async fn rules_are_normalized_and_empty_rules_are_stored_as_none() -> anyhow::Re
         let response = fixture.socket.get(path).await?.to_string();
         assert!(!response.contains("incentives"), "to a client that did not ask: {response}");
     }
-    let empty = settings_body(&fixture, json!({"tiers": [], "referral_bps": 0})).await?;
+    let partial = json!({"settings": {"incentives": {"bonus": {"mark_bps": 0}}}});
+    let before = fixture.read("/settings").await?["settings"].take();
+    fixture.post("owner", "/settings", partial, "ok").await?;
+    assert_eq!(fixture.read("/settings").await?["settings"], before);
+    let empty = json!({"tiers": [], "address_rebates_bps": {}, "bonus": null});
+    let empty = settings_body(&fixture, empty).await?;
     fixture.socket.post(SETTINGS, &by_otto(empty)).await?;
     let stored = LedgerView::new(&fixture.pool.cluster.state()).settings()?;
     assert_eq!(stored.map(|settings| settings.incentives), Some(None));
