@@ -41,13 +41,21 @@ pub const BAN_MS_MAX: u64 = 366 * DAY_MS;
 const EXPIRED_REMOVED_MAX: usize = 16;
 
 pub(crate) fn ban(draft: &mut Draft<'_>, command: &BanWorker) -> Result<Outcome, CommandError> {
-    let BanWorker { miner, worker, reason, until_ms } = command;
+    let BanWorker { miner, worker, reason, until_ms, is_password_name } = command;
     check_names(draft, miner, worker)?;
+    let worker = &draft.view().whole_name(miner, worker)?;
     check_reason(reason)?;
     check_expiry(draft, *until_ms)?;
     remove_expired(draft)?;
     let own = key::ban(miner, worker);
-    match draft.get(&own)? {
+    let existing = draft.get(&own)?;
+    // An index of numbers would outlive the ban, and names without work cost nothing.
+    let name_number = match &existing {
+        Some(existing) if existing.name_number > 0 => existing.name_number,
+        _ if *is_password_name => draft.entry.index,
+        _ => 0,
+    };
+    match existing {
         Some(existing) if existing.until_ms >= *until_ms => return Ok(Outcome::Done),
         Some(existing) => draft.delete(key::ban_end(existing.until_ms, miner, worker)),
         None => reserve_slot(draft, miner, worker)?,
@@ -60,6 +68,7 @@ pub(crate) fn ban(draft: &mut Draft<'_>, command: &BanWorker) -> Result<Outcome,
         since_ms: draft.time_ms,
         until_ms: *until_ms,
         author: draft.author.to_owned(),
+        name_number,
     };
     draft.put(own, &record);
     draft.put_mark(key::ban_end(*until_ms, miner, worker));
@@ -71,7 +80,7 @@ pub(crate) fn lift(draft: &mut Draft<'_>, command: &LiftBan) -> Result<Outcome, 
     let LiftBan { miner, worker, reason } = command;
     check_names(draft, miner, worker)?;
     check_reason(reason)?;
-    let existing = draft.get(&key::ban(miner, worker))?;
+    let existing = draft.get(&key::ban(miner, &draft.view().whole_name(miner, worker)?))?;
     let Some(existing) = existing.filter(|ban| ban.until_ms > draft.time_ms) else {
         let miner = miner.clone();
         let worker = worker.clone();

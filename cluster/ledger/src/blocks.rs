@@ -23,7 +23,7 @@ use row::EntryKind;
 use crate::arithmetic::add;
 use crate::blocks::weights::BLOCKS_KEPT;
 use crate::check::{check_hash, invalid};
-use crate::command::{Account, RecordBlock, Scheme, Settings};
+use crate::command::{Account, NameSource, RecordBlock, Scheme, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
@@ -64,7 +64,7 @@ pub(crate) fn record(
         Scheme::Unspecified | Scheme::Pplns => weights::freeze(draft, number, admitted.work.miner)?,
     };
     let records_window = draft.has_rule(Rule::BlockWindow)?;
-    let block = row::Block {
+    let mut block = row::Block {
         number,
         window_milli: if records_window { settings.pplns_window_milli } else { 0 },
         effort_score,
@@ -74,6 +74,12 @@ pub(crate) fn record(
         donation_bps: admitted.rates.donation_bps,
         ..new_row(command, admitted)
     };
+    // Beyond a miner's limit on workers, no record says that the name must be hidden.
+    if admitted.work.name_source == NameSource::Password
+        && draft.view().worker_row(&block.miner, &block.worker)?.is_none()
+    {
+        block.worker.clear();
+    }
     store_maturing(draft, &block)?;
     luck::count_found(draft, &block)?;
     events::block_found(draft, &block)?;

@@ -29,6 +29,7 @@
 //! | `accounts::opening` | Credits balances imported from another pool, once per address |
 //! | `shares::batches` | Rejects batches that were already applied |
 //! | `retirement` | Moves unused worker names out of lists and limits, and keeps their history |
+//! | `password_names` | Shortens the worker names that come from passwords, in every query |
 //! | `luck` | Expected and found blocks of each address and of the pool, and implausible gaps between them |
 //! | `blocks::weights`, `blocks::settlement`, `blocks::distribution` | Freeze each miner's weight when a block is found, and distribute the reward |
 //! | `payouts::reconcile`, `payouts::recovery` | Record on-chain payments that are missing from the ledger, and offset them against repeated credits |
@@ -76,6 +77,7 @@ mod outcome;
 // Domain modules, ordered by the flow of funds.
 pub mod settings;
 
+pub mod password_names;
 pub mod retirement;
 pub mod series;
 pub mod shares;

@@ -120,6 +120,7 @@ pub(crate) fn credit_work(
         part.expected_score += luck::expected_score(work.score);
         let worker = part.workers.entry(work.worker).or_default();
         worker.work.add(work.difficulty);
+        worker.name_source = worker.name_source.max(work.name_source);
         if records_schemes {
             worker.scheme = *scheme;
             worker.fallback_from = rates.fallback_from();
@@ -192,7 +193,7 @@ fn credit_miner(
     let miner = &mut open.miner;
     for (name, totals) in &part.workers {
         let mut open = open_worker(draft, address, name, miner)?;
-        credit_worker(draft, miner.number, &mut open, *totals)?;
+        credit_worker(draft, address, miner.number, &mut open, *totals)?;
         close_worker(draft, address, miner, open);
     }
     if miner.shares == 0 {

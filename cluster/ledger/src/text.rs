@@ -11,6 +11,9 @@
 use std::borrow::Cow;
 use std::fmt::Display;
 
+/// The worker name of a miner that specifies none.
+pub const DEFAULT_WORKER: &str = "default";
+
 /// Maximum length of a worker name. Longer names are truncated during authorization.
 pub const WORKER_CHARS_MAX: usize = 32;
 

@@ -1,6 +1,7 @@
 //! Two coins with different decimals in one state. The whole state is verified when a test ends.
 
 mod accounts;
+mod password_names;
 
 use std::collections::BTreeMap;
 

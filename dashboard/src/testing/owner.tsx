@@ -26,6 +26,7 @@ export const settingsOf = (change: Partial<MinerSettings> = {}): MinerSettings =
   is_token_required: false,
   tokens: [],
   labels: [],
+  hidden_names: [],
   ...change,
 });
 

@@ -85,6 +85,7 @@ pub(crate) fn create(draft: &mut Draft<'_>, command: &ImposeBan) -> Result<Outco
         since_ms: draft.time_ms,
         until_ms: command.until_ms,
         author: draft.author.to_owned(),
+        name_number: 0,
     };
     draft.put(target.key(), &record);
     mark_changed(draft)?;
@@ -114,8 +115,10 @@ fn ban_worker(draft: &mut Draft<'_>, command: &ImposeBan) -> Result<Outcome, Com
         worker: command.worker.clone(),
         reason: command.reason.clone(),
         until_ms: command.until_ms,
+        is_password_name: false,
     };
-    let existing = draft.get(&key::ban(&ban.miner, &ban.worker))?;
+    let whole_name = draft.view().whole_name(&ban.miner, &ban.worker)?;
+    let existing = draft.get(&key::ban(&ban.miner, &whole_name))?;
     if existing.is_none_or(|existing| existing.until_ms < ban.until_ms) {
         super::ban(draft, &ban)?;
         audit(draft, &command.reason, Change::WorkerBanned(ban))?;

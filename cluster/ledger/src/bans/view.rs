@@ -39,6 +39,7 @@ impl LedgerView<'_> {
             since_ms: ban.since_ms,
             until_ms: ban.until_ms,
             author: ban.author,
+            name_number: 0,
         });
         let own = self.worker_ban(address, worker, now_ms)?;
         Ok(own.into_iter().chain(address_ban).max_by_key(|ban| ban.until_ms))
@@ -79,16 +80,30 @@ impl LedgerView<'_> {
         self.page(key::broad_bans(), usize::MAX, |_, ban| read_broad_ban(ban))
     }
 
-    /// Returns a worker's own active ban, ignoring broad bans.
+    /// Returns a worker's own active ban, ignoring broad bans. It names the worker as `worker` does.
     pub fn worker_ban(&self, address: &str, worker: &str, now_ms: u64) -> Result<Option<Ban>> {
         let time_ms = self.time_ms()?.max(now_ms);
-        let ban = self.load(key::ban(address, worker))?;
-        Ok(ban.filter(|ban| ban.until_ms > time_ms))
+        let ban = self.load(key::ban(address, &self.whole_name(address, worker)?))?;
+        let ban = ban.filter(|ban| ban.until_ms > time_ms);
+        Ok(ban.map(|ban| Ban { worker: worker.to_owned(), ..ban }))
     }
 
     /// Returns active worker bans after the worker `after`, in key order, which groups them by
     /// miner.
     pub fn bans(&self, after: Option<(&str, &str)>, limit: usize, now_ms: u64) -> Result<Vec<Ban>> {
+        let name = after.map(|(address, name)| self.whole_name(address, name)).transpose()?;
+        let after = after.map(|(address, _)| address).zip(name.as_deref());
+        let bans = self.bans_with_whole_names(after, limit, now_ms)?;
+        bans.into_iter().map(|ban| self.shorten_ban(ban)).collect()
+    }
+
+    /// Like [`Self::bans`], for comparison with logins.
+    pub fn bans_with_whole_names(
+        &self,
+        after: Option<(&str, &str)>,
+        limit: usize,
+        now_ms: u64,
+    ) -> Result<Vec<Ban>> {
         let time_ms = self.time_ms()?.max(now_ms);
         let mut bans = Vec::new();
         each(self.state, key::bans_after(after), Direction::Ascending, |_, ban| {

@@ -74,7 +74,7 @@ pub struct Block {
 
 impl LedgerView<'_> {
     pub fn block(&self, hash: &[u8; 32]) -> Result<Option<Block>> {
-        self.block_row(hash)?.map(read_block).transpose()
+        self.block_row(hash)?.map(|block| read_block(self, block)).transpose()
     }
 
     /// Returns the PPLNS window in effect when a block was found. Searches the audit log unless the
@@ -89,7 +89,7 @@ impl LedgerView<'_> {
     /// Returns blocks numbered below `before`, newest first.
     pub fn blocks(&self, before: Option<u64>, limit: usize) -> Result<Vec<Block>> {
         let range = key::blocks_below(before);
-        self.page_rev(range, limit, |_, block| read_block(block))
+        self.page_rev(range, limit, |_, block| read_block(self, block))
     }
 
     /// Returns all blocks that are neither settled nor orphaned, oldest first.
@@ -127,7 +127,7 @@ impl LedgerView<'_> {
 
     fn indexed_block(&self, number: u64) -> Result<Block> {
         let block = self.load(key::block(number))?;
-        read_block(block.ok_or_else(|| damaged("indexed block"))?)
+        read_block(self, block.ok_or_else(|| damaged("indexed block"))?)
     }
 
     pub(crate) fn block_row(&self, hash: &[u8; 32]) -> Result<Option<row::Block>> {
@@ -138,7 +138,10 @@ impl LedgerView<'_> {
     }
 }
 
-fn read_block(block: row::Block) -> Result<Block> {
+fn read_block(view: &LedgerView<'_>, mut block: row::Block) -> Result<Block> {
+    if !block.worker.is_empty() {
+        view.shorten_name(&block.miner, &mut block.worker)?;
+    }
     let scheme = block.scheme();
     Ok(Block {
         hash: hash(&block.hash)?,

@@ -51,7 +51,8 @@ commands! { (draft, settings, it)
     FinalizeVersion(reason) "finalize_version" => version::finalize::apply(draft, it);
         rule: Finalization; scope: Pool; access: Node, Control; approvals: Usual; credits: [];
     RecordRestore(reason) "begin_anew" => restore::begin(draft, it);
-        rule: RestoreRecord; scope: Pool; access: Node, Control; approvals: Usual; credits: [];
+        rule: RestoreRecord, RestorePredecessor if !it.predecessor.is_empty(); scope: Pool;
+        access: Node, Control; approvals: Usual; credits: [];
     RewindTime(reason) "rewind_time" => rewind::rewind(draft, it);
         rule: TimeRewind; scope: Pool; access: Node, Terms; approvals: Usual; credits: [];
     AddCoin(reason) "add_coin" => coin::registry::add(draft, it);
@@ -84,14 +85,16 @@ commands! { (draft, settings, it)
     CreditShares "credit_shares" => shares::credit(draft, settings, it);
         rule: Initial,
             LoginReferrals if it.shares.iter().any(shares::has_referral_code),
-            JobTerms if it.shares.iter().any(|share| share.rates.is_some());
+            JobTerms if it.shares.iter().any(|share| share.rates.is_some()),
+            PasswordNames if it.shares.iter().any(|share| share.name_source != 0);
         scope: Coin; access: Node, Transfer;
         mining_node: it.batch.map_or(0, |batch| batch.node_id);
         approvals: Usual; credits: [];
     RecordBlock "record_block" => blocks::record(draft, settings, it);
         rule: Initial,
             LoginReferrals if it.share.iter().any(shares::has_referral_code),
-            JobTerms if it.share.iter().any(|share| share.rates.is_some());
+            JobTerms if it.share.iter().any(|share| share.rates.is_some()),
+            PasswordNames if it.share.iter().any(|share| share.name_source != 0);
         scope: Coin; access: Node, Transfer;
         mining_node: it.node_id;
         approvals: Usual; credits: [];
@@ -285,7 +288,9 @@ commands! { (draft, settings, it)
     RequireToken(reason) "require_token" => tokens::require(draft, it);
         rule: Initial; scope: Coin; access: Operator(Cashier), Terms; approvals: Usual; credits: [];
     BanWorker(reason) "ban_worker" => bans::ban(draft, it);
-        rule: Initial; scope: Coin; access: Operator(Support), Terms; approvals: Usual; credits: [];
+        rule: Initial, PasswordNames if it.is_password_name; scope: Coin;
+        access: Operator(Support), Terms;
+        approvals: Usual; credits: [];
     LiftBan(reason) "lift_ban" => bans::lift(draft, it);
         rule: Initial; scope: Coin; access: Operator(Support), Terms; approvals: Usual; credits: [];
     ImposeBan(reason) "impose_ban" => bans::broad::create(draft, it);

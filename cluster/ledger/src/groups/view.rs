@@ -9,6 +9,7 @@ use crate::miners::view::Worker;
 use crate::reader::{LedgerView, Result};
 use crate::record::text;
 use crate::users::followed;
+use crate::users::following::owns;
 use crate::{UserRejection, key};
 
 /// A worker with one user's choices for it.
@@ -53,26 +54,30 @@ impl LedgerView<'_> {
         self.with_user_choices(user, miner, self.workers(miner, after, limit)?)
     }
 
-    /// Adds a user's choices to workers of one address, which must be ordered by name.
+    /// Adds a user's choices to workers of one address.
     pub fn with_user_choices(
         &self,
         user: &User,
         miner: &str,
         workers: Vec<Worker>,
     ) -> Result<Vec<UserWorker>> {
-        let (Some(first), Some(last)) = (workers.first(), workers.last()) else {
+        let names = || workers.iter().map(Worker::whole_name);
+        let (Some(first), Some(last)) = (names().min(), names().max()) else {
             return Ok(Vec::new());
         };
-        let range = key::worker_choices_between(user.id, miner, &first.name, &last.name);
+        let range = key::worker_choices_between(user.id, miner, first, last);
         let choices = self.page(range, usize::MAX, |key, choice| {
             Ok((text(key::chosen_worker(key, miner))?, choice))
         })?;
         let mut choices: BTreeMap<String, WorkerChoice> = choices.into_iter().collect();
         let groups = self.groups(user.id)?;
         let cleared_ms = followed(user, miner).map_or(0, |address| address.cleared_before_ms);
+        let is_owner = owns(user, miner);
         let apply_choice = |worker: Worker| {
-            let choice = choices.remove(&worker.name).unwrap_or_default();
-            let group_id = choice.group_id.or_else(|| group_of(&groups, miner, &worker.name));
+            let choice = choices.remove(worker.whole_name()).unwrap_or_default();
+            // Otherwise a follower could spell out a hidden name with prefixes.
+            let name = if is_owner { worker.whole_name() } else { &worker.name };
+            let group_id = choice.group_id.or_else(|| group_of(&groups, miner, name));
             UserWorker {
                 group_id: group_id.filter(|id| *id > 0),
                 is_assigned: choice.group_id.is_some(),

@@ -35,8 +35,8 @@ pub(crate) fn change(
     }
     let choices_before = user.worker_choices;
     for WorkerId { miner, worker } in &command.workers {
-        let last_share_ms = find(draft, user, miner, worker)?.last_share_ms;
-        let key = key::worker_choice(user.id, miner, worker);
+        let (name, row::Worker { last_share_ms, .. }) = find(draft, user, miner, worker)?;
+        let key = key::worker_choice(user.id, miner, &name);
         let before = draft.get_or_default(&key)?;
         let mut choice = before.clone();
         match command.place {
@@ -90,16 +90,16 @@ pub(crate) fn clear(
     Ok(())
 }
 
-/// Returns a worker of an address that the user follows.
+/// Returns the whole name and the record of a worker of an address that the user follows.
 pub(crate) fn find(
     draft: &Draft<'_>,
     user: &User,
     miner: &str,
     worker: &str,
-) -> Result<row::Worker, CommandError> {
+) -> Result<(String, row::Worker), CommandError> {
     check_followed(user, miner)?;
     let coin = coin_of(draft, user, miner);
-    let found = draft.view().in_coin(coin, |view| view.worker_row(miner, worker))?;
+    let found = draft.view().in_coin(coin, |view| view.find_worker(miner, worker))?;
     found.ok_or_else(|| {
         let miner = miner.to_owned();
         let worker = worker.to_owned();

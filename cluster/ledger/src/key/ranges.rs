@@ -45,6 +45,10 @@ pub(crate) fn retirements_since(address: &str, time_ms: u64) -> Range<Mark> {
     RETIREMENT.under(address).starting_at(retirement(address, time_ms, ""))
 }
 
+pub(crate) fn numbered_names(address: &str) -> Range<row::NumberedName> {
+    NUMBERED_NAME.under(address)
+}
+
 pub(crate) fn workers_after(address: &str, name: Option<&str>) -> Range<row::Worker> {
     let workers = WORKER.under(address);
     workers.after(name.map(|name| worker(address, name)))
@@ -149,6 +153,10 @@ pub(crate) fn all_abandoned() -> Range<row::Reference> {
 
 pub(crate) fn bans_after(worker: Option<(&str, &str)>) -> Range<row::Ban> {
     BAN.all().after(worker.map(|(address, name)| ban(address, name)))
+}
+
+pub(crate) fn bans_of(address: &str) -> Range<row::Ban> {
+    BAN.under(address)
 }
 
 pub(crate) fn broad_bans() -> Range<row::Ban> {

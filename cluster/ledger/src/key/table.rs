@@ -72,6 +72,8 @@ records! {
     RETIREMENT [0xd9, 0] PerCoin retirement(address: &str, time_ms: u64, name: &str) -> Mark;
     RETIRED_REJECTS [0xd9, 1] PerCoin retired_rejects(address: &str) -> row::RetiredRejects;
     RETIREMENT_CURSOR [0xd9, 2] PerCoin retirement_cursor() -> row::RetirementCursor, given;
+    /// Index of a miner's current and retired workers by the number in their shortened names.
+    NUMBERED_NAME [0xd9, 3] PerCoin numbered_name(address: &str, number: u64) -> row::NumberedName;
 
     MINER [0x20] PerCoin miner(address: &str) -> row::Miner;
     WORKER [0x21] PerCoin worker(address: &str, name: &str) -> row::Worker;

@@ -133,6 +133,7 @@ fn check_miner(scan: &mut Scan<'_>, address: &str, miner: &row::Miner) -> Result
         work += decode_u128(&worker.work)?;
     }
     crate::retirement::verify::check(scan, address, &rows)?;
+    crate::password_names::verify::check(scan, address, &rows)?;
     scan.check_equal("L10", || format!("workers of {address}"), miner.workers, workers);
     scan.check_equal("L10", || format!("shares of {address}"), miner.shares, shares);
     scan.check_equal("L10", || format!("work of {address}"), decode_u128(&miner.work)?, work);

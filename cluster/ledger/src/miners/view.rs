@@ -6,6 +6,7 @@ use raftpool_proto::ledger as row;
 
 use crate::command::Scheme;
 use crate::key;
+use crate::password_names::{HiddenName, shortened_name};
 use crate::reader::{LedgerView, Result};
 use crate::record::{decode_u128, text};
 use crate::shares::meter;
@@ -46,8 +47,11 @@ pub struct Miner {
 /// A worker's statistics, which are the same on every node.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Worker {
-    /// Unique per miner.
+    /// The public name, which is [shortened](crate::password_names) if it may be a password. Unique
+    /// per miner.
     pub name: String,
+    /// `None` unless the name is shortened.
+    pub hidden_name: Option<HiddenName>,
     /// Scheme of the newest share; `None` if it predates `Rule::WorkerSchemes`.
     pub scheme: Option<Scheme>,
     /// The scheme that PPLNS replaced for that share, because the reserve was exhausted.
@@ -71,6 +75,13 @@ pub struct Worker {
     pub is_retired: bool,
 }
 
+impl Worker {
+    /// Returns the name that the rig gave, which only the address's owner may see.
+    pub fn whole_name(&self) -> &str {
+        self.hidden_name.as_ref().map_or(&self.name, |hidden| &hidden.0)
+    }
+}
+
 impl LedgerView<'_> {
     /// Returns a miner, or `None` if the address has no record.
     pub fn miner(&self, address: &str) -> Result<Option<Miner>> {
@@ -92,20 +103,35 @@ impl LedgerView<'_> {
         })
     }
 
-    /// Returns a current or retired worker.
-    pub fn worker(&self, address: &str, worker: &str) -> Result<Option<Worker>> {
+    /// Returns the current or retired worker with a public name.
+    pub fn worker(&self, address: &str, name: &str) -> Result<Option<Worker>> {
+        let now_ms = self.time_ms()?;
+        let known = self.find_worker(address, name)?;
+        known.map(|(whole_name, known)| read_worker(whole_name, known, now_ms)).transpose()
+    }
+
+    /// Like [`Self::worker`], for a name from a login or a record, never from a visitor.
+    pub fn worker_by_whole_name(&self, address: &str, worker: &str) -> Result<Option<Worker>> {
         let now_ms = self.time_ms()?;
         let known = self.worker_row(address, worker)?;
         known.map(|known| read_worker(worker.to_owned(), known, now_ms)).transpose()
     }
 
-    /// Returns a miner's current workers ordered by name, starting after `after`.
+    /// Returns a miner's current workers ordered by public name, starting after `after`.
     pub fn workers(&self, address: &str, after: Option<&str>, limit: usize) -> Result<Vec<Worker>> {
         let now_ms = self.time_ms()?;
-        let range = key::workers_after(address, after);
-        self.page(range, limit, |key, worker| {
+        let read = |key: &[u8], worker: row::Worker| {
             read_worker(text(key::worker_name(key, address))?, worker, now_ms)
-        })
+        };
+        if !self.has_numbered_names(address)? {
+            return self.page(key::workers_after(address, after), limit, read);
+        }
+        // A position in the order of the keys would let a cursor spell out a hidden name.
+        let mut workers = self.page(key::workers_after(address, None), usize::MAX, read)?;
+        workers.retain(|worker| Some(worker.name.as_str()) > after);
+        workers.sort_unstable_by(|a, b| a.name.cmp(&b.name));
+        workers.truncate(limit);
+        Ok(workers)
     }
 
     fn read_miner(&self, address: String, miner: row::Miner) -> Result<Miner> {
@@ -129,11 +155,16 @@ impl LedgerView<'_> {
     }
 }
 
-fn read_worker(name: String, mut worker: row::Worker, now_ms: u64) -> Result<Worker> {
+fn read_worker(whole_name: String, mut worker: row::Worker, now_ms: u64) -> Result<Worker> {
+    let (name, hidden_name) = match shortened_name(&whole_name, &worker) {
+        Some(shortened) => (shortened, Some(HiddenName(whole_name))),
+        None => (whole_name, None),
+    };
     let meter = worker.meter.take().unwrap_or_default();
     let specified = |scheme| (scheme != Scheme::Unspecified).then_some(scheme);
     Ok(Worker {
         name,
+        hidden_name,
         scheme: specified(worker.scheme()),
         fallback_from: specified(worker.fallback_from()),
         difficulty: worker.difficulty,

@@ -147,7 +147,8 @@ fn notify_recipients(
     for user in followers.iter().filter(is_recipient) {
         let mut event = event.clone();
         if let Some(worker) = &event.worker {
-            let user_worker = draft.view().user_worker(user, miner, worker)?;
+            let worker = Vec::from_iter(draft.view().worker_by_whole_name(miner, worker)?);
+            let user_worker = draft.view().with_user_choices(user, miner, worker)?.pop();
             event.group_id =
                 user_worker.and_then(|user_worker| user_worker.group_id).unwrap_or_default();
         }

@@ -132,6 +132,11 @@ pub(crate) fn notify_user(
         event.time_ms = draft.time_ms;
     }
     let pacing = Pacing::classify(draft, user.id, &event)?;
+    // Events and rules have whole names, and notifications public ones.
+    let mut public = event.clone();
+    if let Some(worker) = &mut public.worker {
+        draft.view().shorten_name(&event.miner, worker)?;
+    }
     change_settings(draft, user.id, |draft, settings| {
         if kind == NotificationKind::Security && draft.has_rule(Rule::SecurityNotifications)? {
             let contacts = settings.contacts.iter_mut().chain(&mut settings.former_contacts);
@@ -144,7 +149,7 @@ pub(crate) fn notify_user(
             });
         }
         subscribed_contacts(settings, &event)
-            .try_for_each(|contact| enqueue(draft, pacing, contact, kind, &event))
+            .try_for_each(|contact| enqueue(draft, pacing, contact, kind, &public))
     })
 }
 

@@ -13,7 +13,7 @@ use crate::error::CommandError;
 use crate::groups::view::group_position;
 use crate::groups::workers;
 use crate::users::check::{check_count, require};
-use crate::users::following::check_followed;
+use crate::users::following::{check_followed, coin_of};
 
 /// Maximum number of rules per user.
 pub const RULES_MAX: usize = 200;
@@ -43,15 +43,18 @@ pub(crate) fn set(
     let groups = draft.view().groups(user.id)?;
     let is_same =
         |a: &NotificationRule, b: &NotificationRule| a.kind == b.kind && scope(a) == scope(b);
+    let removed = command.remove.iter().map(|rule| with_whole_name(draft, user, rule));
+    let removed = removed.collect::<Result<Vec<_>, _>>()?;
     change_settings(draft, user.id, |draft, settings| {
         let rules = &mut settings.rules;
         rules.retain(|known| {
-            !command.replaces_all && !command.remove.iter().any(|gone| is_same(known, gone))
+            !command.replaces_all && !removed.iter().any(|gone| is_same(known, gone))
         });
         for rule in &command.set {
             check_rule(draft, user, &groups, rule)?;
-            rules.retain(|known| !is_same(known, rule));
-            rules.push(rule.clone());
+            let rule = with_whole_name(draft, user, rule)?;
+            rules.retain(|known| !is_same(known, &rule));
+            rules.push(rule);
         }
         Ok(check_count("switches", rules.len(), RULES_MAX)?)
     })
@@ -96,6 +99,18 @@ pub(crate) fn remove_matching(
         settings.rules.retain(|rule| !is_obsolete(rule));
         Ok(())
     })
+}
+
+/// A worker's public name can change, and its rule must last.
+fn with_whole_name(
+    draft: &Draft<'_>,
+    user: &User,
+    rule: &NotificationRule,
+) -> Result<NotificationRule, CommandError> {
+    let coin = coin_of(draft, user, &rule.miner);
+    let whole_name = |name| draft.view().in_coin(coin, |view| view.whole_name(&rule.miner, name));
+    let worker = rule.worker.as_deref().map(whole_name).transpose()?;
+    Ok(NotificationRule { worker, ..rule.clone() })
 }
 
 fn check_rule(

@@ -9,6 +9,7 @@ use raftpool_proto::ledger::{
 use super::RETENTION_MS;
 use super::outbox::{may_receive, subscribed_contacts};
 use super::settings::{drop_expired, is_on};
+use crate::coin::CoinId;
 use crate::command::{NotificationEvent, NotificationKind, UserState};
 use crate::key;
 use crate::reader::{LedgerView, Result};
@@ -82,7 +83,17 @@ impl LedgerView<'_> {
         limit: usize,
     ) -> Result<Vec<Notification>> {
         let range = key::user_notifications_below(user_id, before);
-        self.page_rev(range, limit, |_, id| self.indexed_notification(id))
+        let mut notifications =
+            self.page_rev(range, limit, |_, id| self.indexed_notification(id))?;
+        // A name may have been hidden since.
+        for event in notifications.iter_mut().flat_map(|it| &mut it.facts) {
+            if let Some(name) = &mut event.worker {
+                self.in_coin(CoinId::new(event.coin), |view| {
+                    view.shorten_name(&event.miner, name)
+                })?;
+            }
+        }
+        Ok(notifications)
     }
 
     /// Returns a user's unresolved reports for this view's coin, in key order.

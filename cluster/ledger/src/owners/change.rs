@@ -44,7 +44,8 @@ pub(crate) fn apply(
         set_label(draft, miner, label)?;
     }
     if let Some(worker) = &command.retired_worker {
-        retirement::retire(draft, miner, worker)?;
+        let worker = draft.view().whole_name(miner, worker)?;
+        retirement::retire(draft, miner, &worker)?;
     }
     if let Some(token) = &command.token {
         if token.miner != *miner {
@@ -153,12 +154,13 @@ fn set_label(draft: &mut Draft<'_>, miner: &str, label: &WorkerLabel) -> Result<
         return Err(invalid("label", "must be one line of at most 64 bytes").into());
     }
     tokens::check_plain(draft, "label", label)?;
-    if draft.view().worker_row(miner, worker)?.is_none() {
+    let whole_name = draft.view().whole_name(miner, worker)?;
+    if draft.view().worker_row(miner, &whole_name)?.is_none() {
         let miner = miner.to_owned();
         let worker = worker.clone();
         return Err(Rejection::UnknownWorker { miner, worker }.into());
     }
-    let label_key = key::label(miner, worker);
+    let label_key = key::label(miner, &whole_name);
     if label.is_empty() {
         draft.delete(label_key)
     } else {

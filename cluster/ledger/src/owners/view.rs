@@ -46,15 +46,19 @@ impl LedgerView<'_> {
 
     /// Returns the owner's label for a worker.
     pub fn worker_label(&self, miner: &str, worker: &str) -> Result<Option<String>> {
-        let label = self.load(key::label(miner, worker))?;
+        let label = self.load(key::label(miner, &self.whole_name(miner, worker)?))?;
         Ok(label.map(|label| label.label))
     }
 
     /// Returns the `(worker, label)` pairs of an address, ordered by worker name.
     pub fn worker_labels(&self, miner: &str, limit: usize) -> Result<Vec<(String, String)>> {
-        self.page(key::labels_of(miner), limit, |key, label| {
-            let worker = text(key::worker_name(key, miner))?;
-            Ok((worker, label.label))
-        })
+        let mut labels = self.page(key::labels_of(miner), limit, |key, label| {
+            Ok((text(key::worker_name(key, miner))?, label.label))
+        })?;
+        for (worker, _) in &mut labels {
+            self.shorten_name(miner, worker)?;
+        }
+        labels.sort_unstable();
+        Ok(labels)
     }
 }

@@ -21,7 +21,8 @@ impl LedgerView<'_> {
         let mut workers = Vec::new();
         for mark in keys(self.state, key::retirements_since(address, since_ms), limit)? {
             let name = text(key::retired_name(mark.as_bytes(), address))?;
-            workers.push(self.worker(address, &name)?.ok_or_else(|| damaged("retired worker"))?);
+            let worker = self.worker_by_whole_name(address, &name)?;
+            workers.push(worker.ok_or_else(|| damaged("retired worker"))?);
         }
         workers.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(workers)

@@ -63,9 +63,11 @@ impl LedgerView<'_> {
         query: SeriesQuery,
     ) -> Result<Option<Vec<Span>>> {
         let miner = self.load(key::miner(address))?.unwrap_or_default();
-        let worker = self.worker_row(address, name)?;
-        let owner = Owner::Worker(miner.number, name);
-        worker.map(|worker| self.series_with_archive(owner, worker.running, query)).transpose()
+        let Some((name, worker)) = self.find_worker(address, name)? else {
+            return Ok(None);
+        };
+        let owner = Owner::Worker(miner.number, &name);
+        self.series_with_archive(owner, worker.running, query).map(Some)
     }
 
     /// Returns the time of the pool's first share in `span`, or `None` unless its current run of
@@ -85,9 +87,9 @@ impl LedgerView<'_> {
         span: &Span,
     ) -> Result<Option<u64>> {
         let miner = self.load(key::miner(address))?.unwrap_or_default();
-        let worker = self.worker_row(address, name)?.unwrap_or_default();
+        let (name, worker) = self.find_worker(address, name)?.unwrap_or_default();
         let since_ms = worker.meter.map(|meter| meter.since_ms);
-        let owner = Owner::Worker(miner.number, name);
+        let owner = Owner::Worker(miner.number, &name);
         self.run_start_in(owner, worker.running, since_ms, step, span)
     }
 

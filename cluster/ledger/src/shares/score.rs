@@ -7,7 +7,7 @@ use crate::Rejection;
 use crate::arithmetic::WHOLE_BPS;
 use crate::check::{check_names, invalid};
 use crate::coin::CoinParams;
-use crate::command::{Scheme, Share, ShareRates};
+use crate::command::{NameSource, Scheme, Share, ShareRates};
 use crate::draft::Draft;
 use crate::error::CommandError;
 
@@ -23,6 +23,7 @@ const BLOCKS_PER_SHARE_MAX: u128 = 1 << 32;
 pub(crate) struct Work<'a> {
     pub(crate) miner: &'a str,
     pub(crate) worker: &'a str,
+    pub(crate) name_source: NameSource,
     /// The scheme that the share specifies, or `Unspecified`.
     pub(crate) scheme: Scheme,
     /// The listener's scheme, which overrides the pool's default unless it is `Unspecified`.
@@ -72,6 +73,7 @@ fn validate_share<'a>(share: &'a Share, coin: &CoinParams) -> Result<Work<'a>, R
     Ok(Work {
         miner: &share.miner,
         worker: &share.worker,
+        name_source: share.name_source(),
         scheme,
         listener_scheme,
         rates: share.rates,

@@ -4,14 +4,14 @@ use raftpool_proto::ledger as row;
 
 use crate::arithmetic::{add, add_wide};
 use crate::check::check_names;
-use crate::command::{RejectReason, Scheme, WorkerReport};
+use crate::command::{NameSource, RejectReason, Scheme, WorkerReport};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::record::{decode_u128, encode_u128};
 use crate::series::step::Owner;
 use crate::series::{self, Rejects, Work, count};
 use crate::shares::meter;
-use crate::{key, retirement};
+use crate::{key, password_names, retirement};
 
 /// Maximum number of current workers per miner. The work of additional workers is credited to the
 /// unnamed worker, so arbitrary names cannot fill the disk.
@@ -24,6 +24,8 @@ pub(super) struct WorkerTotals {
     /// The schemes of the last share.
     pub(super) scheme: Scheme,
     pub(super) fallback_from: Scheme,
+    /// The password, if any of the shares says so.
+    pub(super) name_source: NameSource,
 }
 
 /// A worker record that is being modified.
@@ -64,11 +66,13 @@ pub(super) fn close_worker(
 
 pub(super) fn credit_worker(
     draft: &mut Draft<'_>,
+    address: &str,
     miner: u64,
     open: &mut OpenWorker<'_>,
-    WorkerTotals { work, scheme, fallback_from }: WorkerTotals,
+    WorkerTotals { work, scheme, fallback_from, name_source }: WorkerTotals,
 ) -> Result<(), CommandError> {
     let worker = &mut open.worker;
+    password_names::record_source(draft, address, open.name, worker, name_source)?;
     worker.set_scheme(scheme);
     worker.set_fallback_from(fallback_from);
     worker.shares = add(worker.shares, work.shares, "worker shares")?;

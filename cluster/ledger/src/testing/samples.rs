@@ -43,6 +43,7 @@ pub fn sample_share(miner: &str, difficulty: u64, network_difficulty: u64) -> Sh
         expected_reward_atomic: 0,
         listener_scheme: 0,
         rates: None,
+        name_source: 0,
         referral_code: String::new(),
     }
 }
@@ -132,7 +133,7 @@ pub fn ban_worker(miner: &str, worker: &str, reason: &str, until_ms: u64) -> Bod
     let miner = miner.into();
     let worker = worker.into();
     let reason = reason.into();
-    Body::BanWorker(BanWorker { miner, worker, reason, until_ms })
+    Body::BanWorker(BanWorker { miner, worker, reason, until_ms, is_password_name: false })
 }
 
 /// Creates a token for an address that is valid for any worker and never expires.

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_ledger::command::{RejectReason, Scheme};
+use raftpool_ledger::command::{NameSource, RejectReason, Scheme};
 use raftpool_ledger::terms::PaymentTerms;
 use tokio::sync::{Notify, mpsc};
 use tokio::time::Instant;
@@ -21,6 +21,7 @@ use crate::difficulty::load::Decision;
 use crate::difficulty::vardiff::Vardiff;
 use crate::login::authorize::Authorizer;
 use crate::login::guard::Credentials;
+use crate::login::worker_name::public_name;
 use crate::protocol::json::RequestId;
 use crate::protocol::rejection::RequestRejection;
 use crate::server::disconnect::{DisconnectReason, DisconnectSignal};
@@ -42,11 +43,19 @@ pub struct ShareResponse {
 pub(crate) struct Account {
     /// Canonical address text.
     pub(crate) address: Arc<str>,
+    /// The whole name, which may be a password. Logs and messages use [`Self::public_name`].
     pub(crate) worker: Arc<str>,
+    pub(crate) name_source: NameSource,
     /// The scheme that the login names, or `Unspecified`.
     pub(crate) scheme: Scheme,
     /// The login's referral code, if the ledger did not know the address at login.
     pub(crate) referral_code: Option<Arc<str>>,
+}
+
+impl Account {
+    pub(crate) fn public_name(&self) -> String {
+        public_name(&self.worker, self.name_source).into_owned()
+    }
 }
 
 /// A connection's remote address and listener, known before login.
@@ -289,7 +298,7 @@ impl Client {
         let account = self.account.get()?;
         Some(SessionSnapshot {
             address: account.address.to_string(),
-            worker: account.worker.to_string(),
+            worker: account.public_name(),
             difficulty: self.job_difficulty.load(Ordering::Relaxed),
             remote: self.info.remote,
             is_encrypted: self.info.is_encrypted,
@@ -309,6 +318,7 @@ impl Client {
 pub struct SessionSnapshot {
     /// The payout address.
     pub address: String,
+    /// The name that anyone may see.
     pub worker: String,
     /// Difficulty of its newest job, in expected hashes; 0 before the first job.
     pub difficulty: u64,

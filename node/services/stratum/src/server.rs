@@ -30,7 +30,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use raftpool_ledger::command::Settings;
+use raftpool_ledger::cluster;
+use raftpool_ledger::command::{NameSource, Settings};
+use raftpool_ledger::view::LedgerView;
 use raftpool_net::limit::source_of;
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -40,7 +42,7 @@ use self::accept::Acceptor;
 use self::handshake::{Duplex, Stream};
 use crate::abuse::local_bans::{LocalBan, LocalBanTarget};
 use crate::abuse::new_workers::{SourceRejections, WorkerRejections};
-use crate::client::SessionSnapshot;
+use crate::client::{Client, SessionSnapshot};
 use crate::coin::Coin;
 use crate::context::{AnyContext, Context};
 use crate::difficulty::limit::limiting_window_milli;
@@ -128,14 +130,27 @@ impl StratumServer {
 
     /// Returns all authorized sessions, in connection order.
     pub fn sessions(&self) -> Vec<SessionSnapshot> {
-        let clients = self.shared.clients_in_order();
-        clients.iter().filter_map(|one| one.snapshot()).collect()
+        self.snapshots(&self.shared.clients_in_order())
     }
 
     /// Returns the authorized sessions of one miner, in connection order.
     pub fn sessions_of(&self, address: &str) -> Vec<SessionSnapshot> {
-        let clients = self.shared.connected_workers.of(address);
-        clients.iter().filter_map(|one| one.snapshot()).collect()
+        self.snapshots(&self.shared.connected_workers.of(address))
+    }
+
+    /// Names each session's worker as the ledger's queries do, so that readers can match the two.
+    fn snapshots(&self, clients: &[Arc<Client>]) -> Vec<SessionSnapshot> {
+        let snapshot = |client: &Arc<Client>| {
+            let (account, mut snapshot) = (client.account.get()?, client.snapshot()?);
+            if account.name_source != NameSource::Unspecified {
+                let recorded = cluster::read(&*self.shared.cluster, |state| {
+                    LedgerView::new(state).public_name(&account.address, &account.worker)
+                });
+                snapshot.worker = recorded.ok().flatten().unwrap_or(snapshot.worker);
+            }
+            Some(snapshot)
+        };
+        clients.iter().filter_map(snapshot).collect()
     }
 
     /// Returns this node's rejections for a miner's workers that are not in the ledger: the shares

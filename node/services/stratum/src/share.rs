@@ -76,6 +76,7 @@ impl Share {
         Some(ShareCommand {
             miner: account.address.to_string(),
             worker: account.worker.to_string(),
+            name_source: account.name_source.into(),
             scheme: self.payment.scheme.into(),
             rates: self.payment.rates,
             difficulty: self.difficulty,

@@ -5,7 +5,7 @@ export const words = {
     shape: "A Monero address has 95 characters (106 if integrated), without 0, O, I or l.",
   },
   privacy:
-    "The blockchain shows neither payees nor amounts. Your miner’s password can become its worker name, so do not use a secret one.",
+    "The blockchain shows neither payees nor amounts. A worker name taken from your miner’s password appears shortened, and whole only in your address’s settings.",
   paidTwice:
     "No. The signed transaction is stored on a majority of the nodes before it is sent, and it spends outputs that can be spent only once. After a failover, the new leader continues with the same transaction.",
   paidTwiceOnOneNode:

@@ -12,11 +12,14 @@ import { TextField } from "@/ui/field";
 export function LabelRow({
   address,
   worker,
+  wholeName,
   label,
   isOffline,
 }: {
   address: string;
   worker: string;
+  /** Set if `worker` is shortened, because it may be a password. */
+  wholeName: string | undefined;
   label: string;
   isOffline: boolean;
 }) {
@@ -33,6 +36,7 @@ export function LabelRow({
     <tr>
       <td data-label={labels.columns.worker} data-headline translate="no">
         {worker}
+        {wholeName && <span className="block text-sm text-muted">{wholeName}</span>}
       </td>
       <td data-label={labels.columns.label} className={cx("w-2/3", isOpen && "max-sm:!block")}>
         {isOpen ? (

@@ -51,6 +51,12 @@ test("an empty text removes a label", async () => {
   expect(labels.queryByText("Cellar")).toBeNull();
 });
 
+test("the owner sees the whole name beside the listed one", async () => {
+  shown(settingsOf({ hidden_names: [{ worker: "rig1", whole_name: "Tr0ub4dor-2024" }] }));
+  const { labels } = await edit("");
+  expect(labels.getByText("Tr0ub4dor-2024").closest("td")?.textContent).toContain("rig1");
+});
+
 test("Escape leaves a label as it was", async () => {
   const { changes } = shown();
   const { labels, field } = await edit("never mind");

@@ -13,6 +13,7 @@ export function LabelsSection({ address, settings }: { address: string; settings
   const { labels } = messages;
   const query = useInfiniteQuery(workersQuery(address));
   const labelOf = new Map(settings.labels.map(({ worker, label }) => [worker, label]));
+  const wholeNames = new Map(settings.hidden_names.map((it) => [it.worker, it.whole_name]));
   return (
     <Section title={labels.title} text={labels.text} wide>
       <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
@@ -39,6 +40,7 @@ export function LabelsSection({ address, settings }: { address: string; settings
                       key={name}
                       address={address}
                       worker={name}
+                      wholeName={wholeNames.get(name)}
                       label={labelOf.get(name) ?? ""}
                       isOffline={name !== "" && states.get(name) === "offline"}
                     />

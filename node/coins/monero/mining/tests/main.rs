@@ -11,6 +11,7 @@ mod fuzz;
 mod harness;
 mod latency;
 mod mistakes;
+mod password_names;
 mod protocol;
 mod randomx;
 mod rentals;

@@ -203,7 +203,7 @@ async fn password_names_the_worker_and_only_a_known_worker_may_resemble_a_paymen
     let mut socket = pool.socket().await;
     let params = json!({"login": MINER, "pass": "rack7:anna@mail.example"});
     assert_eq!(socket.call("login", params).await["result"]["status"], "OK");
-    assert_eq!(pool.server.sessions()[0].worker, "rack7");
+    assert_eq!(pool.server.sessions()[0].worker, "***7");
 
     pool.connect(1).await.unwrap().mine_share().await.unwrap();
     let mut share = pool.last_share();

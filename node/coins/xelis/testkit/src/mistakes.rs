@@ -147,8 +147,13 @@ impl Setups {
         }
     }
 
+    /// Returns what this thread has logged.
+    pub fn log(&self) -> String {
+        std::fs::read_to_string(&self.log).unwrap()
+    }
+
     fn check_reports(&self, server: &StratumServer, route: Route, rig: Rig) {
-        let log = std::fs::read_to_string(&self.log).unwrap();
+        let log = self.log();
         let remote = format!("remote={}:", route.source);
         let logged: Vec<_> = log.lines().filter(|line| line.contains(&remote)).collect();
         let rejections = server.source_rejections(route.source.into());

@@ -7,6 +7,7 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::bans::{BAN_MS_MAX, BanTarget};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BanWorker, ImposeBan};
+use raftpool_ledger::password_names::is_shortened;
 use raftpool_ledger::view::LedgerView;
 
 use super::admin::parse_network;
@@ -55,7 +56,7 @@ impl Target {
             }
             (Some(address), Some(worker), None) => Ok(Self::Worker {
                 miner: body_address(admin, address)?,
-                worker: naming::worker(worker)?,
+                worker: if is_shortened(worker) { worker.into() } else { naming::worker(worker)? },
             }),
             (None, None, Some(network)) => Ok(Self::Broad(parse_network(network)?)),
             _ => {
@@ -111,8 +112,8 @@ impl Target {
         };
         // From the panel, the older command is audited too, and it needs no finalized upgrade.
         if is_panel && !ban.worker.is_empty() {
-            let ban =
-                BanWorker { miner: ban.miner, worker: ban.worker, reason: ban.reason, until_ms };
+            let ImposeBan { miner, worker, reason, .. } = ban;
+            let ban = BanWorker { miner, worker, reason, until_ms, is_password_name: false };
             return (kind, Body::BanWorker(ban));
         }
         (kind, Body::ImposeBan(ban))

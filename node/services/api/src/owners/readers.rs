@@ -7,7 +7,7 @@ use raftpool_ledger::view::LedgerView;
 
 use super::destination_types::PaymentDestination;
 use super::request_types::PayoutRequest;
-use super::types::{OwnLabel, OwnToken, OwnerSettings};
+use super::types::{HiddenName, OwnLabel, OwnToken, OwnerSettings};
 use crate::dto::enums::SchemeName;
 
 /// Maximum number of labels returned. A miner cannot have more worker records than this.
@@ -27,6 +27,12 @@ impl OwnerSettings {
         let own = terms.own_threshold_atomic;
         let has_scheme = terms.own_scheme != Scheme::Unspecified;
         let labels = view.worker_labels(miner, LABELS_MAX)?;
+        let workers = view.workers(miner, None, usize::MAX)?;
+        let hidden_names = workers
+            .into_iter()
+            .filter(|worker| worker.hidden_name.is_some())
+            .map(|it| HiddenName { whole_name: it.whole_name().to_owned(), worker: it.name })
+            .collect();
         let beginning = view.last_restore()?;
         let token = |token| OwnToken::new(token, beginning.as_ref());
         Ok(Self {
@@ -42,6 +48,7 @@ impl OwnerSettings {
             payout_request: PayoutRequest::read(view, miner, now_ms)?,
             tokens: gate.tokens.into_iter().map(token).collect(),
             labels: labels.into_iter().map(|(worker, label)| OwnLabel { worker, label }).collect(),
+            hidden_names,
         })
     }
 }

@@ -71,6 +71,18 @@ pub struct OwnerSettings {
     pub tokens: Vec<OwnToken>,
     /// Worker labels. Workers without a label are omitted.
     pub labels: Vec<OwnLabel>,
+    /// The current workers whose names every other response shortens, because they may be
+    /// passwords.
+    pub hidden_names: Vec<HiddenName>,
+}
+
+/// The whole name of a worker that a rig may have given as its password.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct HiddenName {
+    /// The shortened name, which identifies the worker in requests and responses.
+    pub worker: String,
+    /// The name as the rig gave it.
+    pub whole_name: String,
 }
 
 /// A mining token, without its secret.
@@ -163,7 +175,7 @@ pub struct OwnTokenCreated {
 }
 
 /// Distinguishes a null field, `Some(None)`, from an absent one, `None`.
-fn deserialize_present<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
+pub(crate) fn deserialize_present<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
 where
     T: Deserialize<'de>,
     D: Deserializer<'de>,

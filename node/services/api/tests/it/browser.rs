@@ -119,16 +119,28 @@ impl Browser {
         self.request(Method::DELETE, path, Value::Null).await
     }
 
-    /// Sends a request. A null `body` is omitted.
-    pub async fn request(&self, method: Method, path: &str, body: Value) -> Result<Reply> {
+    /// Returns the headers and the body of any response, also of a route without a schema.
+    pub async fn get_text(&self, path: &str) -> Result<String> {
+        let response = self.prepare(Method::GET, path).send().await?;
+        let headers = format!("{:?}", response.headers());
+        Ok(headers + &response.text().await?)
+    }
+
+    fn prepare(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
         let url = format!("http://{}{path}", self.address);
-        let mut request = self.http.request(method.clone(), url);
+        let mut request = self.http.request(method, url);
         for (name, value) in &self.headers {
             request = request.header(name, value);
         }
         if let Some(cookie) = self.cookie() {
             request = request.header("cookie", format!("theme=dark; {cookie}"));
         }
+        request
+    }
+
+    /// Sends a request. A null `body` is omitted.
+    pub async fn request(&self, method: Method, path: &str, body: Value) -> Result<Reply> {
+        let mut request = self.prepare(method.clone(), path);
         if !body.is_null() {
             request = request.json(&body);
         }

@@ -32,6 +32,7 @@ mod notifications;
 mod openapi;
 mod owners;
 mod panel;
+mod password_names;
 mod payout_admin;
 mod price;
 mod probes;

@@ -80,9 +80,10 @@ pub(super) fn examine(
         let all =
             view.user_workers(user, &address.miner, None, WORKERS_PER_MINER_MAX as usize + 1)?;
         for entry in all.into_iter().filter(|entry| !entry.is_cleared) {
+            // Rules and reports have whole names. The ledger shortens them in a notification.
             let subject = NotificationEvent {
                 miner: address.miner.clone(),
-                worker: Some(entry.worker.name.clone()),
+                worker: Some(entry.worker.whole_name().to_owned()),
                 group_id: entry.group_id.unwrap_or_default(),
                 name: entry.name.unwrap_or_default(),
                 ..NotificationEvent::default()
@@ -127,7 +128,7 @@ impl Account<'_> {
         let mut keys = Vec::new();
         for report in self.reports.values() {
             if let Some(NotificationEvent { miner, worker: Some(name), .. }) = &report.fact
-                && self.view.worker(miner, name)?.is_some_and(|worker| worker.is_retired)
+                && self.view.worker_by_whole_name(miner, name)?.is_some_and(|it| it.is_retired)
             {
                 keys.push(report.key.clone());
             }

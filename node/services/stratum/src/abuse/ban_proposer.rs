@@ -52,10 +52,11 @@ async fn propose(
             continue;
         };
         let miner = &*reputation.address;
-        let worker = &*reputation.worker;
+        let worker = reputation.public_name();
         let command = proposer.command(Body::BanWorker(BanWorker {
             miner: miner.to_owned(),
-            worker: worker.to_owned(),
+            worker: reputation.worker.to_string(),
+            is_password_name: reputation.is_password_name(),
             reason: banned.reason.to_string(),
             until_ms: banned.until_ms,
         }));

@@ -116,7 +116,7 @@ impl Bans {
     /// Formats the ban message for the miner.
     pub(crate) fn ban_message(&self, reputation: &Reputation, banned: &BanInfo) -> String {
         let left_ms = banned.until_ms.saturating_sub(self.clock.now_ms());
-        let worker = &reputation.worker;
+        let worker = reputation.public_name();
         // The public API repeats this message, so it must not contain an IP address.
         let subject = match banned.scope {
             Scope::Worker => format!("worker {worker}"),
@@ -163,7 +163,8 @@ impl Bans {
             reputation.reset();
             let is_mostly_rejected = client.rejected.load(Relaxed) > client.accepted.load(Relaxed);
             if is_mostly_rejected || !client.is_proven() {
-                let message = format!("this rig of worker {} fails: {reason}", reputation.worker);
+                let worker = reputation.public_name();
+                let message = format!("this rig of worker {worker} fails: {reason}");
                 client.disconnect_signal().trigger(DisconnectReason::Banned, message);
             }
             return None;
@@ -201,7 +202,7 @@ impl Bans {
     /// this check, anyone could get any worker banned.
     fn may_be_impersonated(&self, reputation: &Reputation, counts: Counts) -> bool {
         let worker = cluster::read(&*self.cluster, |state| {
-            LedgerView::new(state).worker(&reputation.address, &reputation.worker)
+            LedgerView::new(state).worker_by_whole_name(&reputation.address, &reputation.worker)
         });
         match worker {
             Ok(None) => false,
@@ -226,10 +227,10 @@ impl Bans {
 
     fn on_worker_banned(&self, client: &Client, reputation: &Arc<Reputation>, banned: &BanInfo) {
         let miner = &*reputation.address;
-        let worker = &*reputation.worker;
+        let worker = reputation.public_name();
         let is_of_source = banned.scope == Scope::WorkerAtSource;
         if !is_of_source {
-            for other in self.reputations.of_worker(miner, worker) {
+            for other in self.reputations.of_worker(miner, &reputation.worker) {
                 other.ban(banned.clone());
             }
         }
@@ -246,7 +247,7 @@ impl Bans {
             );
         }
         let ip = client.info.remote.ip();
-        let is_blocked = self.blocked_addresses.worker_banned(ip, miner, worker);
+        let is_blocked = self.blocked_addresses.worker_banned(ip, miner, &reputation.worker);
         self.report_ip_block(is_blocked, ip);
     }
 

@@ -33,7 +33,7 @@ impl LedgerBans {
     pub(super) fn read(view: &LedgerView<'_>, now_ms: u64) -> Result<Self, StateError> {
         let all = usize::try_from(BANS_MAX).unwrap_or(usize::MAX);
         let key = |ban: &Ban| (ban.miner.clone(), ban.worker.clone());
-        let workers = view.bans(None, all, now_ms)?.into_iter();
+        let workers = view.bans_with_whole_names(None, all, now_ms)?.into_iter();
         let broad = view.broad_bans(now_ms)?.into_iter();
         Ok(Self {
             workers: workers.map(|ban| (key(&ban), ban)).collect(),

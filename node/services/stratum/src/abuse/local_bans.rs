@@ -49,7 +49,7 @@ impl Bans {
             is_local.then(|| LocalBan {
                 who: LocalBanTarget::Worker {
                     address: reputation.address.to_string(),
-                    worker: reputation.worker.to_string(),
+                    worker: reputation.public_name(),
                 },
                 reason: banned.reason.to_string(),
                 until_ms: banned.until_ms,
@@ -70,7 +70,8 @@ impl Bans {
     pub(crate) fn lift(&self, who: &LocalBanTarget) -> bool {
         let (is_lifted, kind) = match who {
             LocalBanTarget::Worker { address, worker } => {
-                let mut reputations = self.reputations.of_worker(address, worker);
+                let mut reputations = self.reputations.all();
+                reputations.retain(|one| *one.address == **address && one.public_name() == *worker);
                 let is_local = |banned: BanInfo| banned.stored_at.is_none();
                 reputations.retain(|one| one.banned().is_some_and(is_local));
                 for reputation in &reputations {

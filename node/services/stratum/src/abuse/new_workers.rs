@@ -15,8 +15,9 @@ use std::net::IpAddr;
 
 use parking_lot::Mutex;
 use prometheus::IntGauge;
-use raftpool_ledger::command::RejectReason;
+use raftpool_ledger::command::{NameSource, RejectReason};
 
+use crate::login::worker_name::public_name;
 use crate::metrics::gauge_value;
 use crate::protocol::rejection::RequestRejection;
 
@@ -36,11 +37,13 @@ pub(crate) struct WorkerKey<'a> {
     pub(crate) source: IpAddr,
     pub(crate) address: &'a str,
     pub(crate) worker: &'a str,
+    pub(crate) name_source: NameSource,
 }
 
 /// One worker's rejections on this node that are not in the ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct WorkerRejections {
+    /// The name that anyone may see.
     pub worker: String,
     /// Time of the first rejection, in milliseconds since the Unix epoch.
     pub first_at_ms: u64,
@@ -68,6 +71,8 @@ pub struct SourceRejections {
 
 struct NewWorker {
     address: String,
+    whole_name: String,
+    name_source: NameSource,
     rejections: WorkerRejections,
 }
 
@@ -276,8 +281,10 @@ impl NewWorker {
     fn new(key: &WorkerKey<'_>, now_ms: u64) -> Self {
         Self {
             address: key.address.into(),
+            whole_name: key.worker.into(),
+            name_source: key.name_source,
             rejections: WorkerRejections {
-                worker: key.worker.into(),
+                worker: public_name(key.worker, key.name_source).into_owned(),
                 first_at_ms: now_ms,
                 ..WorkerRejections::default()
             },
@@ -285,7 +292,9 @@ impl NewWorker {
     }
 
     fn is(&self, key: &WorkerKey<'_>) -> bool {
-        self.address == key.address && self.rejections.worker == key.worker
+        self.address == key.address
+            && self.whole_name == key.worker
+            && self.name_source == key.name_source
     }
 }
 
@@ -315,7 +324,8 @@ mod tests {
     }
 
     fn key<'a>(host: u32, address: &'a str, worker: &'a str) -> WorkerKey<'a> {
-        WorkerKey { source: IpAddr::from(host.to_be_bytes()), address, worker }
+        let source = IpAddr::from(host.to_be_bytes());
+        WorkerKey { source, address, worker, name_source: NameSource::Unspecified }
     }
 
     #[test]

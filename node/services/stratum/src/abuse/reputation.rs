@@ -7,9 +7,12 @@
 use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_ledger::command::NameSource;
+use raftpool_ledger::password_names::masked;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -103,7 +106,10 @@ impl BanInfo {
 #[derive(Debug)]
 pub(crate) struct Reputation {
     pub(crate) address: Arc<str>,
+    /// The whole name, which may be a password. Logs and messages use [`Self::public_name`].
     pub(crate) worker: Arc<str>,
+    /// Whether any login from this source gave the name as its password.
+    is_password_name: AtomicBool,
     /// The IP address, or the first address of its network.
     pub(crate) source: IpAddr,
     window: Mutex<Window>,
@@ -126,6 +132,18 @@ impl PeriodClock {
 }
 
 impl Reputation {
+    pub(crate) fn note_name_source(&self, source: NameSource) {
+        self.is_password_name.fetch_or(source == NameSource::Password, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_password_name(&self) -> bool {
+        self.is_password_name.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn public_name(&self) -> String {
+        if self.is_password_name() { masked(&self.worker) } else { self.worker.to_string() }
+    }
+
     pub(crate) fn note_accepted(&self, difficulty: u64) {
         let mut window = self.window.lock();
         let counts = window.slide_to(self.clock.now());
@@ -244,6 +262,7 @@ impl Reputations {
         let reputation = Arc::new(Reputation {
             address: key.0.clone(),
             worker: key.1.clone(),
+            is_password_name: AtomicBool::new(false),
             source,
             window: Mutex::default(),
             ban: watch::Sender::new(ban),

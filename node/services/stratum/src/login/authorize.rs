@@ -26,6 +26,7 @@ use crate::difficulty::vardiff::{Origin, Vardiff, VardiffTarget};
 use crate::login::guard::{Credentials, LoginGuard};
 use crate::login::referral::Referral;
 use crate::login::username::{self, Login};
+use crate::login::worker_name::public_name;
 use crate::login::{cryptonote, quarantine};
 use crate::metrics::ByLabel;
 use crate::protocol::rejection::{RejectionKind, RequestRejection};
@@ -68,7 +69,7 @@ impl Grant {
         *client.vardiff.lock() = Some(self.vardiff);
         tracing::debug!(
             connection = client.id, remote = %client.info.remote,
-            miner = &*self.account.address, worker = &*self.account.worker,
+            miner = &*self.account.address, worker = self.account.public_name(),
             stored_difficulty = self.stored_difficulty, "authorized"
         );
         // Only the connection's own task sets these, once. The account is set last, so a client
@@ -124,6 +125,7 @@ impl Authorizer {
                 source: source_of(info.remote.ip()),
                 address: &address,
                 worker: &login.worker,
+                name_source: login.name_source,
             };
             let now_ms = self.bans.now_ms();
             self.new_workers.note_login(entry, rejection, now_ms);
@@ -148,7 +150,7 @@ impl Authorizer {
             let rejection = RequestRejection::other(NEARLY_FULL).with_kind(RejectionKind::Shed);
             return Err(rejection.and_close(DisconnectReason::Shed));
         }
-        quarantine::check(&*self.cluster, address, &login.worker, payment, self.bans.now_ms())?;
+        quarantine::check(&*self.cluster, address, login, payment, self.bans.now_ms())?;
         let stored_difficulty = worker.map(|worker| worker.difficulty);
         let last_difficulty = stored_difficulty.or(former.map(|worker| worker.difficulty));
         let vardiff = self.start_vardiff(login, last_difficulty, &info.port_options);
@@ -165,6 +167,7 @@ impl Authorizer {
             account: Account {
                 address: address.into(),
                 worker: login.worker.as_str().into(),
+                name_source: login.name_source,
                 scheme,
                 referral_code,
             },
@@ -219,7 +222,8 @@ impl Authorizer {
         }
         self.check_ledger(&login, &address, &client.info)?;
         if login.worker != *account.worker {
-            return Ok(vec![one_worker_remark(&login.worker, account)]);
+            let other = public_name(&login.worker, login.name_source);
+            return Ok(vec![one_worker_remark(&other, account)]);
         }
         Ok(login.remarks)
     }
@@ -280,12 +284,13 @@ impl Authorizer {
         // reputation later.
         let source = source_of(info.remote.ip());
         let reputation = self.bans.reputations.of(address, &login.worker, source);
+        reputation.note_name_source(login.name_source);
         let now_ms = self.bans.now_ms();
         let query = cluster::read(&*self.cluster, |state| {
             let view = LedgerView::new(state);
-            let worker = view.worker(address, &login.worker)?;
+            let worker = view.worker_by_whole_name(address, &login.worker)?;
             let former = match (&worker, &login.former_worker) {
-                (None, Some(name)) => view.worker(address, name)?,
+                (None, Some(name)) => view.worker_by_whole_name(address, name)?,
                 _ => None,
             };
             let referral = Referral::read(&view, address, login.referral_code.as_deref())?;
@@ -354,7 +359,7 @@ fn is_rental_service(agent: &str) -> bool {
 
 /// Returns the remark for a miner that uses several workers on one connection.
 fn one_worker_remark(other: &str, account: &Account) -> String {
-    let worker = &account.worker;
+    let worker = account.public_name();
     format!(
         "one worker per connection: shares of \"{other}\" are credited to \"{worker}\"; connect \
          each rig separately to tell them apart"

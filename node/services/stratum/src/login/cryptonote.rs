@@ -1,6 +1,7 @@
 //! The login conventions of CryptoNote pools, where the password or a word after a plus names the
 //! worker, and a hexadecimal suffix is the payment ID of an exchange's customer.
 
+use raftpool_ledger::command::NameSource;
 use raftpool_ledger::tokens::TOKEN_PREFIX;
 
 use crate::login::username::{self, DEFAULT_WORKER, Login};
@@ -25,6 +26,7 @@ pub(crate) fn parse(
     let mut login = username::parse(user, worker, password)?;
     let (_, suffix) = username::split_user(username::split_scheme(user).1);
     let suffix = strip_emails(suffix);
+    let mut name_source = NameSource::Login;
     if login.worker == DEFAULT_WORKER && worker.is_none_or(|name| name.trim().is_empty()) {
         if let Some(name) = suffix.split('+').skip(1).find(|option| is_name(option)) {
             let user = user.replacen(&format!("+{name}"), "", 1);
@@ -32,9 +34,15 @@ pub(crate) fn parse(
         } else if login.token_hash.is_none()
             && let Some(name) = password.and_then(|password| name_in(password, &login.address))
         {
-            login = username::parse(user, Some(name), password)?;
+            // Remarks are logged, and one about the name would quote it.
+            login =
+                Login { remarks: login.remarks, ..username::parse(user, Some(name), password)? };
+            if login.worker != DEFAULT_WORKER {
+                name_source = NameSource::Password;
+            }
         }
     }
+    login.name_source = name_source;
     login.has_payment_id = suffix.split(['.', '/', '+']).any(is_payment_id);
     Ok(login)
 }
@@ -49,7 +57,7 @@ fn is_payment_id(part: &str) -> bool {
 }
 
 /// Returns the worker name at the start of a password such as `rig1`, `rig1:EMAIL` or `rig1~rx/0`.
-/// Worker names are public, so nothing that resembles a token or an email address is used.
+/// The ledger stores the name, so nothing that resembles a token or an email address is used.
 fn name_in<'a>(password: &'a str, address: &str) -> Option<&'a str> {
     let name = password.split([':', ',', ';', '~']).next()?.trim();
     let lower = name.to_ascii_lowercase();
@@ -91,7 +99,24 @@ mod tests {
             assert_eq!(login.worker, expected, "{user} {password}");
         }
         let login = parse("4abc+rig1+5k", None, Some("solo")).unwrap();
-        assert_eq!(login, username::parse("4abc.rig1+5k", None, Some("solo")).unwrap());
+        assert_eq!(login, parse("4abc.rig1+5k", None, Some("solo")).unwrap());
+    }
+
+    #[test]
+    fn only_a_name_from_the_password_is_marked() {
+        for (user, worker, password, expected) in [
+            ("4abc", None, "Tr0ub4dor&3", NameSource::Password),
+            ("4abc+5000", Some(" "), "rig1:anna@mail.example", NameSource::Password),
+            ("4abc.rig1", None, "rig1", NameSource::Login),
+            ("4abc+rig1", None, "rig1", NameSource::Login),
+            ("4abc", Some("rig1"), "rig1", NameSource::Login),
+            ("4abc", None, "x", NameSource::Login),
+            ("4abc", None, "default", NameSource::Login),
+        ] {
+            let login = parse(user, worker, Some(password)).unwrap();
+            assert_eq!(login.name_source, expected, "{user} {password}");
+            assert!(login.remarks.is_empty(), "{:?}", login.remarks);
+        }
     }
 
     #[test]

@@ -10,6 +10,8 @@ use raftpool_ledger::command::Share;
 use raftpool_ledger::terms::PaymentTerms;
 use raftpool_ledger::view::LedgerView;
 
+use crate::login::Login;
+use crate::login::worker_name::public_name;
 use crate::protocol::rejection::{RejectionKind, RequestRejection};
 use crate::server::disconnect::DisconnectReason;
 
@@ -17,13 +19,13 @@ use crate::server::disconnect::DisconnectReason;
 pub(super) fn check(
     cluster: &dyn Cluster,
     miner: &str,
-    worker: &str,
+    login: &Login,
     terms: PaymentTerms,
     now_ms: u64,
 ) -> Result<(), RequestRejection> {
     let share = Share {
         miner: miner.to_owned(),
-        worker: worker.to_owned(),
+        worker: login.worker.clone(),
         scheme: terms.scheme.into(),
         rates: terms.rates,
         difficulty: 1,
@@ -40,6 +42,7 @@ pub(super) fn check(
         Ok(Err(error)) => chain(&error),
         Err(error) => chain(&error),
     };
+    let worker = &*public_name(&login.worker, login.name_source);
     tracing::error!(miner, worker, error, "address is quarantined: its shares cannot be credited");
     Err(RequestRejection::other("the pool cannot credit this address, contact its operator")
         .with_kind(RejectionKind::Unavailable)

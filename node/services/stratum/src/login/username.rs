@@ -7,7 +7,7 @@
 //! an unknown scheme is an error. An invalid difficulty is ignored with a remark. A referral code
 //! is `ref=CODE` in the password, or `+ref=CODE` in the user name.
 
-use raftpool_ledger::command::Scheme;
+use raftpool_ledger::command::{NameSource, Scheme};
 use raftpool_ledger::settings::parse_scheme;
 use raftpool_ledger::tokens::{TOKEN_PREFIX, token_hash};
 use raftpool_ledger::view::scheme_name;
@@ -17,8 +17,7 @@ use crate::login::referral::code_of_option;
 use crate::login::worker_name::{CHARS_MAX, former_name, strip_emails, worker_name};
 use crate::protocol::rejection::RejectionKind;
 
-/// The worker name of a miner that specifies none.
-pub const DEFAULT_WORKER: &str = "default";
+pub use raftpool_ledger::text::DEFAULT_WORKER;
 
 /// Maximum number of remarks about one login.
 const REMARKS_MAX: usize = 3;
@@ -30,6 +29,8 @@ pub struct Login {
     pub address: String,
     /// The worker's name as it is recorded.
     pub worker: String,
+    /// Unspecified for a coin whose passwords name no workers.
+    pub(crate) name_source: NameSource,
     /// The worker's legacy name, without a hash suffix, if it differs from `worker`.
     pub(crate) former_worker: Option<String>,
     /// Whether the user name seems to include a payment ID; see [`super::cryptonote`].

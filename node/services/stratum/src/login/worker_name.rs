@@ -1,4 +1,4 @@
-//! Normalizes rig names to the worker names that are recorded and displayed publicly.
+//! Normalizes rig names to the worker names that are recorded and displayed.
 //!
 //! Rig names can be long and contain any script or punctuation, while worker names must be safe to
 //! display without escaping. A name that loses characters gets a suffix hashed from the full name,
@@ -7,6 +7,8 @@
 
 use std::borrow::Cow;
 
+use raftpool_ledger::command::NameSource;
+use raftpool_ledger::password_names::masked;
 use raftpool_ledger::text::{is_hidden, is_worker_char};
 
 pub(crate) use raftpool_ledger::text::WORKER_CHARS_MAX as CHARS_MAX;
@@ -49,6 +51,11 @@ pub fn worker_name(raw: &str) -> String {
         kept => kept,
     };
     format!("{kept}-{}", hash_suffix(raw))
+}
+
+/// Returns the form of a worker name for logs and messages, which must not repeat a password.
+pub(crate) fn public_name(name: &str, source: NameSource) -> Cow<'_, str> {
+    if source == NameSource::Password { masked(name).into() } else { name.into() }
 }
 
 /// Returns the legacy form of a name, without a hash suffix. Older workers are recorded under it.

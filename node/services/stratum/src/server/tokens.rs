@@ -10,7 +10,7 @@ use raftpool_ledger::view::{LedgerView, TokenError};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::client::Client;
+use crate::client::{Account, Client};
 use crate::server::disconnect::DisconnectReason;
 use crate::shared::Shared;
 
@@ -102,7 +102,7 @@ fn disconnect(client: &Client, problem: &TokenError) {
     tracing::info!(
         connection = client.id, remote = %client.info.remote, reason = problem.name(),
         miner = account.map(|account| &*account.address),
-        worker = account.map(|account| &*account.worker),
+        worker = account.map(Account::public_name),
         "a miner's token is no longer valid"
     );
     client.disconnect_signal().trigger(DisconnectReason::Token, problem.to_string());

@@ -19,6 +19,7 @@ use tokio_util::task::TaskTracker;
 use super::Share;
 use super::proposer::{Proposer, Undecided};
 use super::responder::Responder;
+use crate::client::Account;
 
 /// Displays as hexadecimal.
 #[derive(Clone, Copy)]
@@ -54,7 +55,7 @@ impl FoundBlocks {
             heights_late = share.heights_late,
             difficulty = %block.difficulty,
             miner = account.map(|account| &*account.address),
-            worker = account.map(|account| &*account.worker),
+            worker = account.map(Account::public_name),
             "block found"
         );
         let blocks = self.clone();

@@ -141,12 +141,13 @@ fn worker_key(client: &Client) -> Option<WorkerKey<'_>> {
         source: source_of(client.info.remote.ip()),
         address: &account.address,
         worker: &account.worker,
+        name_source: account.name_source,
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use raftpool_ledger::command::Scheme;
+    use raftpool_ledger::command::{NameSource, Scheme};
     use tokio::time::Instant;
 
     use super::*;
@@ -159,6 +160,7 @@ mod tests {
         let account = Account {
             address: "xet:a".into(),
             worker: "rig".into(),
+            name_source: NameSource::Unspecified,
             scheme: Scheme::Pplns,
             referral_code: None,
         };

@@ -30,7 +30,7 @@ macro_rules! log_reject {
             connection = $client.id,
             remote = %$client.info.remote,
             miner = $client.account.get().map(|account| &*account.address),
-            worker = $client.account.get().map(|account| &*account.worker),
+            worker = $client.account.get().map(crate::client::Account::public_name),
             "share rejected"
         )
     };

@@ -33,6 +33,7 @@ const FREE: &[&str] = &[
     // Any miner can choose these at its login.
     "Share.miner",
     "Share.worker",
+    "Share.name_source",
     "Share.referral_code",
     // The ledger ignores these.
     "Share.listener_scheme",

@@ -176,6 +176,7 @@ fn share(miner: &str, worker: &str, difficulty: u64) -> Share {
         expected_reward_atomic: 0,
         listener_scheme: 0,
         rates: None,
+        name_source: 0,
         referral_code: String::new(),
     }
 }
