@@ -2,13 +2,14 @@
 //!
 //! Every node remembers what it has recently offered its own miners (`offers`). The leader accepts
 //! work that it or another trusted node could have offered, so it needs no jobs or history of its own.
-//! It then charges the work to the region's cap (`allowance`).
+//! It then charges the work to the region's `allowance`, which follows from its `cap`.
 //!
 //! A rejected command is not in the log, and its node proposes it again, so a region that is briefly
 //! ahead of the voters loses nothing. A mining-only node also keeps having a sample of its current job
 //! checked, and releases its miners while the leader objects.
 
 mod allowance;
+mod cap;
 mod offers;
 mod screen;
 #[cfg(test)]
@@ -36,7 +37,9 @@ use raftpool_stratum::{ShareLimit, StratumConfig};
 use tokio::time::{Instant, sleep};
 
 use crate::coins::Chain;
-use offers::{Job, Offers};
+use crate::system::now_ms;
+use cap::Hashrates;
+use offers::{Job, Offers, shares_of};
 use screen::{Screen, Standing};
 
 /// How often a node records its job and terms.
@@ -51,13 +54,15 @@ pub struct Regions {
     raft: Arc<RaftNode>,
     coin: CoinId,
     offers: Mutex<Offers>,
+    hashrates: Mutex<Hashrates>,
     screen: Mutex<Screen>,
 }
 
 impl Regions {
     pub(super) fn new(raft: Arc<RaftNode>, coin: CoinId, block_time_ms: u64) -> Arc<Self> {
         let offers = Mutex::new(Offers::new(block_time_ms));
-        Arc::new(Self { raft, coin, offers, screen: Mutex::default() })
+        let hashrates = Mutex::new(Hashrates::new(block_time_ms));
+        Arc::new(Self { raft, coin, offers, hashrates, screen: Mutex::default() })
     }
 
     /// Records what this node's mining server offers. Never returns.
@@ -82,7 +87,7 @@ impl Regions {
     /// Decides, on the leader, whether a command of the mining-only node `node_id` enters the log.
     pub(super) async fn admit(&self, node_id: u64, command: &Command) -> Result<(), String> {
         let price = self.check_price(command).await;
-        let standing = self.standing(command)?;
+        let standing = self.standing(command, price.is_ok())?;
         self.screen.lock().admit(node_id, command, price, standing, Instant::now())
     }
 
@@ -90,8 +95,8 @@ impl Regions {
     pub(super) async fn respond(&self, from_node: u64, command: &Command) -> CheckWorkResponse {
         let result = if self.raft.is_mining_only(from_node) {
             let price = self.check_price(command).await;
-            self.standing(command).and_then(|Standing { hashrate_max, .. }| {
-                self.screen.lock().check_sample(from_node, price, hashrate_max, Instant::now())
+            self.standing(command, price.is_ok()).and_then(|Standing { cap, .. }| {
+                self.screen.lock().check_sample(from_node, price, cap, Instant::now())
             })
         } else {
             self.offers.lock().check(command, Instant::now())
@@ -157,9 +162,14 @@ impl Regions {
         }
     }
 
-    fn standing(&self, command: &Command) -> Result<Standing, String> {
+    fn standing(&self, command: &Command, is_price_confirmed: bool) -> Result<Standing, String> {
+        let confirmed = shares_of(command).first().filter(|_| is_price_confirmed);
+        let difficulty = self.offers.lock().network_difficulty(confirmed);
         let standing = read(&*self.raft, |state| {
-            LedgerView::new(state).in_coin(self.coin, |view| Standing::read(view, command))
+            LedgerView::new(state).in_coin(self.coin, |view| {
+                let cap = self.hashrates.lock().cap(view, difficulty, now_ms())?;
+                Standing::read(view, command, cap)
+            })
         });
         standing.map_err(|error| error.to_string())
     }

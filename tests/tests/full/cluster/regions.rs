@@ -90,10 +90,38 @@ async fn only_voter_is_blamed_when_its_daemon_fails_beside_a_healthy_region() ->
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn region_without_a_setting_is_credited_only_a_few_blocks_of_forged_work() -> Result<()> {
+    // Each share is a tenth of a block, and the network has 4,000 H/s.
+    let options = PoolOptions {
+        network_difficulty: 20_000,
+        share_difficulty: 2_000,
+        ..PoolOptions::default()
+    };
+    let pool = Pool::start(options).await?;
+    pool.node.replace_in_config("minimum_difficulty = 1\n", "minimum_difficulty = 2000\n")?;
+    invite(&pool.node, &["--address", &address()?])?;
+    ensure!(pool.node.stop().await);
+    pool.node.start(&PATIENT).await?;
+    let region = add_region(&pool, &[]).await?;
+    wait_until_serving(&region).await?;
+
+    let mut miner = region.connect_miner(MINERS[0], "rig", "x").await?;
+    while miner.accepted < 380 && miner.rejected.is_empty() {
+        if miner.submit_and_wait(20).await.is_err() {
+            break;
+        }
+    }
+    // The burst is 46 shares, and the cap adds one every two seconds until the miner is released.
+    let credited = pool.node.api("/api/v1/pool").await?["totals"]["shares"].as_u64();
+    ensure!(credited.is_some_and(|it| (40..80).contains(&it)), "{credited:?} shares are credited");
+    ensure_contains(&alert(&pool.node, "RegionRejected").await?, "above the 1000 H/s")?;
+    wait_for_output(&pool.node, "doctor", "a quarter of the network's hashrate").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn region_above_its_cap_releases_its_miners_until_the_cap_is_raised() -> Result<()> {
     let (pool, _) = start_cluster(&address()?).await?;
     let region = add_region(&pool, &[]).await?;
-    wait_for_output(&pool.node, "doctor", "pool set mining_only_hashrate_max").await?;
     let cap = |hashrate| ["mining_only_hashrate_max", hashrate, "--yes"];
     pool.node.run_cli(&["pool", "set"], &cap("1"))?;
     ensure_contains(&region.cli_error(&["pool", "set"], &cap("0"))?, "this node is mining-only")?;

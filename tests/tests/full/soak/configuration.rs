@@ -143,6 +143,8 @@ fpps_fee_bps = {FEE_BPS}
 solo_fee_bps = {FEE_BPS}
 payout_threshold_atomic = {THRESHOLD_ATOMIC}
 payout_interval_ms = 30000
+# The chains' difficulties are fixed, and say nothing of the rigs' hashrate.
+mining_only_hashrate_max = 1000
 [settings.incentives]
 referral_bps = 1000
 tiers = [{{ days_min = 1, rebate_bps = 1000 }}]
@@ -171,6 +173,7 @@ listen = ["127.0.0.1:0"]
 minimum_difficulty = 1
 starting_difficulty = 1
 [coins.monero.settings]
+mining_only_hashrate_max = 1000
 pplns_fee_bps = {FEE_BPS}
 solo_fee_bps = {FEE_BPS}
 payout_interval_ms = {interval_ms}

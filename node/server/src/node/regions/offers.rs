@@ -96,6 +96,15 @@ impl Offers {
         self.is_newest_current
     }
 
+    /// Returns the highest network difficulty of the recent jobs. Without a current job, it is that
+    /// of `confirmed`, a share that some trusted node could have offered.
+    pub(super) fn network_difficulty(&self, confirmed: Option<&Share>) -> Option<u128> {
+        if self.is_newest_current {
+            return self.jobs.iter().map(|(job, _)| job.network_difficulty).max();
+        }
+        network_difficulty_of(confirmed?)
+    }
+
     /// Returns the largest share of the current job, without a miner.
     pub(super) fn largest_share(&self) -> Option<Share> {
         let (job, _) = self.jobs.back().filter(|_| self.is_newest_current)?;
@@ -197,11 +206,8 @@ impl Bounds {
         if u128::from(share.height) > self.height.high {
             return Err(format!("the voters' daemons are behind its height of {}", share.height));
         }
-        if share.network_difficulty.len() > size_of::<u128>() {
-            return Err("its network difficulty has more than 128 bits".to_owned());
-        }
-        let digits = share.network_difficulty.iter().copied().map(u128::from);
-        let network_difficulty = digits.fold(0, |number, digit| number << 8 | digit);
+        let network_difficulty =
+            network_difficulty_of(share).ok_or("its network difficulty has more than 128 bits")?;
         self.network_difficulty.check("network difficulty", network_difficulty)?;
         self.height.check("height", share.height)?;
         // Without a reward, the ledger uses that of an earlier share.
@@ -270,6 +276,11 @@ impl Range {
         let expected = if low == high { low.to_string() } else { format!("{low} to {high}") };
         Err(format!("its {subject} is {claimed} instead of {expected}"))
     }
+}
+
+fn network_difficulty_of(share: &Share) -> Option<u128> {
+    let digits = share.network_difficulty.iter().copied().map(u128::from);
+    (digits.len() <= size_of::<u128>()).then(|| digits.fold(0, |number, digit| number << 8 | digit))
 }
 
 fn saturated(difficulty: u128) -> u64 {

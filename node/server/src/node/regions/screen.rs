@@ -11,6 +11,7 @@ use raftpool_ledger::view::LedgerView;
 use tokio::time::Instant;
 
 use super::allowance::Allowance;
+use super::cap::Cap;
 use super::offers::shares_of;
 
 /// How long the same work must be rejected to raise the alarm. A region may be briefly ahead.
@@ -26,11 +27,15 @@ const COMMANDS_MAX: usize = 64;
 pub(super) struct Standing {
     /// Whether its batch or block is in the ledger, so that it can have no effect.
     is_repeated: bool,
-    pub(super) hashrate_max: u64,
+    pub(super) cap: Cap,
 }
 
 impl Standing {
-    pub(super) fn read(view: &LedgerView<'_>, command: &Command) -> Result<Self, StateError> {
+    pub(super) fn read(
+        view: &LedgerView<'_>,
+        command: &Command,
+        cap: Cap,
+    ) -> Result<Self, StateError> {
         let is_repeated = match &command.body {
             Some(Body::CreditShares(CreditShares { batch: Some(batch), .. })) => {
                 view.is_batch_applied(batch)?
@@ -41,8 +46,7 @@ impl Standing {
             },
             _ => false,
         };
-        let hashrate_max = view.settings()?.map_or(0, |it| it.mining_only_hashrate_max);
-        Ok(Self { is_repeated, hashrate_max })
+        Ok(Self { is_repeated, cap })
     }
 }
 
@@ -62,12 +66,12 @@ impl Screen {
         standing: Standing,
         now: Instant,
     ) -> Result<(), String> {
-        let region = self.region(node_id, standing.hashrate_max, now);
+        let region = self.region(node_id, standing.cap, now);
         let work = Work::of(command);
         let result = if standing.is_repeated {
             Ok(())
         } else {
-            price.and_then(|()| region.charge(work, command, standing.hashrate_max, now))
+            price.and_then(|()| region.charge(work, command, standing.cap, now))
         };
         region.record(work, &result, now);
         result
@@ -78,15 +82,15 @@ impl Screen {
         &mut self,
         node_id: u64,
         price: Result<(), String>,
-        hashrate_max: u64,
+        cap: Cap,
         now: Instant,
     ) -> Result<(), String> {
-        let region = self.region(node_id, hashrate_max, now);
+        let region = self.region(node_id, cap, now);
         region.record(Work::Sample, &price, now);
         price?;
         if region.allowance.is_exceeded() {
-            region.exceeded = Some((hashrate_max, now));
-            return Err(above_cap(hashrate_max));
+            region.exceeded = Some((cap, now));
+            return Err(cap.problem());
         }
         Ok(())
     }
@@ -99,9 +103,9 @@ impl Screen {
         self.0.iter().filter_map(alarm).collect()
     }
 
-    fn region(&mut self, node_id: u64, hashrate_max: u64, now: Instant) -> &mut Region {
+    fn region(&mut self, node_id: u64, cap: Cap, now: Instant) -> &mut Region {
         let region = self.0.entry(node_id).or_default();
-        region.allowance.advance(hashrate_max, now);
+        region.allowance.advance(cap, now);
         region.rejections.retain(|_, rejection| is_recent(rejection.last_at, now));
         region
     }
@@ -133,7 +137,7 @@ struct Region {
     /// The work whose latest attempt was rejected.
     rejections: BTreeMap<Work, Rejection>,
     /// The cap that was last exceeded, and when.
-    exceeded: Option<(u64, Instant)>,
+    exceeded: Option<(Cap, Instant)>,
 }
 
 struct Rejection {
@@ -147,7 +151,7 @@ impl Region {
         &mut self,
         work: Work,
         command: &Command,
-        hashrate_max: u64,
+        cap: Cap,
         now: Instant,
     ) -> Result<(), String> {
         if self.charged.contains(&work) {
@@ -155,10 +159,10 @@ impl Region {
         }
         let fits = self.allowance.charge(shares_of(command));
         if self.allowance.is_exceeded() {
-            self.exceeded = Some((hashrate_max, now));
+            self.exceeded = Some((cap, now));
         }
         if !fits {
-            return Err(above_cap(hashrate_max));
+            return Err(cap.problem());
         }
         self.charged.push_front(work);
         self.charged.truncate(COMMANDS_MAX);
@@ -183,15 +187,11 @@ impl Region {
                 return Some(problem.clone());
             }
         }
-        let (hashrate_max, at) = self.exceeded?;
-        is_recent(at, now).then(|| above_cap(hashrate_max))
+        let (cap, at) = self.exceeded?;
+        is_recent(at, now).then(|| cap.problem())
     }
 }
 
 fn is_recent(at: Instant, now: Instant) -> bool {
     now.duration_since(at) < ALARM_HOLD
-}
-
-fn above_cap(hashrate_max: u64) -> String {
-    format!("its hashrate is above the {hashrate_max} H/s of `mining_only_hashrate_max`")
 }

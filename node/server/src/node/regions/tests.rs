@@ -1,5 +1,7 @@
 //! A leader with a real ledger, and honest and forging regions, in simulated time (P1, P2, P16).
 
+mod default_cap;
+
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -16,7 +18,8 @@ use raftpool_stratum::ShareLimit;
 use raftpool_testkit::{Random, assert_contains, cases, seed};
 use tokio::time::Instant;
 
-use super::offers::{Job, Offers};
+use super::cap::{Cap, Hashrates};
+use super::offers::{Job, Offers, shares_of};
 use super::screen::{Screen, Standing};
 
 const REGION: u64 = 1;
@@ -32,22 +35,29 @@ const SECOND: Duration = Duration::from_secs(1);
 struct Leader {
     ledger: MemoryState,
     offers: Offers,
+    hashrates: Hashrates,
     screen: Screen,
+    started_at: Instant,
     now: Instant,
     height: u64,
     network_difficulty: u128,
+    minimum_difficulty: u64,
     sequence: u64,
 }
 
 impl Leader {
     fn new(mining_only_hashrate_max: u64) -> Self {
+        let now = Instant::now();
         let mut leader = Self {
             ledger: MemoryState::default(),
             offers: Offers::new(BLOCK_TIME_MS),
+            hashrates: Hashrates::new(BLOCK_TIME_MS),
             screen: Screen::default(),
-            now: Instant::now(),
+            started_at: now,
+            now,
             height: HEIGHT,
             network_difficulty: NETWORK_DIFFICULTY,
+            minimum_difficulty: 1_000,
             sequence: 0,
         };
         leader.apply(&command(change_settings(sample_settings())));
@@ -79,7 +89,10 @@ impl Leader {
             network_difficulty: self.network_difficulty,
             reward_atomic: REWARD_ATOMIC,
             offer: self.view().offer().unwrap().unwrap(),
-            limit: ShareLimit { window_shares_min: 1_024, minimum_difficulty: 1_000 },
+            limit: ShareLimit {
+                window_shares_min: 1_024,
+                minimum_difficulty: self.minimum_difficulty,
+            },
         }
     }
 
@@ -93,9 +106,24 @@ impl Leader {
         command(credit_shares(self.sequence, shares))
     }
 
+    fn now_ms(&self) -> u64 {
+        u64::try_from((self.now - self.started_at).as_millis()).unwrap()
+    }
+
+    fn cap(&mut self, confirmed: Option<&Share>) -> Cap {
+        let (difficulty, now_ms) = (self.offers.network_difficulty(confirmed), self.now_ms());
+        self.hashrates.cap(&LedgerView::new(&self.ledger), difficulty, now_ms).unwrap()
+    }
+
+    fn check_sample(&mut self, price: Result<(), String>) -> Result<(), String> {
+        let cap = self.cap(None);
+        self.screen.check_sample(REGION, price, cap, self.now)
+    }
+
     fn admit(&mut self, command: &Command) -> Result<(), String> {
         let price = self.offers.check(command, self.now);
-        let standing = Standing::read(&self.view(), command).unwrap();
+        let cap = self.cap(shares_of(command).first().filter(|_| price.is_ok()));
+        let standing = Standing::read(&self.view(), command, cap).unwrap();
         self.screen.admit(REGION, command, price, standing, self.now)
     }
 
@@ -282,7 +310,7 @@ fn region_at_three_times_its_cap_is_told_in_time_to_lose_no_share() {
     let (mut objections, mut seconds_served) = (0, 0);
     for _ in 0..600 {
         leader.wait(SECOND);
-        let result = leader.screen.check_sample(REGION, Ok(()), CAP, leader.now);
+        let result = leader.check_sample(Ok(()));
         objections = if result.is_ok() { 0 } else { objections + 1 };
         if objections <= 12 {
             assert_eq!(leader.credit(vec![share(&leader.job(), CAP); 3]), Ok(()));
@@ -326,7 +354,7 @@ fn blocks_that_stay_rejected_hold_up_neither_later_work_nor_the_alarm() {
     assert_eq!(leader.admit(&command(record_block([0; 32], HEIGHT, honest))), Ok(()));
     for _ in 0..2 {
         leader.wait(5 * SECOND);
-        assert!(leader.screen.check_sample(REGION, Err("forked".into()), 1, leader.now).is_err());
+        assert!(leader.check_sample(Err("forked".into())).is_err());
     }
     assert_contains(leader.alarm().unwrap(), "forked");
 }
