@@ -268,6 +268,7 @@ impl RaftNode {
         self.hand_over_before_leaving(node_id).await?;
         self.preserve_max_id(node_id).await?;
         let stored = self.stored_membership();
+        let change = self.with_exposure(&stored, node_id, change);
         self.write_membership(&stored, change, false).await
     }
 
@@ -298,7 +299,8 @@ impl RaftNode {
         self.hand_over_before_leaving(old).await?;
         self.preserve_max_id(old).await?;
         let stored = self.stored_membership();
-        self.write_membership(&stored, ChangeMembers::ReplaceAllVoters(voters), false).await
+        let change = self.with_exposure(&stored, old, ChangeMembers::ReplaceAllVoters(voters));
+        self.write_membership(&stored, change, false).await
     }
 
     /// Ensures that the highest node ID ever used is still recorded after `leaving` is removed.

@@ -212,6 +212,7 @@ mod tests {
             ids_up_to,
             certificates_from_ms: 1_000 * id,
             is_mining_only: host == "mining",
+            exposed_authority: None,
         };
         let nodes: BTreeMap<_, _> = ids.iter().map(|id| (*id, node(id))).collect();
         let voters: BTreeSet<_> = ids.iter().copied().collect();

@@ -81,6 +81,7 @@ impl RaftNode {
         }
         let node = PoolNode { is_mining_only: true, ..node.clone() };
         let change = ChangeMembers::SetNodes(BTreeMap::from([(node_id, node)]));
+        let change = self.with_exposure(&stored, node_id, change);
         self.write_membership(&stored, change, true).await?;
         tracing::info!(node = node_id, "restricted a member to mining");
         Ok(())

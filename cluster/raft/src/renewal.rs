@@ -29,6 +29,10 @@ const RENEW_TIMEOUT: Duration = Duration::from_secs(3);
 
 const MISPLACED_KEY: &str = "this mining-only node has the CA key, with which its host can pose as \
                              a voter: run `raftpool cluster ca rotate` on a voter";
+const EXPOSED_KEY: &str = "the host of a removed or restricted node may still have the CA key, with \
+                           which it can pose as a voter: a leader with that key rotates the CA once \
+                           every member runs and no invitation is open, or run `raftpool cluster ca \
+                           rotate` on a voter";
 
 #[derive(Default)]
 pub(crate) struct Renewal {
@@ -69,9 +73,13 @@ impl RaftNode {
     }
 
     /// Returns why this node cannot use the CA that it holds, which is known long before a renewal
-    /// is due, or that it holds the CA although it is mining-only.
+    /// is due, or that it holds the CA although it is mining-only. The leader also reports a key
+    /// that a former member may have.
     pub fn authority_problem(&self) -> Option<String> {
-        self.renewal.authority_problem.lock().clone()
+        let own = self.renewal.authority_problem.lock().clone();
+        own.or_else(|| {
+            (self.is_leader() && self.is_authority_exposed()).then(|| EXPOSED_KEY.into())
+        })
     }
 
     /// Returns why this node ignores the certificate that an operator has provisioned.

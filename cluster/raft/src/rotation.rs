@@ -20,6 +20,7 @@
 //! because a holder of the old key can pose as any caller.
 
 mod consent;
+mod exposure;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -109,6 +110,11 @@ impl RaftNode {
             return Ok(());
         }
         Err(format!("node {node_id} is not a voter: rotate the CA on a voter"))
+    }
+
+    /// Returns whether this node has the key of a CA that it trusts, with which it can rotate.
+    pub fn has_authority_key(&self) -> bool {
+        self.authority_key().is_some()
     }
 
     /// Takes one step of a rotation on this node.

@@ -55,6 +55,8 @@ struct NodeRecord {
     certificates_from_ms: u64,
     #[prost(bool, tag = "5")]
     is_mining_only: bool,
+    #[prost(bytes = "vec", tag = "6")]
+    exposed_authority: Vec<u8>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -218,6 +220,7 @@ fn membership_record(membership: &Membership) -> MembershipRecord {
         ids_up_to: node.ids_up_to,
         certificates_from_ms: node.certificates_from_ms,
         is_mining_only: node.is_mining_only,
+        exposed_authority: node.exposed_authority.map(Vec::from).unwrap_or_default(),
     });
     MembershipRecord { configs: configs.collect(), nodes: nodes.collect() }
 }
@@ -235,6 +238,7 @@ fn membership_of(record: MembershipRecord) -> Result<Membership, StoreError> {
             ids_up_to: node.ids_up_to,
             certificates_from_ms: node.certificates_from_ms,
             is_mining_only: node.is_mining_only,
+            exposed_authority: node.exposed_authority.try_into().ok(),
         };
         nodes.insert(node.node_id, known);
     }
@@ -271,6 +275,7 @@ mod tests {
             ids_up_to: 0,
             certificates_from_ms,
             is_mining_only: id == 9 && certificates_from_ms > 0,
+            exposed_authority: (id == 1 && certificates_from_ms > 0).then_some([7; 32]),
         };
         let nodes = [1, 2, 3, 9].map(|id| (id, node(id)));
         let joint = vec![BTreeSet::from([1, 2]), BTreeSet::from([1, 2, 3])];

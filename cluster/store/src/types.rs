@@ -44,6 +44,9 @@ pub struct PoolNode {
     /// The node never votes, and is trusted only with its own shares and blocks. Once set, this is
     /// never cleared.
     pub is_mining_only: bool,
+    /// The fingerprint of the CA at the time when this node last removed or restricted a member
+    /// that may have had its key. It matters only while that CA is trusted.
+    pub exposed_authority: Option<[u8; 32]>,
 }
 
 /// A command in the Raft log. Clones share the command.

@@ -82,10 +82,15 @@ impl Trust {
         self.is_rotated() && self.authorities.len() > 1
     }
 
+    /// Returns the fingerprints of the CAs, ending with the newest.
+    pub(crate) fn fingerprints(&self) -> impl DoubleEndedIterator<Item = [u8; 32]> {
+        self.authorities.iter().map(|authority| fingerprint(authority))
+    }
+
     /// Returns whether a rotation has replaced the CA with this fingerprint.
     pub(super) fn has_retired(&self, authority: [u8; 32]) -> bool {
         self.history.contains(&hex::encode(authority))
-            && !self.authorities.iter().any(|trusted| fingerprint(trusted) == authority)
+            && !self.fingerprints().any(|trusted| trusted == authority)
     }
 
     /// Returns the position of the CA that signed a node's certificate, even if it has expired.

@@ -104,14 +104,15 @@ pub(crate) enum ClusterCommand {
     Replace(ReplaceArgs),
     /// Remove a node permanently; its ID cannot be reused
     ///
-    /// The node exits. The command lists the secrets that its host still knows.
+    /// The node exits, and the leader rotates the CA unless the node was mining-only. The command
+    /// lists the other secrets that its host still knows.
     #[command(after_help = examples::CLUSTER_REMOVE)]
     Remove(RemoveArgs),
     /// Make a learner a mining-only node, permanently
     ///
     /// The other nodes then accept only its shares, blocks and reports, and no longer use its
-    /// daemons or wallet. The change is recorded in the audit log. The command lists the secrets
-    /// that its host still knows.
+    /// daemons or wallet. The change is recorded in the audit log, and the leader rotates the CA.
+    /// The command lists the other secrets that its host still knows.
     Restrict(RestrictArgs),
     /// Transfer leadership to another node
     ///

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use anyhow::Context;
+use futures_util::future::join;
 use prometheus::Registry;
 use raftpool_api::DrainControl;
 use raftpool_notify::Metrics;
@@ -80,9 +81,10 @@ impl Background {
                 polling.await;
             });
         }
-        let joins = stop.clone().run_until_cancelled_owned(admin.clone().finish_joins());
+        let changes = join(admin.clone().finish_joins(), admin.clone().finish_removals());
+        let changes = stop.clone().run_until_cancelled_owned(changes);
         tasks.spawn(async move {
-            joins.await;
+            changes.await;
         });
         tasks.spawn(sampler.run(stop.clone()));
         if let Some(archive) = archive {

@@ -8,6 +8,7 @@ mod invitations;
 mod join;
 mod lookup;
 mod mining_only;
+mod removal;
 mod status;
 
 use std::collections::BTreeSet;
@@ -250,7 +251,8 @@ impl ClusterAdmin {
         let was_member = self.raft.members().await.iter().any(|it| it.node_id == node_id);
         self.raft.remove(node_id, is_forced).await?;
         let outcome = if was_member { "was removed" } else { "is not a member" };
-        Ok(MemberChangeStatus::Done(format!("node {node_id} {outcome}")))
+        let text = format!("node {node_id} {outcome}");
+        Ok(MemberChangeStatus::Done(self.after_removal(node_id, text).await))
     }
 
     /// Catches up with the leader, or explains why that is impossible.
@@ -339,7 +341,7 @@ impl ClusterAdmin {
         }
         self.raft.swap(old, new).await?;
         let text = format!("node {new} has replaced node {old}");
-        Ok(MemberChangeStatus::Done(text))
+        Ok(MemberChangeStatus::Done(self.after_removal(old, text).await))
     }
 }
 

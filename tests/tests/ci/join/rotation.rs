@@ -1,15 +1,19 @@
-//! Removes a host and locks it out by rotating the cluster's CA, whose key that host still has.
+//! Removes a host that has the CA key, which the leader's rotation makes useless.
+
+use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::command::{ensure_contains, run_cli};
-use raftpool_tests::miner::ScriptedMiner;
-use raftpool_tests::processes::MINERS;
+use raftpool_tests::command::{cli_error, ensure_contains, run_cli};
+use raftpool_tests::node::NodeProcess;
+use raftpool_tests::processes::{DEADLINE, MINERS};
+use raftpool_tests::wait;
+use tokio::time::Instant;
 
+use super::certificates::{ROTATE, STATUS, issue_arguments, printed};
+use crate::fixtures::health::wait_until_serving;
 use crate::fixtures::join::{
-    LIST, address, invite, join, new_host, start_cluster, wait_for_members,
+    LIST, PATIENT, address, invite, join, new_host, start_cluster, wait_for_members,
 };
-
-const ROTATE: &[&str] = &["cluster", "ca", "rotate"];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
@@ -31,28 +35,21 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     fourth.start(&[]).await?;
     fourth.wait_for_probe("/readyz?for=stratum", 200).await?;
     let removed = second.run_cli(&["cluster", "remove"], &["4"])?;
-    for part in ["node 4 was removed", "cluster ca rotate", "move-wallet", "wallet.password_file"] {
+    for part in ["node 4 was removed", "move-wallet", "wallet.password_file"] {
         ensure_contains(&removed, part)?;
     }
     ensure!(fourth.exit_code().await? == Some(0), "{}", fourth.log());
     ensure!(!fourth.log().contains("fatal"), "{}", fourth.log());
 
-    // The rotation rejects no share.
-    let stratum = third.wait_for_stratum().await?;
-    let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "d=1").await?;
-    let peer = third.addresses().and_then(|it| it.peer).context("no listener")?;
-    let recipient = format!("- node 3 at {peer}\n");
-    let rotation = tokio::task::spawn_blocking(move || {
-        ensure_contains(&second.run_cli(ROTATE, &[])?, &recipient).map(|()| second)
-    });
-    let mut is_rotated = false;
-    while !is_rotated {
-        is_rotated = rotation.is_finished();
-        miner.mine(1).await?;
-    }
-    let second = rotation.await??;
-    ensure!(miner.accepted > 0 && miner.rejected.is_empty(), "{:?}", miner.rejected);
-    ensure_contains(&third.run_cli(LIST, &[])?, "no unused invitations")?;
+    // The rotation waits for the open invitation and then for node 1, also under another leader.
+    wait_for_problem(&third, &["status"]).await?;
+    ensure_contains(&removed, "still works, because a rotation would cancel the open invitations")?;
+    pool.node.kill().await;
+    let listed = third.retry_cli(LIST, &[]).await?;
+    let id = listed.lines().nth(1).and_then(|row| row.split_whitespace().next());
+    third.retry_cli(&["cluster", "invitation", "cancel"], &[id.context("no invitation")?]).await?;
+    wait_for_problem(&second, &["doctor"]).await?;
+    mine_until_rotated(&third, &pool.node).await?;
 
     // The removed host's key can no longer certify a node, but a member's key can.
     let path = |name: &str| pool.directory().join(name).display().to_string();
@@ -78,9 +75,43 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     ensure_contains(&error, "no quorum: start or reconnect the other voters")?;
     ensure_contains(&error, "help LostQuorum")?;
     second.start(&[]).await?;
-    join(&sixth, &third.retry_cli(&["cluster", "invite"], &["--replace=1"]).await?, &address()?)?;
+    let replacement = third.retry_cli(&["cluster", "invite"], &["--replace=1"]).await?;
+    join(&sixth, &replacement, &address()?)?;
     sixth.start(&[]).await?;
     wait_for_members(&third, &[(2, true), (3, true), (5, false), (6, true)]).await?;
-    // The new node has received the new key.
-    join(&new_host(&pool, "seventh")?, &invite(&sixth, &[])?[0], &address()?).map(drop)
+    rotate_after_replacement(&sixth, &replacement, &pool.directory().join("data/ca")).await
+}
+
+async fn wait_for_problem(node: &NodeProcess, command: &[&str]) -> Result<()> {
+    wait::until_ok("the old key is a problem", || async {
+        let text = Vec::from_iter(printed(node, command)?.split_whitespace()).join(" ");
+        ensure_contains(&text, "a removed or restricted node may still have the CA key")
+    })
+    .await
+}
+
+/// Starts the last member that the rotation waits for. No share may be rejected meanwhile.
+async fn mine_until_rotated(node: &NodeProcess, absent: &NodeProcess) -> Result<()> {
+    wait_until_serving(node).await?;
+    let mut miner = node.connect_miner(MINERS[0], "rig", "d=1").await?;
+    absent.start(&PATIENT).await?;
+    let deadline = Instant::now() + DEADLINE;
+    while !node.run_cli(&["pool", "history"], &[])?.contains("rotated to CA") {
+        ensure!(Instant::now() < deadline, "the CA is not rotated");
+        miner.submit_and_wait(1).await?;
+    }
+    ensure!(miner.accepted > 0 && miner.rejected.is_empty(), "{:?}", miner.rejected);
+    node.retry_cli(STATUS, &[]).await.map(drop)
+}
+
+/// The replaced host has the CA in `replaced`, and `node` has taken its place.
+async fn rotate_after_replacement(node: &NodeProcess, used: &str, replaced: &Path) -> Result<()> {
+    // A repeated join waits for the rest of the replacement.
+    ensure_contains(&node.retry_cli(&["cluster", "join"], &[used]).await?, "is a voter")?;
+    ensure_contains(&cli_error(&issue_arguments(replaced, node, "6"))?, "replaced by a rotation")?;
+    // The new node has received the new key. An operator's rotation cancels open invitations.
+    invite(node, &[])?;
+    let peer = node.addresses().and_then(|it| it.peer).context("no listener")?;
+    ensure_contains(&node.run_cli(ROTATE, &[])?, &format!("- node 6 at {peer}"))?;
+    ensure_contains(&node.run_cli(LIST, &[])?, "no unused invitations")
 }

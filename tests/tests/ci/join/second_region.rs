@@ -150,6 +150,7 @@ async fn second_region_guide_adds_a_server_that_mines_but_cannot_take_funds() ->
     main.run_cli(&["pool", "move"], &deposit)?;
     set_limits(main, &regional).await?;
     check_theft_fails(&regional)?;
+    ensure_contains(&regional.run_cli(&["backup", "list"], &[])?, "no backups in")?;
 
     // An ordinary learner can do all that until it is restricted, and two learners are not promoted.
     let learner = new_host(&pool, "learner")?;
@@ -162,13 +163,15 @@ async fn second_region_guide_adds_a_server_that_mines_but_cannot_take_funds() ->
     }
     set_limits(main, &learner).await?;
     let (_, restriction) = blocks("Restrict an existing learner")?.remove(0);
-    ensure_contains(&run(main, &restriction)?, "wallet.password_file")?;
+    let restricted = run(main, &restriction)?;
+    ensure_contains(&restricted, "rotated the CA")?;
+    ensure_contains(&restricted, "wallet.password_file")?;
     check_theft_fails(&learner)?;
     ensure!(!pool.directory().join("learner/data/ca/ca.key").exists());
     ensure_contains(&main.run_cli(&["pool", "history"], &[])?, "node 3 was restricted to mining")?;
     ensure_contains(&main.cli_error(&["cluster", "promote"], &["2", "3"])?, "mining-only")?;
     wait_for_members(main, &[(1, true), (2, false), (3, false)]).await?;
     let removal = main.run_cli(&["cluster", "remove"], &["2"])?;
-    ensure!(removal.contains("no secret") && !removal.contains("rotate"), "{removal}");
+    ensure!(removal.contains("no secret") && !removal.contains(" CA"), "{removal}");
     Ok(())
 }

@@ -77,7 +77,9 @@ async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
     .await?;
     let (_third, ()) = tokio::try_join!(start_pod(set, &pods[2]), follow(replacement, &pods))?;
     wait_for_voters(&pods[0], [1, 2, 4]).await?;
-    pods[2].run(&["raftpool", "cluster", "ca", "rotate", CONFIG]).await?;
+    // The replacement's own rotation may overtake this one.
+    let rotate = ["raftpool", "cluster", "ca", "rotate", CONFIG];
+    wait::until_ok("a rotation", || pods[2].run(&rotate)).await?;
     let probe = text(&template["readinessProbe"]["httpGet"]["path"])?;
     for pod in &pods {
         wait::until("the pod is ready", DEADLINE, || async {

@@ -240,6 +240,23 @@ async fn unfinished_rotation_is_reported_and_signs_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn removal_exposes_the_newest_ca_until_the_next_rotation() {
+    let cluster = cluster_with_key_on(&[1, 2, 3]).await;
+    let is_exposed = |id| cluster.nodes[&id].is_authority_exposed();
+    // Node 3 receives the new key, and the other two then drop the old CA.
+    let mut first = rotate_partly(&cluster, 1, 10).await;
+    assert!(!is_exposed(1) && !is_exposed(2));
+    cluster.nodes[&1].remove(3, true).await.unwrap();
+    first.advance().await.unwrap();
+    assert_eq!(trusted_counts(&cluster)[..2], [1, 1]);
+    eventually_async("both know of it", async || is_exposed(1) && is_exposed(2)).await;
+
+    rotate(&cluster, 2, None).await.unwrap();
+    assert!(!is_exposed(1) && !is_exposed(2));
+    cluster.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rotation_needs_a_finalized_upgrade_and_a_voter() {
     let mut cluster = cluster_with_key_on(&[1]).await;
     let one = cluster.nodes[&1].clone();

@@ -179,7 +179,6 @@ fn print_secrets(config_file: &Path) -> anyhow::Result<()> {
     println!(
         "If you no longer trust that node's host, replace these (see `raftpool help clusters`):"
     );
-    println!("- the CA: `raftpool cluster ca rotate {}`", config_file.display());
     for coin in config.coins().iter().filter(|coin| coin.sections.wallet.is_some()) {
         let name = &coin.kind.coin().display_name;
         println!("- the {name} wallet, if the host had its seed: `raftpool pool move-wallet`");

@@ -4,6 +4,7 @@ use raftpool_api::MemberChangeStatus;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CancelNodeInvitation, InviteNode};
 use raftpool_ledger::node_invitations::invitation_id;
+use raftpool_ledger::view::NodeInvitation;
 use raftpool_raft::ChangeError;
 
 use super::ClusterAdmin;
@@ -55,14 +56,19 @@ impl ClusterAdmin {
         Ok(MemberChangeStatus::Done(format!("invitation {id} is cancelled")))
     }
 
-    /// Cancels every invitation that can still add a member.
+    /// Returns the invitations that can still add a member.
+    pub(super) fn open_invitations(&self) -> Result<Vec<NodeInvitation>, ChangeError> {
+        let mut invitations = self.invitations()?;
+        invitations.retain(|invitation| {
+            let has_added = (1..=self.raft.ids_up_to()).contains(&invitation.node_id);
+            !has_added && !invitation.is_cancelled && invitation.expires_at_ms > now_ms()
+        });
+        Ok(invitations)
+    }
+
     pub(super) async fn cancel_all(&self, author: &str) -> Result<(), ChangeError> {
         self.require_quorum().await?;
-        for invitation in self.invitations()? {
-            let has_added = (1..=self.raft.ids_up_to()).contains(&invitation.node_id);
-            if has_added || invitation.is_cancelled || invitation.expires_at_ms <= now_ms() {
-                continue;
-            }
+        for invitation in self.open_invitations()? {
             let cancel =
                 CancelNodeInvitation { hash: invitation.hash, reason: "CA rotation".into() };
             let body = Body::CancelNodeInvitation(cancel);

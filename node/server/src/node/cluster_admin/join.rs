@@ -208,7 +208,8 @@ impl ClusterAdmin {
             return waiting(format!("node {id} is waiting for the leader's log"));
         };
         if own.is_voter {
-            return Ok(MemberChangeStatus::Done(format!("node {id} has joined and is a voter")));
+            let text = format!("node {id} has joined and is a voter");
+            return Ok(MemberChangeStatus::Done(self.with_rotation(text).await));
         }
         if let Some(lag) = own.lag.filter(|_| !own.has_caught_up()) {
             return waiting(format!("node {id} is {lag} entries behind"));

@@ -79,13 +79,12 @@ impl ClusterAdmin {
         let record = RecordTrustChange { kind, node_id, reason, ..RecordTrustChange::default() };
         self.commit(author, Body::RecordTrustChange(record), ChangeError::NotLeader).await?;
         let mut text = format!(
-            "node {node_id} is now mining-only, but its host keeps every secret that it had; with the \
-             CA key, it can pose as any node until you rotate the CA"
+            "node {node_id} is now mining-only, but its host keeps every secret that it had"
         );
         for behind in self.members_behind().await {
             text += &format!("\nnode {behind} may trust node {node_id} until it has caught up");
         }
-        Ok(MemberChangeStatus::Done(text))
+        Ok(MemberChangeStatus::Done(self.with_rotation(text).await))
     }
 
     /// Waits briefly for the members to store what this node has applied. Returns those that have not.
