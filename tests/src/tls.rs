@@ -22,8 +22,13 @@ pub fn paths(directory: &Path) -> [PathBuf; 2] {
 
 /// Writes a self-signed certificate for [`NAME`] and its key.
 pub fn write_certificate(directory: &Path) -> Result<()> {
+    write_certificate_for(directory, NAME)
+}
+
+/// Writes a self-signed certificate for `name` and its key.
+pub fn write_certificate_for(directory: &Path, name: &str) -> Result<()> {
     let key = KeyPair::generate()?;
-    let certificate = CertificateParams::new(vec![NAME.to_owned()])?.self_signed(&key)?;
+    let certificate = CertificateParams::new(vec![name.to_owned()])?.self_signed(&key)?;
     let [certificate_path, key_path] = paths(directory);
     std::fs::write(certificate_path, certificate.pem()).context("write the certificate")?;
     std::fs::write(key_path, key.serialize_pem()).context("write the certificate's key")

@@ -69,8 +69,10 @@ impl Https {
             }
         };
         let (is_redirecting, redirects_pages) = watch::channel(false);
+        let (current_names, names) = watch::channel(Vec::new());
         let watcher = CertificateWatcher {
             certificate: certificate.clone(),
+            names: current_names,
             api_url: config.raw.public.api_url.clone(),
             redirect: tls.redirect,
             is_redirecting,
@@ -81,7 +83,12 @@ impl Https {
         watcher.check();
         tokio::spawn(watcher.run());
         Ok(Self {
-            tls: Some(ApiTls { certificate, redirects_pages, hsts_seconds: tls.hsts_seconds }),
+            tls: Some(ApiTls {
+                certificate,
+                names,
+                redirects_pages,
+                hsts_seconds: tls.hsts_seconds,
+            }),
             store,
             manager,
         })
@@ -121,6 +128,7 @@ impl Metrics {
 /// Reloads and checks the certificate for as long as the API serves TLS.
 struct CertificateWatcher {
     certificate: Arc<SiteCertificate>,
+    names: watch::Sender<Vec<String>>,
     api_url: Option<String>,
     redirect: bool,
     is_redirecting: watch::Sender<bool>,
@@ -166,9 +174,10 @@ impl CertificateWatcher {
         }
     }
 
-    /// Reports its state, and enables the HTTPS redirect only while the certificate is unexpired.
-    /// Blocks.
+    /// Reports the certificate's names and state, and enables the HTTPS redirect only while it is
+    /// unexpired. Blocks.
     fn check(&self) {
+        self.names.send_replace(self.certificate.names());
         let expires_at_ms = self.certificate.expires_at_ms();
         let [certificate, key] = self.certificate.files();
         let faults = certificate_check::check(certificate, key, self.api_url.as_deref(), now_ms());

@@ -37,7 +37,10 @@ export const errors = {
     main_site_required: "Accounts and settings are on the pool’s main site.",
     not_finalized: "This will be available once the pool operator finishes an upgrade.",
     key_missing: unavailable,
-    tls_required: "Open this page using https:// to continue.",
+    tls_required:
+      "Open this page using https:// to continue. If that does not work, ask the pool operator to enable HTTPS.",
+    site_url_required:
+      "You cannot sign in with a wallet until the pool operator configures this site’s URL. Contact the operator.",
     cross_site: "Open this page at the pool’s own address to continue.",
     login_required: "Log in to continue.",
     login_wrong:

@@ -27,8 +27,8 @@ pub struct PublicSection {
     /// Public base URL of this node's API. The site uses it to fail over to this node when the node
     /// that served the page goes down.
     pub api_url: Option<String>,
-    /// The site to which a mining-only node refers visitors for accounts and settings. Defaults to
-    /// another node's `api_url`.
+    /// URL of the pool's main site, which miners' signed messages may name. A mining-only node
+    /// refers visitors to it for accounts and settings, or by default to another node's `api_url`.
     pub main_site_url: Option<String>,
     /// Host name or IP address at which miners reach this node. Defaults to the listen address,
     /// unless that is a wildcard address. Give each node of a cluster its own, so that the site can

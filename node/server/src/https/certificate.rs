@@ -33,6 +33,11 @@ impl SiteCertificate {
         current.as_ref().map_or(0, |one| one.expires_at_ms())
     }
 
+    /// Returns the hosts that the loaded certificate names.
+    pub(super) fn names(&self) -> Vec<String> {
+        self.current.read().as_ref().map(|one| one.names()).unwrap_or_default()
+    }
+
     /// Loads the files if they have changed, and returns whether they had. Blocks.
     ///
     /// # Errors

@@ -22,3 +22,4 @@ pub(crate) mod server;
 pub(crate) mod spreadsheet;
 pub(crate) mod summary;
 pub(crate) mod throttle;
+pub(crate) mod transport;

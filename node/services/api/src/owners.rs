@@ -4,7 +4,7 @@
 //! self-contained: it names the address, the pool, its creation time and a nonce. Any node can
 //! therefore verify it, including one that did not issue it. Forging a challenge gains nothing,
 //! because only the signature grants access. The ledger stores the session's hash, so every node
-//! accepts the session too.
+//! accepts the session too. Challenges and sessions require HTTPS, as accounts do.
 //!
 //! Each command carries its session, or that of the account that owns the address, and the ledger
 //! checks it when the command is applied. Commands are dry-run here first and proposed only if they
@@ -18,7 +18,7 @@ pub(crate) mod destinations;
 pub(crate) mod public;
 pub(crate) mod readers;
 pub mod request_types;
-mod site;
+pub(crate) mod site;
 pub mod types;
 
 use axum::http::request::Parts;
@@ -40,9 +40,11 @@ use crate::http::common::unknown_miner;
 use crate::http::problem::{self, Problem};
 use crate::http::proposing::{self, Audience};
 use crate::http::reading::At;
+use crate::http::transport::Transport;
 use crate::input::without_whitespace;
 use crate::owners::types::{OpenSession, OwnerChallenge};
-use challenge::{Challenge, ChallengeAudience, ChallengeContext};
+use challenge::{Challenge, ChallengeContext};
+use site::Sites;
 
 pub(crate) use challenge::ChallengePurpose;
 
@@ -67,33 +69,23 @@ pub(crate) struct Session {
     pub(crate) expires_at_ms: u64,
 }
 
-/// How challenges identify the pool.
-struct PoolIdentity {
-    address: String,
-    names_sites: bool,
-}
-
 /// Creates a challenge for the owner of an address to sign.
 pub(crate) async fn create_challenge(
     app: &App,
     miner: &str,
     purpose: ChallengePurpose<'_>,
+    transport: Transport,
     headers: &HeaderMap,
 ) -> Result<At<OwnerChallenge>, Problem> {
-    let pool = pool_identity(app, miner, purpose).await?;
+    let signer = check_signer(app, miner, purpose).await?;
     let mut nonce = [0; challenge::NONCE_BYTES];
     nonce.copy_from_slice(&app.issuer.random()[..challenge::NONCE_BYTES]);
-    let created_at_ms = current_time_ms(app, pool.ledger_time_ms);
-    let audience = if pool.value.names_sites {
-        ChallengeAudience::Site {
-            cluster: challenge::scope(&cluster_id(app).await?, app.coin()?),
-            site: site::site_for(headers, &site::sites_of(app)),
-        }
-    } else {
-        ChallengeAudience::Pool { address: pool.value.address.clone() }
-    };
-    let challenge = Challenge { miner: miner.to_owned(), audience, created_at_ms, nonce };
-    Ok(pool.map(|_| OwnerChallenge {
+    let created_at_ms = current_time_ms(app, signer.ledger_time_ms);
+    // The nodes' URLs are known once the cluster ID is.
+    let scope = challenge::scope(&cluster_id(app).await?, app.coin()?);
+    let site = Sites::of(app, transport)?.choose(headers).to_owned();
+    let challenge = Challenge { miner: miner.to_owned(), site, scope, created_at_ms, nonce };
+    Ok(signer.map(|()| OwnerChallenge {
         text: challenge.text_for(purpose),
         expires_at_ms: created_at_ms + challenge::VALIDITY_MS,
     }))
@@ -104,10 +96,12 @@ pub(crate) async fn create_challenge(
 pub(crate) async fn open(
     app: &App,
     miner: &str,
+    transport: Transport,
     proof: &OpenSession,
 ) -> Result<(u64, String, u64), Problem> {
+    let purpose = ChallengePurpose::Settings;
     let signed =
-        check_signed(app, miner, ChallengePurpose::Settings, &proof.text, &proof.signature).await?;
+        check_signed(app, miner, purpose, transport, &proof.text, &proof.signature).await?;
     // The challenge may have been used on another node.
     proposing::confirm_up_to_date(&*app.cluster).await?;
     let session = format!("{SESSION_PREFIX}{}", URL_SAFE_NO_PAD.encode(app.issuer.random()));
@@ -208,6 +202,7 @@ pub(crate) async fn check_signed(
     app: &App,
     miner: &str,
     purpose: ChallengePurpose<'_>,
+    transport: Transport,
     text: &str,
     signature: &str,
 ) -> Result<VerifiedChallenge, Problem> {
@@ -220,20 +215,16 @@ pub(crate) async fn check_signed(
     form.map_err(|detail| Problem::new(problem::BAD_BODY, detail).with_parameter("signature"))?;
     let rejected = |detail| Problem::new(problem::CHALLENGE_REFUSED, detail);
     let challenge = Challenge::parse_for(text, purpose, miner).map_err(rejected)?;
-    let pool = pool_identity(app, miner, purpose).await?;
+    let signer = check_signer(app, miner, purpose).await?;
     // Sessions and used challenges expire by ledger time, which may be ahead of this node's clock.
-    let now_ms = current_time_ms(app, pool.ledger_time_ms);
-    let cluster_id = match challenge.audience {
-        ChallengeAudience::Site { .. } => cluster_id(app).await?,
-        ChallengeAudience::Pool { .. } => String::new(),
-    };
+    let now_ms = current_time_ms(app, signer.ledger_time_ms);
+    let cluster_id = cluster_id(app).await?;
+    let sites = Sites::of(app, transport)?;
     let context = ChallengeContext {
         miner,
-        pool_address: &pool.value.address,
         cluster_id: &cluster_id,
         coin: app.coin()?,
-        sites: &site::sites_of(app),
-        accepts_legacy: !pool.value.names_sites,
+        sites: sites.names(),
         now_ms,
     };
     challenge.check(&context).map_err(rejected)?;
@@ -346,7 +337,7 @@ pub(crate) async fn owner_of(
             expires_at_ms: caller.credential.expires_at_ms,
         });
     }
-    create_session(app, miner, &request.headers).await
+    create_session(app, miner, request).await
 }
 
 /// Returns the session in the request's `Authorization` header, if it is open and belongs to this
@@ -354,10 +345,11 @@ pub(crate) async fn owner_of(
 pub(crate) async fn create_session(
     app: &App,
     miner: String,
-    headers: &HeaderMap,
+    request: &Parts,
 ) -> Result<Session, Problem> {
+    Transport::of(request)?;
     let required = |detail: &str| Problem::new(problem::SESSION_REQUIRED, detail);
-    let authorization = headers.get(header::AUTHORIZATION);
+    let authorization = request.headers.get(header::AUTHORIZATION);
     let authorization = authorization.ok_or_else(|| {
         required("prove that you own the address, then send the session as a bearer token")
     })?;
@@ -391,22 +383,19 @@ fn bearer(header: &str) -> Option<&str> {
     (scheme.eq_ignore_ascii_case("bearer") && token.starts_with(SESSION_PREFIX)).then_some(token)
 }
 
-/// Returns the pool's identity for challenges. Fails if the miner is unknown to the pool, unless
-/// an account is proving it, whose limit bounds the new records.
-async fn pool_identity(
+/// Fails if the miner is unknown to the pool, unless an account is proving it, whose limit bounds
+/// the new records.
+async fn check_signer(
     app: &App,
     miner: &str,
     purpose: ChallengePurpose<'_>,
-) -> Result<At<PoolIdentity>, Problem> {
+) -> Result<At<()>, Problem> {
     let is_for_account = matches!(purpose, ChallengePurpose::Own(_));
     let wanted = miner.to_owned();
     let found = app.private.read(None, move |view| {
-        let (miner, settings) = (view.miner(&wanted)?, view.settings()?);
-        let names_sites = view.has_rule(Rule::SiteChallenges)?;
-        let is_allowed = miner.is_some() || (is_for_account && view.has_rule(Rule::Promoters)?);
-        Ok(settings
-            .filter(|_| is_allowed)
-            .map(|settings| PoolIdentity { address: settings.pool_address, names_sites }))
+        let is_known = view.miner(&wanted)?.is_some();
+        let is_allowed = is_known || (is_for_account && view.has_rule(Rule::Promoters)?);
+        Ok((is_allowed && view.settings()?.is_some()).then_some(()))
     });
     found.await?.or_not_found(|| unknown_miner(miner))
 }

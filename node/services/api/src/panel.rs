@@ -124,7 +124,6 @@ fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, Pa
         Arc::clone(&default.clock),
         Arc::clone(&default.issuer),
         reader.lane(READS_MAX),
-        config.proxied_from.clone().into(),
     );
     let guard = Arc::new(Guard::new(config, Arc::clone(&default.control))?);
     let site = Arc::new(Site::new(deps.site.clone(), &default.coins.default));

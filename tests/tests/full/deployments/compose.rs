@@ -2,12 +2,13 @@
 //! file.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
 use raftpool_tests::files::repository;
 use raftpool_tests::hosts::{Hosts, in_namespace};
-use raftpool_tests::processes::DEADLINE;
+use raftpool_tests::processes::{DEADLINE, MINERS};
 use raftpool_tests::wait;
 use serde_json::Value;
 use tokio::process::Child;
@@ -69,9 +70,24 @@ async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
         Ok(())
     })
     .await?;
+    check_published_port(node).await?;
     let status = ["raftpool", "cluster", "status", "/etc/raftpool/raftpool.toml"];
     wait::until_ok("the cluster is healthy", || async { containers["node-1"].run(&status).await })
         .await
+}
+
+/// Checks that only a browser on the host needs no HTTPS for an address's settings. Docker forwards
+/// its requests from the bridge's address, like this test's.
+async fn check_published_port(node: IpAddr) -> Result<()> {
+    let miner = MINERS[0];
+    let url = format!("http://{node}:8000/api/v1/miners/{miner}/settings");
+    for (host, code) in [("127.0.0.1:8002", "session_required"), ("192.0.2.1:8002", "tls_required")]
+    {
+        let response = reqwest::Client::new().get(&url).header("host", host).send().await?;
+        let problem: Value = response.json().await?;
+        ensure!(problem["code"] == code, "{host}: {problem}");
+    }
+    Ok(())
 }
 
 fn configure(

@@ -75,7 +75,8 @@ pub(crate) async fn account_challenge(
         SigningPurpose::Reset => ChallengePurpose::Reset(&name),
     };
     let miner = canonical(&request.service, &params.address)?;
-    Ok(uncached(owners::create_challenge(&app, &miner, purpose, &headers).await?))
+    let challenge = owners::create_challenge(&app, &miner, purpose, request.transport, &headers);
+    Ok(uncached(challenge.await?))
 }
 
 pub(crate) async fn own_address(
@@ -89,7 +90,15 @@ pub(crate) async fn own_address(
     caller.require_step_up()?;
     let (miner, input) = (canonical(&caller.service, &address)?, parse_body(body)?);
     let purpose = ChallengePurpose::Own(&caller.name);
-    let signed = owners::check_signed(&app, &miner, purpose, &input.text, &input.signature).await?;
+    let signed = owners::check_signed(
+        &app,
+        &miner,
+        purpose,
+        caller.transport,
+        &input.text,
+        &input.signature,
+    )
+    .await?;
     // Anyone can generate addresses, so a proof that the account cannot use must not be stored.
     let command = |proof| by_user(&caller.hash, Change::OwnAddress(proof));
     if let Some(rejection) = owners::try_challenge(&app, &miner, signed, command).await? {

@@ -22,8 +22,8 @@ pub(crate) async fn payee_challenge(
     caller.require_session()?;
     let payee = parse_body(body)?.payee;
     let signer = signer_for(&caller, &payee).await?;
-    let challenge =
-        owners::create_challenge(&app, &signer, ChallengePurpose::Payee(&payee), &headers);
+    let purpose = ChallengePurpose::Payee(&payee);
+    let challenge = owners::create_challenge(&app, &signer, purpose, caller.transport, &headers);
     Ok(uncached(challenge.await?))
 }
 
@@ -37,8 +37,15 @@ pub(crate) async fn sign_payee(
     let input = parse_body(body)?;
     let signer = signer_for(&caller, &input.payee).await?;
     let purpose = ChallengePurpose::Payee(&input.payee);
-    let signed =
-        owners::check_signed(&app, &signer, purpose, &input.text, &input.signature).await?;
+    let signed = owners::check_signed(
+        &app,
+        &signer,
+        purpose,
+        caller.transport,
+        &input.text,
+        &input.signature,
+    )
+    .await?;
     let index = owners::sign_payee(&app, &signer, caller.user, input.payee, signed).await?;
     Ok(no_content(index))
 }

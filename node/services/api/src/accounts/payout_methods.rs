@@ -28,6 +28,7 @@ use crate::http::parameters::path_params::{OfMiner, PathParams};
 use crate::http::private::{JsonBody, no_content, parse_body, uncached};
 use crate::http::problem::{self, Problem};
 use crate::input::trimmed;
+use crate::owners::site;
 use crate::paths::for_coin;
 
 const TICKET: Purpose = Purpose("stripe onboarding");
@@ -105,7 +106,9 @@ pub(crate) async fn start_stripe_onboarding(
         for_coin(RETURN_PAGE, &app.coin()?.name)
     };
     // The session and the ticket are tied to the browser's current origin.
-    let return_url = format!("{}{page}", caller.site().origin);
+    let origin = caller.site().origin;
+    site::check_origin(&app, caller.transport, &origin)?;
+    let return_url = format!("{origin}{page}");
     let link_to = |account: &str, url| OnboardingLink {
         ticket: hex::encode(service.seal(TICKET, caller.user, account.as_bytes())),
         url,

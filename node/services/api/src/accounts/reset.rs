@@ -85,7 +85,7 @@ pub(crate) async fn reset_password(
     let PasswordReset { password, token, wallet, code, passkey } = parse_body(body)?;
     let input = ResetProof { token, wallet, code, passkey };
     let service = &request.service;
-    let (user, method) = identify(&app, service, &input).await?;
+    let (user, method) = identify(&app, &request, &input).await?;
     // Hash first and then reload the account, so that code guesses are serialized and each sees the
     // lockout caused by earlier ones.
     let sealed =
@@ -112,7 +112,7 @@ pub(crate) async fn preview_reset(
 ) -> Result<Response, Problem> {
     request.count_attempt()?;
     let (input, service) = (parse_body(body)?, &request.service);
-    let (user, method) = identify(&app, service, &input).await?;
+    let (user, method) = identify(&app, &request, &input).await?;
     if input.code.is_some() {
         // Guesses must queue behind a hash, as they do in a reset.
         service
@@ -143,13 +143,14 @@ pub(super) fn can_mail(service: &UserService) -> bool {
 
 async fn identify(
     app: &App,
-    service: &UserService,
+    request: &AccountRequest,
     input: &ResetProof,
 ) -> Result<(User, Method), Problem> {
+    let service = &request.service;
     service.linearize().await?;
     match (&input.token, &input.wallet) {
         (Some(token), None) => by_mail(service, token).await,
-        (None, Some(wallet)) => by_wallet(app, service, wallet).await,
+        (None, Some(wallet)) => by_wallet(app, request, wallet).await,
         _ => Err(bad_field("token", "specify exactly one of token and wallet")),
     }
 }
@@ -172,14 +173,16 @@ async fn by_mail(service: &UserService, token: &str) -> Result<(User, Method), P
 
 async fn by_wallet(
     app: &App,
-    service: &UserService,
+    request: &AccountRequest,
     wallet: &WalletProof,
 ) -> Result<(User, Method), Problem> {
+    let AccountRequest { service, transport, .. } = request;
     let name = canonical_name(&wallet.name)?;
     let miner = addresses::canonical(service, &wallet.address)?;
     let purpose = ChallengePurpose::Reset(&name);
     let signed =
-        owners::check_signed(app, &miner, purpose, &wallet.text, &wallet.signature).await?;
+        owners::check_signed(app, &miner, purpose, *transport, &wallet.text, &wallet.signature)
+            .await?;
     let is_of_wallet = |user: &User, now_ms| {
         !matches!(check_wallet(user, &miner, now_ms), Err(UserRejection::NotOwned(_)))
     };

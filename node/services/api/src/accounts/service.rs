@@ -3,7 +3,6 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use ipnet::IpNet;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CredentialKind, GuessSource};
 use raftpool_ledger::users::normalize_user_name;
@@ -49,7 +48,6 @@ pub(crate) struct UserService {
     /// Reader for account queries, which may be slow.
     pub(crate) reader: Reader,
     pub(super) listener: ListenerKind,
-    pub(super) proxies: Arc<[IpNet]>,
     pub(super) attempts: Option<Arc<IpRateLimiter>>,
     pub(super) mailings: Arc<Semaphore>,
     lookups: Reader,
@@ -73,7 +71,6 @@ impl UserService {
         clock: Arc<dyn Clock>,
         issuer: Arc<dyn TokenIssuer>,
         reader: Reader,
-        proxies: Arc<[IpNet]>,
     ) -> Self {
         Self {
             reserved: Arc::new(ReservedLane::new(&accounts.hashing)),
@@ -86,7 +83,6 @@ impl UserService {
             issuer,
             reader,
             listener,
-            proxies,
         }
     }
 

@@ -16,7 +16,7 @@ use super::changes::{Change, changes_after};
 use super::miners::WatchedMiner;
 use super::types::MinerUpdate;
 use crate::cluster::control::ClusterControl;
-use crate::cluster::types::{ClusterStatus, Nodes};
+use crate::cluster::types::{ClusterNode, ClusterStatus, Nodes};
 use crate::http::json::to_text;
 use crate::http::reading::{At, Reader};
 use crate::pool::summary::PoolCache;
@@ -263,13 +263,7 @@ impl Hub {
             }
             let status = control.status().await;
             let cluster_id = status.cluster_id.clone();
-            // Keep known URLs, because pages should still try a node that is briefly unreachable,
-            // but not those of a node that has been restricted since.
-            for node in &status.nodes {
-                let url = node.public.as_ref().and_then(|public| public.api_url.clone());
-                urls.extend(url.map(|url| (url, node.id)));
-                urls.retain(|(_, id)| *id != node.id || !node.is_mining_only);
-            }
+            urls = current_urls(&urls, &status.nodes);
             self.api_urls.send_replace(urls.clone());
             let nodes = self.public_nodes(status);
             // Set this last, so that tasks waiting for the cluster ID also see the URLs.
@@ -360,4 +354,43 @@ impl Update {
 /// Returns the time at which a stream opened now must close.
 pub(super) fn stream_deadline(hub: &Hub) -> Instant {
     Instant::now() + hub.stream_age_max
+}
+
+/// Returns the API URLs of the members that are not mining-only, with their IDs.
+///
+/// A member that does not respond keeps its known URL, because pages should still try it. Any other
+/// former URL is dropped, because it may have a new owner, and signed messages may name these URLs.
+fn current_urls(known: &BTreeSet<(String, u64)>, nodes: &[ClusterNode]) -> BTreeSet<(String, u64)> {
+    let url_of = |node: &ClusterNode| match &node.public {
+        Some(public) => public.api_url.clone().map(|url| (url, node.id)),
+        None => known.iter().find(|(_, id)| *id == node.id).cloned(),
+    };
+    nodes.iter().filter(|node| !node.is_mining_only).filter_map(url_of).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn node(id: u64, public: &Value, is_mining_only: bool) -> ClusterNode {
+        let node = json!({
+            "id": id, "address": "", "reachable": true, "serving": true, "role": "follower",
+            "is_voter": true, "is_mining_only": is_mining_only, "errors": [], "public": public,
+        });
+        serde_json::from_value(node).unwrap()
+    }
+
+    #[test]
+    fn only_an_unreachable_member_keeps_its_former_url() {
+        let known = ["down", "renamed", "restricted", "removed"].map(str::to_owned);
+        let nodes = [
+            node(1, &Value::Null, false),
+            node(2, &json!({"api_url": "new", "endpoints": []}), false),
+            node(3, &Value::Null, true),
+        ];
+        let urls = current_urls(&known.into_iter().zip(1..).collect(), &nodes);
+        assert_eq!(urls, [("down".to_owned(), 1), ("new".to_owned(), 2)].into());
+    }
 }

@@ -8,6 +8,7 @@ use ipnet::IpNet;
 use raftpool_ledger::branding::Branding;
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::{Clock, Cluster};
+use tokio::sync::watch;
 
 use super::origins::Origins;
 use super::problem::Problem;
@@ -69,6 +70,8 @@ pub(crate) struct App {
     pub(crate) origins: Origins,
     /// Networks of the trusted reverse proxies, which report the client's address.
     pub(crate) proxies: Arc<[IpNet]>,
+    /// `None` if TLS is disabled.
+    pub(crate) certificate_names: Option<watch::Receiver<Vec<String>>>,
     pub(crate) about: Arc<PoolMetadata>,
     pub(crate) request_timeout: Duration,
 }

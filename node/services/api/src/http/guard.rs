@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use super::app::App;
 use super::problem::{self, Problem};
 use super::rate_limit::RemainingQuota;
+use super::transport::Transport;
 use super::{client_ip, main_site};
 use crate::coins::Unserved;
 use crate::endpoints::{READ_METHODS, methods_of};
@@ -46,8 +47,9 @@ const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Next) -> Response {
     let is_mining_only = app.control.is_mining_only();
     if let Some(account_service) = app.account_service.as_ref().filter(|_| !is_mining_only) {
-        account_service.admit(&mut request);
+        request.extensions_mut().insert(account_service.clone());
     }
+    Transport::record(&mut request, &app.proxies, || app.hub.api_urls());
     client_ip::apply_forwarded_for(&mut request, &app.proxies);
     let started = Instant::now();
     let route = request.extensions().get::<MatchedPath>().cloned();

@@ -236,8 +236,8 @@ const ERROR_RESPONSES: [ErrorResponse; 8] = [
         status: "403",
         name: "Forbidden",
         description: "The account lacks permission, or the request does not meet a security \
-                      requirement: `forbidden`, `step_up_required`, `cross_site` or \
-                      `tls_required`.",
+                      requirement: `forbidden`, `step_up_required`, `cross_site`, \
+                      `tls_required` or `site_url_required`.",
     },
     ErrorResponse {
         status: "404",

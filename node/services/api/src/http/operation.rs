@@ -19,6 +19,7 @@ use super::parameters::{QueryParams, QuerySpec};
 use super::private::Object;
 use super::problem::Problem;
 use super::reading::At;
+use super::transport::Transport;
 use crate::accounts::{AccountRequest, Caller, UserService};
 use crate::dto::{Page, PageBack};
 
@@ -93,6 +94,7 @@ impl Extractor for HeaderMap {}
 impl Extractor for Parts {}
 impl Extractor for Request {}
 impl Extractor for Result<Bytes, BytesRejection> {}
+impl Extractor for Transport {}
 impl Extractor for UserService {}
 impl Extractor for AccountRequest {}
 impl Extractor for Result<AccountRequest, Problem> {}

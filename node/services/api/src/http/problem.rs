@@ -90,7 +90,7 @@ kinds! {
     /// The node's accounts key does not match the ledger.
     KEY_MISSING = SERVICE_UNAVAILABLE "key_missing": "Accounts key missing on this node";
     /// Passwords and sessions are not accepted over plain HTTP.
-    TLS_REQUIRED = FORBIDDEN "tls_required": "HTTPS required for accounts";
+    TLS_REQUIRED = FORBIDDEN "tls_required": "HTTPS required";
     /// The request came from another site's page.
     CROSS_SITE = FORBIDDEN "cross_site": "Cross-site request denied";
     /// The request has no valid session, token or link.
@@ -110,6 +110,8 @@ kinds! {
     ONBOARDING_INCOMPLETE = CONFLICT "onboarding_incomplete": "Onboarding not complete";
     /// The node is mining-only, and serves only public data.
     MAIN_SITE_REQUIRED = FORBIDDEN "main_site_required": "Not available on a mining-only node";
+    /// The pool has no name for the messages that wallets sign.
+    SITE_URL_REQUIRED = FORBIDDEN "site_url_required": "The pool's URL is not configured";
 }
 
 // Errors that only operators see.

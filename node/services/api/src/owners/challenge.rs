@@ -3,10 +3,6 @@
 //! The text has one canonical form. For the default coin it is at most 255 bytes long, which is the
 //! most that its wallet can sign. It names the site and the purpose, so that the signer can review
 //! them, and the cluster, so that it is invalid in other clusters with the same pool address.
-//!
-//! Releases before command version 3 use a legacy form that names neither site nor cluster. That
-//! form is used until version 3 is finalized, because one node may issue a challenge and another
-//! verify it.
 
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::command::Provider;
@@ -32,7 +28,9 @@ const DESTINATION_START_BYTES: usize = 24;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Challenge {
     pub(super) miner: String,
-    pub(super) audience: ChallengeAudience,
+    pub(super) site: String,
+    /// The cluster and the coin, as [`scope`] returns them.
+    pub(super) scope: String,
     pub(super) created_at_ms: u64,
     pub(super) nonce: [u8; NONCE_BYTES],
 }
@@ -52,25 +50,12 @@ pub(crate) enum ChallengePurpose<'a> {
     Payee(&'a str),
 }
 
-/// Where a challenge is valid.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum ChallengeAudience {
-    /// On one site of one cluster, for one coin. `cluster` is the [`scope`].
-    Site { site: String, cluster: String },
-    /// On any pool with this address. Used before command version 3.
-    Pool { address: String },
-}
-
 /// The values that a challenge is validated against.
 pub(super) struct ChallengeContext<'a> {
     pub(super) miner: &'a str,
-    pub(super) pool_address: &'a str,
     pub(super) cluster_id: &'a str,
     pub(super) coin: &'a Coin,
-    /// The pool's sites. If none is published, this is empty and any site is accepted.
     pub(super) sites: &'a [String],
-    /// Whether nodes of the cluster may still issue legacy challenges.
-    pub(super) accepts_legacy: bool,
     /// The later of the node's clock and the ledger time.
     pub(super) now_ms: u64,
 }
@@ -126,16 +111,11 @@ impl Challenge {
 
     pub(super) fn text_for(&self, purpose: ChallengePurpose<'_>) -> String {
         let purpose = purpose.description(&self.miner);
-        let (miner, created_at_ms) = (&self.miner, self.created_at_ms);
+        let Self { site, scope, created_at_ms, .. } = self;
         let nonce = hex::encode(self.nonce);
-        match &self.audience {
-            ChallengeAudience::Site { site, cluster } => format!(
-                "Sign in at {site} to {purpose}. Raftpool {cluster}, time {created_at_ms}, nonce {nonce}"
-            ),
-            ChallengeAudience::Pool { address } => format!(
-                "Raftpool sign-in for {miner} at the pool of {address}, time {created_at_ms}, nonce {nonce}"
-            ),
-        }
+        format!(
+            "Sign in at {site} to {purpose}. Raftpool {scope}, time {created_at_ms}, nonce {nonce}"
+        )
     }
 
     /// Parses a challenge that the wallet of `miner` supposedly signed for this purpose.
@@ -173,23 +153,13 @@ impl Challenge {
         let (created_at_ms, digits) = tail.split_once(", nonce ")?;
         let mut nonce = [0; NONCE_BYTES];
         hex::decode_to_slice(digits, &mut nonce).ok()?;
-        let (miner, audience) = match head.strip_prefix("Sign in at ") {
-            Some(rest) => {
-                let (site, rest) = rest.split_once(" to change the settings of ")?;
-                let (miner, cluster) = rest.split_once(". Raftpool ")?;
-                let (site, cluster) = (site.to_owned(), cluster.to_owned());
-                (miner, ChallengeAudience::Site { site, cluster })
-            }
-            None => {
-                let rest = head.strip_prefix("Raftpool sign-in for ")?;
-                let (miner, address) = rest.split_once(" at the pool of ")?;
-                let address = address.to_owned();
-                (miner, ChallengeAudience::Pool { address })
-            }
-        };
+        let (site, rest) =
+            head.strip_prefix("Sign in at ")?.split_once(" to change the settings of ")?;
+        let (miner, scope) = rest.split_once(". Raftpool ")?;
         Some(Self {
             miner: miner.to_owned(),
-            audience,
+            site: site.to_owned(),
+            scope: scope.to_owned(),
             created_at_ms: created_at_ms.parse().ok()?,
             nonce,
         })
@@ -201,26 +171,15 @@ impl Challenge {
         if self.miner != context.miner {
             return reject("the challenge is for another address");
         }
-        match &self.audience {
-            ChallengeAudience::Pool { address } if address != context.pool_address => {
-                return reject("the challenge is for another pool");
-            }
-            ChallengeAudience::Pool { .. } if !context.accepts_legacy => {
-                return reject("the challenge does not specify a site; request a new one");
-            }
-            ChallengeAudience::Site { cluster, .. }
-                if *cluster != scope(context.cluster_id, context.coin) =>
-            {
-                return reject("the challenge is for another cluster or coin; request a new one");
-            }
-            ChallengeAudience::Site { site, .. }
-                if !context.sites.is_empty() && !context.sites.contains(site) =>
-            {
-                return Err(format!(
-                    "the challenge is for {site}, which is not one of this pool's sites"
-                ));
-            }
-            _ => {}
+        if self.scope != scope(context.cluster_id, context.coin) {
+            return reject("the challenge is for another cluster or coin; request a new one");
+        }
+        if !context.sites.contains(&self.site) {
+            return Err(format!(
+                "the challenge is for {}, which is not one of this pool's sites; request a new one \
+                 on the pool's own site",
+                self.site
+            ));
         }
         if self.created_at_ms > context.now_ms.saturating_add(CLOCK_SKEW_MS_MAX) {
             return reject("the challenge's timestamp is in the future; request a new one");
@@ -238,45 +197,31 @@ impl Challenge {
 mod tests {
     use super::*;
 
-    fn legacy() -> Challenge {
+    fn current() -> Challenge {
         Challenge {
             miner: "xel:a".into(),
-            audience: ChallengeAudience::Pool { address: "xel:p".into() },
+            site: "pool.example".into(),
+            scope: "0123456789abcdef".into(),
             created_at_ms: 5_000_000,
             nonce: [0xab; NONCE_BYTES],
         }
     }
 
-    fn current() -> Challenge {
-        Challenge {
-            audience: ChallengeAudience::Site {
-                site: "pool.example".into(),
-                cluster: "0123456789abcdef".into(),
-            },
-            ..legacy()
-        }
-    }
-
     #[test]
     fn challenge_text_round_trips_and_is_canonical() {
-        for challenge in [legacy(), current()] {
-            let text = challenge.text();
-            assert_eq!(Challenge::read(&text), Ok(challenge.clone()));
-            let others = [
-                text.to_uppercase(),
-                text.replace("abab", "ABAB"),
-                text.replace("5000000", "05000000"),
-                text.replace("5000000", "+5000000"),
-                format!("{text} "),
-                text.replace("xel:a", "xel:a at the pool of xel:q"),
-                text.replace("xel:a", "xel:b to change the settings of xel:a"),
-                String::new(),
-            ];
-            for other in others {
-                let read = Challenge::read(&other);
-                let is_other = read.as_ref().is_ok_and(|read| *read != challenge);
-                assert!(read.is_err() || is_other, "{other}");
-            }
+        let (challenge, text) = (current(), current().text());
+        assert_eq!(Challenge::read(&text), Ok(challenge.clone()));
+        let others = [
+            text.to_uppercase(),
+            text.replace("abab", "ABAB"),
+            text.replace("5000000", "05000000"),
+            text.replace("5000000", "+5000000"),
+            format!("{text} "),
+            text.replace("xel:a", "xel:b to change the settings of xel:a"),
+            String::new(),
+        ];
+        for other in others {
+            assert_ne!(Challenge::read(&other), Ok(challenge.clone()), "{other}");
         }
     }
 
@@ -287,10 +232,8 @@ mod tests {
         let context = || ChallengeContext {
             coin: &coin,
             miner: "xel:a",
-            pool_address: "xel:p",
             cluster_id: "0123456789abcdef0123456789abcdef",
             sites: &sites,
-            accepts_legacy: false,
             now_ms: 5_000_000,
         };
         for (now_ms, is_valid) in [
@@ -309,39 +252,27 @@ mod tests {
         let elsewhere = ["other.example".to_owned()];
         let site = reject(ChallengeContext { sites: &elsewhere, ..context() });
         assert!(site.contains("pool.example"), "{site}");
-        let unpublished = ChallengeContext { sites: &[], ..context() };
-        assert_eq!(current().check(&unpublished), Ok(()));
-        assert!(legacy().check(&context()).is_err());
-        let mixed =
-            |pool_address| ChallengeContext { accepts_legacy: true, pool_address, ..context() };
-        assert_eq!(legacy().check(&mixed("xel:p")), Ok(()));
-        assert!(legacy().check(&mixed("xel:q")).is_err());
+        reject(ChallengeContext { sites: &[], ..context() });
     }
 
     #[test]
     fn longest_challenge_fits_wallet_limit() {
-        let longest = |audience| Challenge {
+        let challenge = Challenge {
             miner: "x".repeat(63),
-            audience,
+            site: "x".repeat(64),
+            scope: "0".repeat(CLUSTER_DIGITS),
             created_at_ms: 9_999_999_999_999,
             nonce: [0; NONCE_BYTES],
         };
-        let audiences = [
-            ChallengeAudience::Pool { address: "x".repeat(63) },
-            ChallengeAudience::Site { site: "x".repeat(64), cluster: "0".repeat(CLUSTER_DIGITS) },
-        ];
-        for audience in audiences {
-            let challenge = longest(audience);
-            let mut texts = vec![challenge.text()];
-            for account in (1..=127).map(|bytes| "x".repeat(bytes)) {
-                texts.push(
-                    challenge.text_for(ChallengePurpose::Destination(Provider::Paypal, &account)),
-                );
-                texts.push(challenge.text_for(ChallengePurpose::Payee(&account)));
-            }
-            for text in texts {
-                assert!(text.len() <= 255, "{}", text.len());
-            }
+        let mut texts = vec![challenge.text()];
+        for account in (1..=127).map(|bytes| "x".repeat(bytes)) {
+            texts.push(
+                challenge.text_for(ChallengePurpose::Destination(Provider::Paypal, &account)),
+            );
+            texts.push(challenge.text_for(ChallengePurpose::Payee(&account)));
+        }
+        for text in texts {
+            assert!(text.len() <= 255, "{}", text.len());
         }
     }
 

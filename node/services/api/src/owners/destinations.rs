@@ -15,6 +15,7 @@ use crate::http::parameters::QueryParams;
 use crate::http::parameters::path_params::{OfMiner, PathParams};
 use crate::http::private::{JsonBody, no_content, parse_body, uncached};
 use crate::http::problem::Problem;
+use crate::http::transport::Transport;
 use crate::owners::{self, ChallengePurpose, owner_of};
 
 pub(crate) async fn destination_challenge(
@@ -23,10 +24,11 @@ pub(crate) async fn destination_challenge(
     _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
+    let transport = Transport::of(&request)?;
     let miner = owner_of(&app, address, &request).await?.miner;
     let (_, provider, account) = stored_destination(&app, &miner).await?;
     let purpose = ChallengePurpose::Destination(provider, &account);
-    let challenge = owners::create_challenge(&app, &miner, purpose, &request.headers);
+    let challenge = owners::create_challenge(&app, &miner, purpose, transport, &request.headers);
     Ok(uncached(challenge.await?))
 }
 
@@ -37,11 +39,14 @@ pub(crate) async fn sign_destination(
     request: Parts,
     body: JsonBody<SignedText>,
 ) -> Result<Response, Problem> {
+    let transport = Transport::of(&request)?;
     let miner = owner_of(&app, address, &request).await?.miner;
     let proof = parse_body(body)?;
     let (id, provider, account) = stored_destination(&app, &miner).await?;
     let purpose = ChallengePurpose::Destination(provider, &account);
-    let signed = owners::check_signed(&app, &miner, purpose, &proof.text, &proof.signature).await?;
+    let signed =
+        owners::check_signed(&app, &miner, purpose, transport, &proof.text, &proof.signature)
+            .await?;
     let index = owners::sign_destination(&app, &miner, id, signed).await?;
     Ok(no_content(index))
 }

@@ -20,6 +20,7 @@ use crate::http::parameters::QueryParams;
 use crate::http::parameters::path_params::{OfMiner, OfMinerPayout, OfToken, OfWorker, PathParams};
 use crate::http::private::{JsonBody, created, no_content, parse_body, uncached};
 use crate::http::problem::{self, Problem};
+use crate::http::transport::Transport;
 use crate::incentives::readers::IncentivesReader;
 use crate::incentives::referral_code;
 use crate::incentives::types::BindReferral;
@@ -32,9 +33,11 @@ pub(crate) async fn challenge(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
+    transport: Transport,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let issued = owners::create_challenge(&app, &address, ChallengePurpose::Settings, &headers);
+    let purpose = ChallengePurpose::Settings;
+    let issued = owners::create_challenge(&app, &address, purpose, transport, &headers);
     Ok(uncached(issued.await?))
 }
 
@@ -42,10 +45,11 @@ pub(crate) async fn open_session(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
+    transport: Transport,
     body: JsonBody<OpenSession>,
 ) -> Result<Response, Problem> {
     let proof = parse_body(body)?;
-    let (index, session, expires_at_ms) = owners::open(&app, &address, &proof).await?;
+    let (index, session, expires_at_ms) = owners::open(&app, &address, transport, &proof).await?;
     let opened = SessionOpened { index, session, expires_at_ms };
     Ok(created(index, &opened))
 }
@@ -54,9 +58,9 @@ pub(crate) async fn close_session(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
-    headers: HeaderMap,
+    request: Parts,
 ) -> Result<Response, Problem> {
-    let session = create_session(&app, address, &headers).await?;
+    let session = create_session(&app, address, &request).await?;
     let index = owners::close(&app, &session).await?;
     Ok(no_content(index))
 }
@@ -76,9 +80,9 @@ pub(crate) async fn evict_account(
     State(app): State<App>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
-    headers: HeaderMap,
+    request: Parts,
 ) -> Result<Response, Problem> {
-    let session = create_session(&app, address, &headers).await?;
+    let session = create_session(&app, address, &request).await?;
     let change = ChangeByOwner { evicts_account: true, ..ChangeByOwner::default() };
     Ok(no_content(owners::change(&app, &session, change).await?))
 }

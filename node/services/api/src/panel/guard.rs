@@ -21,6 +21,7 @@ use crate::http::guard::HEADERS;
 use crate::http::main_site;
 use crate::http::problem::{self, Problem};
 use crate::http::rate_limit::IpRateLimiter;
+use crate::http::transport::Transport;
 use crate::input::shorten;
 
 /// Maximum requests per minute from one IP address, excluding static assets.
@@ -41,7 +42,8 @@ pub(super) async fn guard(
     mut request: Request,
     next: Next,
 ) -> Response {
-    service.admit(&mut request);
+    request.extensions_mut().insert(service);
+    Transport::record(&mut request, &guard.proxies, Vec::new);
     client_ip::apply_forwarded_for(&mut request, &guard.proxies);
     let checked = guard
         .check_client(&request)

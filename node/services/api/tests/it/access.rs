@@ -88,9 +88,6 @@ async fn challenge_expires_by_later_of_clock_and_ledger_time() -> anyhow::Result
 #[tokio::test]
 async fn challenge_is_bound_to_site_purpose_and_cluster() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
-    let old = challenge_text(&pool, ALICE).await?;
-    ensure!(old.starts_with("Raftpool sign-in for"), "nodes of two releases: {old}");
-    finalize(&pool)?;
     let text = challenge_text(&pool, ALICE).await?;
     for part in ["one.pool.example", "change the settings of", ALICE, "c1"] {
         ensure!(text.contains(part), "{part} is not in: {text}");
@@ -98,7 +95,10 @@ async fn challenge_is_bound_to_site_purpose_and_cluster() -> anyhow::Result<()> 
     let rejected = (400, "challenge_refused".to_owned());
     let elsewhere = text.replace("one.pool.example", "evil.example");
     let other_cluster = text.replace("Raftpool c1", "Raftpool c2");
-    for text in [elsewhere, other_cluster, old] {
+    let (_, time_and_nonce) = text.split_once(", time ").context("a time")?;
+    let no_site =
+        format!("Raftpool sign-in for {ALICE} at the pool of xet:pool, time {time_and_nonce}");
+    for text in [elsewhere, other_cluster, no_site] {
         let opened = open(&pool, ALICE, &text, &sign(&text)).await?;
         assert_eq!(status_and_code(opened).await?, rejected, "{text}");
     }

@@ -358,7 +358,7 @@ async fn raw_status(
     let stream = tokio::net::TcpStream::connect(pool.server.local_addr()).await?;
     let mut stream = BufReader::new(stream);
     let method = method.to_uppercase();
-    let head = format!("{method} {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+    let head = format!("{method} {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
     stream.write_all(head.as_bytes()).await?;
     let mut line = String::new();
     stream.read_line(&mut line).await?;

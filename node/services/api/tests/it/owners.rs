@@ -2,6 +2,8 @@
 //!
 //! P9: no request can change an address's settings without the address's key.
 
+mod sites;
+
 use anyhow::{Context, ensure};
 use raftpool_ledger::testing::finalize_version;
 use reqwest::{Method, Response, StatusCode};
@@ -186,7 +188,7 @@ async fn session_requires_valid_signature() -> anyhow::Result<()> {
     assert_eq!(rejected, (401, "signature_wrong".into()));
     let other_address = status_and_code(open(&pool, BOB, &text, &sign(&text)).await?).await?;
     assert_eq!(other_address, (400, "challenge_refused".into()));
-    let other_pool = text.replace("xet:pool", "xet:loop");
+    let other_pool = text.replace("Raftpool c1", "Raftpool c2");
     let other_pool =
         status_and_code(open(&pool, ALICE, &other_pool, &sign(&other_pool)).await?).await?;
     assert_eq!(other_pool, (400, "challenge_refused".into()));

@@ -60,6 +60,7 @@ impl TlsFixture {
         let (redirects, redirects_pages) = watch::channel(true);
         let tls = ApiTls {
             certificate: Arc::new(SingleCertAndKey::from(certified)),
+            names: watch::channel(vec![NAME.to_owned()]).1,
             redirects_pages,
             hsts_seconds,
         };

@@ -3,6 +3,7 @@
 
 use std::fs;
 use std::hash::{DefaultHasher, Hasher};
+use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
 use tokio_rustls::rustls::sign::{CertifiedKey, SigningKey};
-use x509_parser::prelude::{FromDer, X509Certificate, X509Error};
+use x509_parser::prelude::{FromDer, GeneralName, X509Certificate, X509Error};
 
 use super::crypto_provider;
 
@@ -112,6 +113,13 @@ impl ServerCertificate {
         leaf.zip(name).is_some_and(|(leaf, name)| verify_server_name(&leaf, &name).is_ok())
     }
 
+    /// Returns the hosts that the certificate names, in the form of a URL. Wildcards are omitted,
+    /// because they do not say which of the covered hosts are this server.
+    pub fn names(&self) -> Vec<String> {
+        let certified = self.current.read().certified.clone();
+        certified.cert.first().and_then(|leaf| names_of(leaf)).unwrap_or_default()
+    }
+
     /// Reloads the files if they have changed, and returns whether they had. Blocks the thread.
     ///
     /// # Errors
@@ -175,6 +183,20 @@ pub fn validity_ms(certificate: &[u8]) -> Result<(u64, u64), PemError> {
     Ok((in_ms(validity.not_before.timestamp()), in_ms(validity.not_after.timestamp())))
 }
 
+fn names_of(certificate: &[u8]) -> Option<Vec<String>> {
+    let (_, parsed) = X509Certificate::from_der(certificate).ok()?;
+    let host = |name: &GeneralName<'_>| match *name {
+        GeneralName::DNSName(name) if !name.contains('*') => Some(name.to_owned()),
+        GeneralName::IPAddress(&[a, b, c, d]) => Some(Ipv4Addr::new(a, b, c, d).to_string()),
+        GeneralName::IPAddress(bytes) => {
+            Some(format!("[{}]", Ipv6Addr::from(<[u8; 16]>::try_from(bytes).ok()?)))
+        }
+        _ => None,
+    };
+    let extension = parsed.subject_alternative_name().ok()??;
+    Some(extension.value.general_names.iter().filter_map(host).collect())
+}
+
 /// Parses the certificates in a PEM file, which must contain at least one.
 fn read_chain(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, PemError> {
     let chain = CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>()?;
@@ -209,6 +231,14 @@ fn file_hashes(certificate: &Path, key: &Path) -> FileHashes {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn names_include_ip_addresses_but_no_wildcard() {
+        let names = ["pool.example", "*.pool.example", "192.0.2.1", "2001:db8::1"];
+        let generated = rcgen::generate_simple_self_signed(names.map(str::to_owned)).unwrap();
+        let found = names_of(generated.cert.der()).unwrap();
+        assert_eq!(found, ["pool.example", "192.0.2.1", "[2001:db8::1]"]);
+    }
 
     #[test]
     fn full_chain_is_read_regardless_of_concatenation_style() {

@@ -76,7 +76,6 @@ impl<'a> Shared<'a> {
         let live = Arc::clone(&default.live);
         let throttle = Throttle::new(move || live.is_slow_to_commit());
         let reader = reader.with_throttle(Arc::new(throttle));
-        let proxies: Arc<[IpNet]> = config.proxied_from.clone().into();
         let account_service = deps.accounts.clone().map(|accounts| {
             UserService::new(
                 accounts,
@@ -85,7 +84,6 @@ impl<'a> Shared<'a> {
                 Arc::clone(&deps.clock),
                 Arc::clone(&default.issuer),
                 reader.lane(ACCOUNT_READS_MAX).with_archive_budget(DOWNLOAD_ARCHIVE_ROWS_MAX),
-                Arc::clone(&proxies),
             )
         });
         let registries = deps.coins.iter().map(|it| (it.id, it.registry.clone()));
@@ -112,7 +110,7 @@ impl<'a> Shared<'a> {
                 config.event_streams_per_ip_max,
             ),
             rate_limiter: IpRateLimiter::new(config.requests_per_minute_per_ip_max).map(Arc::new),
-            proxies,
+            proxies: config.proxied_from.clone().into(),
             reader,
         })
     }
@@ -160,6 +158,7 @@ impl<'a> Shared<'a> {
             rates: self.rate_limiter.clone(),
             origins: Origins::new(self.config.cors_origins.clone()),
             proxies: Arc::clone(&self.proxies),
+            certificate_names: self.deps.tls.as_ref().map(|tls| tls.names.clone()),
             about: Arc::new(coin.about.clone()),
             request_timeout: Duration::from_millis(self.config.request_timeout_ms),
             cluster,

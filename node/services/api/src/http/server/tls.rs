@@ -28,6 +28,8 @@ const HTTP_1: &[u8] = b"http/1.1";
 pub struct ApiTls {
     /// Resolves the certificate for each new connection, so it may change at any time.
     pub certificate: Arc<dyn ResolvesServerCert>,
+    /// The hosts that the current certificate names, in the form of a URL and without wildcards.
+    pub names: watch::Receiver<Vec<String>>,
     /// Whether page requests over plain HTTP are currently redirected to HTTPS.
     pub redirects_pages: watch::Receiver<bool>,
     /// The HSTS `max-age`. 0 disables the header.

@@ -227,6 +227,7 @@ fn certified() -> anyhow::Result<(ApiTls, TlsConnector)> {
     let certified = CertifiedKey::from_der(vec![certificate.der().clone()], key, &provider)?;
     let tls = ApiTls {
         certificate: Arc::new(SingleCertAndKey::from(certified)),
+        names: tokio::sync::watch::channel(vec![NAME.to_owned()]).1,
         redirects_pages: tokio::sync::watch::channel(true).1,
         hsts_seconds: 0,
     };
