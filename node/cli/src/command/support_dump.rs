@@ -3,10 +3,11 @@
 //!
 //! Anything that cannot be collected is listed in `missing.txt` and does not affect the rest, so
 //! the command also works for a stopped or hung node. The archive deliberately omits keys,
-//! passwords and tokens, which none of the collected files contains; ban lists, which contain IP
-//! addresses; user accounts; and the ledger.
+//! passwords and tokens, which none of the collected files contains; ban lists; user accounts; and
+//! the ledger.
 
 mod collect;
+mod pseudonyms;
 mod redact;
 
 use std::path::{Path, PathBuf};
@@ -22,14 +23,16 @@ use raftpool_server::terminal::formatting::error_chain;
 
 use crate::arguments::ConfigArgs;
 use collect::{LogSource, collect};
+use pseudonyms::Pseudonyms;
 use redact::Redactor;
 
 /// Create a diagnostic archive for support, without secrets
 ///
 /// The archive contains the configuration without credentials or comments; the findings of
 /// `raftpool doctor`; the cluster and node status, settings, ledger accounts, changes and payouts of
-/// every coin; and the node's metrics, file names and sizes, and log. The command also works when the node is
-/// stopped or hung, and lists anything it could not collect. It changes nothing.
+/// every coin; and the node's metrics, file names and sizes, and log. Wallet addresses, IP addresses
+/// and email addresses are replaced with pseudonyms, which differ in each archive. The command also
+/// works when the node is stopped or hung, and lists anything it could not collect. It changes nothing.
 #[derive(Debug, Args)]
 pub(crate) struct SupportArgs {
     #[command(flatten)]
@@ -43,7 +46,7 @@ pub(crate) struct SupportArgs {
     /// Name of the node's systemd unit
     #[arg(long, value_name = "NAME", default_value = "raftpool")]
     unit: String,
-    /// Omit the log, which identifies miners and their IP addresses
+    /// Omit the log
     #[arg(long)]
     without_log: bool,
 }
@@ -66,8 +69,8 @@ pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<ExitCode> {
         println!("not collected: {item}");
     }
     println!(
-        "the archive contains no passwords, keys or tokens, but the log and the change history \
-         identify miners: review it before you share it"
+        "the archive contains no passwords, keys or tokens, and has pseudonyms for wallet, IP and \
+         email addresses; names, labels and reasons are as people entered them"
     );
     Ok(ExitCode::SUCCESS)
 }
@@ -94,15 +97,17 @@ impl Dump {
         }
     }
 
-    /// Removes secrets from content that may contain them by accident: logs, responses and error
-    /// messages.
+    /// Removes secrets from content that may contain them by accident, such as logs, responses and
+    /// error messages, and replaces addresses with pseudonyms.
     fn scrub(&mut self, redaction: &Redactor) {
+        let pseudonyms = Pseudonyms::new();
+        // Secrets first, because a pseudonym within one would hide the rest from the search.
+        let scrub = |content: &[u8]| pseudonyms.apply(&redaction.scrub(content));
         for (_, content) in &mut self.files {
-            *content = redaction.scrub(content);
+            *content = scrub(content);
         }
         for reason in &mut self.missing {
-            let scrubbed = redaction.scrub(reason.as_bytes());
-            *reason = String::from_utf8_lossy(&scrubbed).into_owned();
+            *reason = String::from_utf8_lossy(&scrub(reason.as_bytes())).into_owned();
         }
     }
 

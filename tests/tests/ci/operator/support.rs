@@ -1,4 +1,5 @@
-//! `raftpool support-dump` works for running and stopped nodes, and includes no credentials.
+//! `raftpool support-dump` works for running and stopped nodes, and includes no credentials or
+//! addresses.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -46,6 +47,20 @@ fn dump(pool: &Pool, name: &str) -> Result<BTreeMap<String, String>> {
     read(&archive)
 }
 
+/// Checks that no file identifies the held miner, and returns the pseudonym that it has in both the
+/// change history and the log.
+fn check_pseudonyms(files: &BTreeMap<String, String>) -> Result<String> {
+    for (name, text) in files {
+        for private in [&MINERS[0][4..20], "carol@", "203.0.113.7", "2001:db8"] {
+            ensure!(!text.contains(private), "{private} is in {name}");
+        }
+    }
+    let changes: Value = serde_json::from_str(&files["changes.json"])?;
+    let pseudonym = changes["items"][0]["address"].as_str().context("no hold")?;
+    ensure_contains(&files["log.txt"], pseudonym)?;
+    Ok(pseudonym.to_owned())
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn support_dump_is_complete_and_contains_no_secrets() -> Result<()> {
     let mut pool = Pool::start(hashing_options()).await?;
@@ -69,6 +84,8 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
     let created = pool.node.run_cli(&["token", "make"], &[MINERS[0], "--label", "garage"])?;
     let token = created.split_whitespace().find(|word| word.starts_with("rpt_"));
     let token = token.context("no token was printed")?;
+    let reason = "reported by carol@mail.example from 203.0.113.7 and 2001:db8::7";
+    pool.node.run_cli(&["payout", "hold"], &[MINERS[0], "--reason", reason])?;
 
     let files = dump(&pool, "running.tar.gz")?;
     ensure!(!files.contains_key("missing.txt"), "{}", files["missing.txt"]);
@@ -76,6 +93,7 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
         ensure!(!text.contains("hunter"), "a password is in {name}: {text}");
         ensure!(!text.contains(token), "a token is in {name}");
     }
+    let pseudonym = check_pseudonyms(&files)?;
     ensure_contains(&files["configuration.toml"], "minimum_difficulty")?;
     ensure_contains(&files["configuration.toml"], "copy_command = [\"false\"")?;
     ensure_contains(&files["environment.txt"], "RAFTPOOL__LOG__FILTER=info")?;
@@ -99,6 +117,7 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let files = dump(&pool, "stopped.tar.gz")?;
+    ensure!(!files["log.txt"].contains(&pseudonym), "two archives share a pseudonym");
     for file in ["cluster.json", "metrics.txt"] {
         ensure!(!files.contains_key(file), "{file} of a stopped node");
         ensure_contains(&files["missing.txt"], file)?;

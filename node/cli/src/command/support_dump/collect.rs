@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 use std::fs::File;
-use std::io::{Read, Seek, SeekFrom};
+use std::io::{BufRead, BufReader, Read, Seek, SeekFrom};
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -193,8 +193,13 @@ fn read_log(log: &LogSource) -> anyhow::Result<Vec<u8>> {
             let mut file = File::open(path).with_context(|| path.display().to_string())?;
             let size = file.metadata()?.len();
             file.seek(SeekFrom::Start(size.saturating_sub(LOG_BYTES_MAX)))?;
+            let mut reader = BufReader::new(file.take(LOG_BYTES_MAX));
+            if size > LOG_BYTES_MAX {
+                // The end of a secret or an address would not be recognized.
+                reader.skip_until(b'\n')?;
+            }
             let mut tail = Vec::new();
-            file.take(LOG_BYTES_MAX).read_to_end(&mut tail)?;
+            reader.read_to_end(&mut tail)?;
             Ok(tail)
         }
         LogSource::Journal(unit) => {
