@@ -17,7 +17,10 @@ async fn node_stops_cleanly_while_a_backup_is_inside_rocksdb() -> Result<()> {
     let library = build_library(pool.directory())?;
     let node = NodeProcess::new("shipped", pool.directory(), Vec::new())?
         .with_program(production_executable()?);
+    // A backup is due at once in a new directory.
     node.append_to_config("\n[backup]\ndirectory = \"backups\"\n")?;
+    let snapshots = pool.directory().join("data/snapshots");
+    let earlier = files_under(&snapshots, |_| false)?;
 
     node.start(&[("LD_PRELOAD", &library.to_string_lossy())]).await?;
     wait::until_ok("the first backup is held", || async {
@@ -27,7 +30,8 @@ async fn node_stops_cleanly_while_a_backup_is_inside_rocksdb() -> Result<()> {
     node.terminate().await?;
     ensure!(node.exit_code().await? == Some(0), "{}", node.log());
     ensure_contains(&node.log(), "raftpool::command::run: stopped")?;
-    let unfinished = files_under(&pool.directory().join("data/snapshots"), |_| false)?;
+    let mut unfinished = files_under(&snapshots, |_| false)?;
+    unfinished.retain(|file| !earlier.contains(file));
     ensure!(!unfinished.is_empty(), "the backup had not begun");
 
     node.start(&[]).await?;
