@@ -57,7 +57,6 @@ data:
     password_file = "/run/secrets/wallet/wallet-password"
     [api]
     listen = "0.0.0.0:8000"
-    serves_diagnostics = false
     # The network of your cluster's ingress controller pods, whose X-Forwarded-Proto and
     # X-Forwarded-For headers are trusted. Without this, logins are rejected as unencrypted and all
     # visitors share one rate limit.

@@ -29,7 +29,9 @@ impl SimulatedNetwork {
     pub async fn start(directory: &Path, options: &PoolOptions) -> Result<Self> {
         let at = |name: &str| directory.join(name);
         let password_file = at("wallet-password");
-        std::fs::write(&password_file, "secret\n").context("write the password")?;
+        if !password_file.exists() {
+            std::fs::write(&password_file, "secret\n").context("write the password")?;
+        }
         if options.has_tls {
             crate::tls::write_certificate(directory)?;
         }

@@ -161,10 +161,26 @@ impl NodeProcess {
 
     /// Returns the HTTP status of `GET path` on the health listener.
     pub async fn probe(&self, path: &str) -> Result<u16> {
+        Ok(self.get_diagnostics(path).await?.status().as_u16())
+    }
+
+    /// Returns the payout alarms with their details, which the site omits. Without any, returns the
+    /// payout step.
+    pub async fn payout_condition(&self) -> Result<String> {
+        let path = match &self.coin {
+            Some(coin) => format!("/api/v1/coins/{coin}/readyz"),
+            None => "/readyz".to_owned(),
+        };
+        let readiness: Value = self.get_diagnostics(&path).await?.json().await?;
+        let mut conditions = readiness["conditions"].as_array().into_iter().flatten();
+        let detail = conditions.find(|it| it["name"] == "payouts").map(|it| &it["detail"]);
+        Ok(detail.and_then(Value::as_str).with_context(|| readiness.to_string())?.to_owned())
+    }
+
+    async fn get_diagnostics(&self, path: &str) -> Result<reqwest::Response> {
         let addresses = self.addresses().context("the node does not run")?;
         let health = addresses.health.context("no health listener")?;
-        let response = self.http.get(format!("http://{health}{path}")).send();
-        Ok(response.await?.status().as_u16())
+        Ok(self.http.get(format!("http://{health}{path}")).send().await?)
     }
 
     /// Waits for the node to exit.
@@ -255,14 +271,7 @@ impl NodeProcess {
 
     /// Returns all metrics in the Prometheus text format.
     pub async fn metrics(&self) -> Result<String> {
-        let addresses = self.addresses().context("the node does not run")?;
-        let scrape = |address| self.http.get(format!("http://{address}/metrics")).send();
-        let mut response = scrape(addresses.api).await?;
-        // The file that `config init` writes leaves the metrics to the health listener.
-        if let (StatusCode::NOT_FOUND, Some(health)) = (response.status(), addresses.health) {
-            response = scrape(health).await?;
-        }
-        Ok(response.error_for_status()?.text().await?)
+        Ok(self.get_diagnostics("/metrics").await?.error_for_status()?.text().await?)
     }
 
     /// Returns the value of a metric, or 0 if it does not exist. If `name` has no labels, returns

@@ -14,4 +14,5 @@ mod notifications;
 mod payouts;
 mod soak;
 mod storage;
+mod stranger;
 mod upgrade;

@@ -55,8 +55,12 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
     mine_until(&pool, "payouts wait", "/api/v1/pool", |response| {
         let threshold = atomic(&response["settings"]["payout_threshold_atomic"])?;
         let is_payable = atomic(&response["accounts"]["balances_atomic"])? >= threshold;
-        let status = response["node"]["payout_status"].as_str()?;
-        (is_payable && status.contains(reason)).then_some(())
+        is_payable.then_some(())
+    })
+    .await?;
+    raftpool_tests::wait::until_ok("the payout service sees the pause", || async {
+        let status = node.run_cli_json(&["payout", "status"], &[])?;
+        ensure_contains(&status["payout_step"].to_string(), reason)
     })
     .await?;
     pool.network.produce_blocks(10).await?;

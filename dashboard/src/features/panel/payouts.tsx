@@ -11,7 +11,7 @@ import { Amount } from "@/ui/pool/amount";
 import { Moment, When } from "@/ui/when";
 import { ChangeButton, ShowButton, useOperator } from "./change";
 import { Gateways, hasGateways, PaymentDecisions } from "./gateways";
-import { ChallengeExpiry } from "./holds";
+import { Holds } from "./holds";
 import { MonthExport } from "./month-export";
 import { MovedFunds } from "./moved";
 import { Code, DetailItem } from "./parts";
@@ -46,7 +46,7 @@ export function Payouts() {
         tabs={[
           { value: "history", name: messages.history, content: () => <History /> },
           { value: "next", name: messages.next, content: () => <NextPayout /> },
-          { value: "holds", name: messages.holds, content: () => <ChallengeExpiry /> },
+          { value: "holds", name: messages.holds, content: () => <Holds /> },
           ...(gateways && hasGateways(gateways)
             ? [
                 {
@@ -120,7 +120,7 @@ function Open({ payout }: { payout: Schemas["OpenPayout"] }) {
     </>
   ) : (
     payout.status === "reserved" && (
-      <ChangeButton path="/payouts/release" {...messages.release(id)} isPublic body={body} />
+      <ChangeButton path="/payouts/release" {...messages.release(id)} body={body} />
     )
   );
   return (

@@ -55,7 +55,7 @@ pub(crate) enum PayoutCommand {
     /// Cancel an open payout and return its amounts to the payees' balances
     ///
     /// The request is rejected once a transaction is signed, because it may have been sent. Pause
-    /// payouts first, or the next payout may be created immediately. The reason is public.
+    /// payouts first, or the next payout may be created immediately.
     #[command(alias = "release")]
     #[command(after_help = examples::PAYOUT_CANCEL)]
     Cancel(DecideArgs),
@@ -74,10 +74,11 @@ pub(crate) enum PayoutCommand {
     /// Hold payouts to an address; it continues to earn
     ///
     /// If a reserved, unsigned payout includes the address, that payout is cancelled and planned
-    /// again without it.
+    /// again without it. The command fails if the address has another hold, unless Support placed
+    /// that one; then both stay. Repeating a hold with the same reason succeeds.
     #[command(after_help = examples::PAYOUT_HOLD)]
     Hold(HoldArgs),
-    /// Remove the hold on an address
+    /// Remove the hold on an address, or the first of several
     Unhold(HoldArgs),
     /// List the addresses on hold
     Holds(QueryArgs),

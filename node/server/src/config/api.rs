@@ -32,11 +32,12 @@ pub struct ApiSection {
     #[schemars(with = "Vec<String>")]
     pub additional_listen: Vec<SocketAddr>,
     /// Whether this listener also serves `/metrics` and the conditions of `/readyz`, which show
-    /// daemons, alarms and the wallet's balance. Set it to false on a public site; the health
-    /// listener always serves them.
+    /// daemons, alarms and the wallet's balance to every visitor. The health listener always serves
+    /// them.
     pub serves_diagnostics: bool,
     /// Origins allowed to read the API from a browser (CORS), such as "https://pool.example", or
-    /// "*" for any origin.
+    /// "*" for any origin. Miners' signed messages may name a listed origin, so list only your own
+    /// sites.
     #[serde(deserialize_with = "forms::texts")]
     pub cors_origins: Vec<String>,
     /// Networks of trusted reverse proxies, such as "10.0.0.5/32". For their requests, the client

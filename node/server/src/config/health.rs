@@ -15,7 +15,7 @@ const OFF: &str = "off";
 #[serde(deny_unknown_fields, default)]
 pub struct HealthSection {
     /// Address of the plain HTTP listener for `/livez`, `/readyz` and `/metrics`, or "off" to
-    /// disable it. The API listener serves them too, unless `api.serves_diagnostics` is false.
+    /// disable it. The API listener serves them too if `api.serves_diagnostics` is true.
     #[serde(deserialize_with = "address_or_off")]
     #[schemars(with = "String")]
     pub listen: Option<SocketAddr>,

@@ -4,22 +4,12 @@ use std::collections::BTreeSet;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 
+pub use raftpool_net::ip::is_private;
+
 /// Returns whether one of the host's interfaces has this address. Sends no packet.
 pub fn is_own(ip: IpAddr) -> bool {
     // With `ip_nonlocal_bind`, any address can be bound, but it cannot be the source of a route.
     UdpSocket::bind((ip, 0)).and_then(|socket| socket.connect(socket.local_addr()?)).is_ok()
-}
-
-/// Returns whether an address is unreachable from the internet.
-pub fn is_private(ip: IpAddr) -> bool {
-    match ip.to_canonical() {
-        ip if ip.is_loopback() || ip.is_unspecified() => true,
-        IpAddr::V4(ip) => {
-            let is_carrier_nat = matches!(ip.octets(), [100, 64..=127, ..]);
-            ip.is_private() || ip.is_link_local() || is_carrier_nat
-        }
-        IpAddr::V6(ip) => ip.is_unique_local() || ip.is_unicast_link_local(),
-    }
 }
 
 /// Lists the host's IPv4 addresses. The service's sandbox denies netlink, and so `getifaddrs`.

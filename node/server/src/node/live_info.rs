@@ -12,7 +12,7 @@ use raftpool_api::workers::types::Session;
 use raftpool_api::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo};
 use raftpool_coin_traits::{Condition, DaemonState};
 use raftpool_health::Daemon;
-use raftpool_payout::ServiceStatus;
+use raftpool_payout::{PayoutStep, ServiceStatus};
 use raftpool_raft::RaftNode;
 use raftpool_stratum::{SessionSnapshot, SourceRejections, WorkerRejections};
 
@@ -22,6 +22,8 @@ use super::serving::{Mining, Serving};
 use super::watchdog::Heartbeat;
 use crate::system::now_ms;
 use crate::terminal::formatting::duration;
+
+const NOT_STARTED: &str = "not started";
 
 /// Live information about the node and one of its coins.
 pub(super) struct LiveInfo {
@@ -175,8 +177,8 @@ impl NodeInfoSource for LiveInfo {
                 template: serving.chain.template(),
                 stability_heights,
                 payout: PayoutInfo {
-                    alarms: payout_alarms(&status),
-                    status: payout_status(status),
+                    status: status.payouts.map_or(NOT_STARTED, |last| public_step(&last.step)),
+                    alarms: status.alarms.iter().map(|alarm| alarm.kind).collect(),
                 },
             }
         });
@@ -188,7 +190,7 @@ impl NodeInfoSource for LiveInfo {
             warnings: Vec::new(),
             template: None,
             stability_heights,
-            payout: PayoutInfo { status: self.coin.wait_reason(&self.raft), alarms: Vec::new() },
+            payout: PayoutInfo { status: NOT_STARTED, alarms: Vec::new() },
         })
     }
 
@@ -257,7 +259,22 @@ fn build_info() -> BuildInfo {
 /// Describes the latest payout step.
 pub(super) fn payout_status(status: ServiceStatus) -> String {
     let step = status.payouts.map(|last| last.step.to_string());
-    step.unwrap_or_else(|| "not started".into())
+    step.unwrap_or_else(|| NOT_STARTED.into())
+}
+
+/// Describes a payout step without its reason, which can quote a daemon or a wallet.
+fn public_step(step: &PayoutStep) -> &'static str {
+    match step {
+        PayoutStep::NotLeading => "another node is the leader",
+        PayoutStep::Waiting(_) => "waiting",
+        PayoutStep::Reserved { .. } => "reserved a payout",
+        PayoutStep::Signed { .. } => "signed a payout",
+        PayoutStep::Sent { .. } => "sent a payout",
+        PayoutStep::Confirmed { .. } => "confirmed a payout",
+        PayoutStep::Released { .. } => "cancelled a payout",
+        PayoutStep::Replanned { .. } => "planned a payout again",
+        PayoutStep::Stopped { .. } => "paused payouts",
+    }
 }
 
 /// Formats the block and payout alarms that need an operator.

@@ -38,6 +38,6 @@ pub(crate) fn export(view: &LedgerView<'_>, user: &User) -> Result<Value, StateE
     Ok(json!({
         "contacts": contacts.collect::<Vec<_>>(),
         "settings": NotificationSettings::read(view, user)?,
-        "history": history.map(|row| Notification::new(row, &coins)).collect::<Vec<_>>(),
+        "history": history.map(|row| Notification::new(row, &coins, user)).collect::<Vec<_>>(),
     }))
 }

@@ -4,6 +4,7 @@
 //! - [`tls`] configures TLS for that client and for the public listeners.
 //! - [`proxy`] reads the header in which a load balancer reports a client's address.
 //! - [`limit`] limits open connections, and groups addresses for this and other limits.
+//! - [`ip`] tells private addresses from public ones.
 //!
 //! Connections between nodes use mutual TLS and gRPC instead; see `raftpool-raft`.
 //!
@@ -18,6 +19,7 @@
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 pub mod http;
+pub mod ip;
 pub mod limit;
 pub mod proxy;
 pub mod tls;

@@ -9,6 +9,19 @@ use raftpool_tests::scenario::{
 use raftpool_tests::wait;
 use serde_json::json;
 
+/// Advances the chain until no payout is open and the payout step contains `reason`. Returns the step.
+async fn mine_until_idle(pool: &Pool, reason: &str) -> Result<String> {
+    wait::until_ok(reason, || async {
+        pool.network.produce_blocks(1).await?;
+        ensure!(pool.api("/api/v1/pool").await?["payouts"]["open"].is_null(), "a payout is open");
+        let status = pool.node.run_cli_json(&["payout", "status"], &[])?;
+        let step = status["payout_step"].as_str().unwrap_or_default();
+        ensure_contains(step, reason)?;
+        Ok(step.to_owned())
+    })
+    .await
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn payout_waits_for_approval_and_appears_in_history() -> Result<()> {
     let pool = Pool::start(hashing_options()).await?;
@@ -57,17 +70,17 @@ async fn held_address_is_not_paid_and_custom_threshold_is_shown() -> Result<()> 
     let unknown = node.cli_error(&["payout", "hold"], &[MINERS[0]])?;
     ensure_contains(&unknown, "has no accepted shares on this pool")?;
     let hash = find_block(&pool).await?;
-    node.run_cli(&["payout", "hold"], &[MINERS[0], "--reason", "a key was lost"])?;
+    for _ in 0..2 {
+        node.run_cli(&["payout", "hold"], &[MINERS[0], "--reason", "a key was lost"])?;
+    }
+    let second = node.cli_error(&["payout", "hold"], &[MINERS[0], "--reason", "paperwork"])?;
+    ensure_contains(&second, "otto has already put the address on hold: a key was lost")?;
     let block = format!("/api/v1/blocks/{hash}");
     mine_until(&pool, "the block settles", &block, |block| {
         (block["status"] == json!("settled")).then_some(())
     })
     .await?;
-    mine_until(&pool, "nothing is payable", "/api/v1/pool", |response| {
-        let status = response["node"]["payout_status"].as_str()?;
-        status.contains("no balance has reached").then_some(())
-    })
-    .await?;
+    mine_until_idle(&pool, "no balance has reached").await?;
     let miner = format!("/api/v1/miners/{}", MINERS[0]);
     let public = pool.api(&miner).await?;
     ensure!(public["on_hold"] == json!(true), "{public}");
@@ -101,12 +114,7 @@ async fn status_says_that_due_balances_wait_for_the_daily_limit() -> Result<()> 
     pool.network.produce_blocks(2).await?;
     pool.node.apply_settings("payout_daily_limit_atomic = 25000000")?;
     find_block(&pool).await?;
-    let reason = mine_until(&pool, "the limit is used up", "/api/v1/pool", |response| {
-        let step = response["node"]["payout_status"].as_str()?;
-        let is_idle = response["payouts"]["open"].is_null();
-        (is_idle && step.contains("of the daily payout limit")).then(|| step.to_owned())
-    })
-    .await?;
+    let reason = mine_until_idle(&pool, "of the daily payout limit").await?;
     wait::until_ok("both commands give the reason", || async {
         ensure_contains(&pool.node.run_cli(&["payout", "status"], &[])?, &reason)?;
         let wrapped = pool.node.run_cli(&["status"], &[])?;

@@ -164,8 +164,7 @@ async fn a_payout_that_its_daemon_does_not_announce_is_paid_after_a_restart() ->
     }
     wait::until("the alarm advises a restart", 2 * DEADLINE, || async {
         pool.network.produce_blocks(1).await?;
-        let alarms = pool.api("/api/v1/pool").await?["node"]["payout_alarms"].to_string();
-        ensure_contains(&alarms, "restart the daemon").map(Some)
+        ensure_contains(&pool.node.payout_condition().await?, "restart the daemon").map(Some)
     })
     .await?;
     ensure!(pool.network_state().await?["executed"] == json!([]));

@@ -81,8 +81,6 @@ impl Cluster {
         std::fs::create_dir(root)?;
         let prepare = |node: NodeProcess| {
             node.replace_in_config("heartbeat_ms = 300\n", "")?;
-            // The previous release does not know this key.
-            node.replace_in_config("serves_diagnostics = false\n", "")?;
             Ok(node.with_program(program.clone()))
         };
         pool.form_cluster(root, prepare).await?;

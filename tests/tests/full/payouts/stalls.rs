@@ -7,7 +7,7 @@ use raftpool_tests::scenario::{
     audit_payouts, find_block, hashing_options, mine_until, mine_until_paid,
 };
 use raftpool_tests::wait;
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// The most common failure is an external service that misbehaves.
 #[tokio::test(flavor = "multi_thread")]
@@ -24,13 +24,12 @@ async fn a_payout_that_does_not_move_is_reported_with_its_cause() -> Result<()> 
     .await?;
     let reason = "standstill: payouts are stalled: wallet request failed (topoheight)";
     // The alarm is raised only after 40 s without progress.
-    wait::until("the API reports the cause", 2 * DEADLINE, || async {
-        let response = pool.api("/api/v1/pool").await?;
-        let mut alarms = response["node"]["payout_alarms"].as_array().into_iter().flatten();
-        let has_reason = |alarm: &Value| alarm.as_str().is_some_and(|alarm| alarm.contains(reason));
-        Ok(alarms.any(has_reason).then_some(()))
+    wait::until("the health listener reports the cause", 2 * DEADLINE, || async {
+        ensure_contains(&pool.node.payout_condition().await?, reason).map(Some)
     })
     .await?;
+    let public = pool.api("/api/v1/pool").await?["node"]["payout_alarms"].to_string();
+    ensure!(public.contains("standstill: ") && !public.contains("request failed"), "{public}");
     let node = &pool.node;
     // The status that nodes exchange can be up to a second old.
     wait::until_true("the status reports the cause", || async {
@@ -40,7 +39,6 @@ async fn a_payout_that_does_not_move_is_reported_with_its_cause() -> Result<()> 
     .await?;
     let ready = node.api("/readyz").await?;
     ensure!(ready["ready"] == json!(true), "{ready}");
-    ensure_contains(&ready.to_string(), reason)?;
     let gauge = r#"raftpool_payout_alarm{kind="standstill",reconciler="payouts"}"#;
     ensure!(node.metric(gauge).await? == 1.0);
     let config = pool.config_file();

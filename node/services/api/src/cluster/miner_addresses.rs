@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::Uri;
+use raftpool_net::ip::is_private;
 
 use super::types::{ClusterStatus, Endpoint, PublicInfo};
 
@@ -32,6 +33,15 @@ pub fn public_name_problems(cluster: &ClusterStatus) -> Vec<String> {
         }
     }
     problems.into_values().collect()
+}
+
+/// Removes the hosts that are private IP addresses, for a visitor from the internet. A node without a
+/// public name reports its listen address.
+pub(crate) fn remove_private_hosts(cluster: &mut ClusterStatus) {
+    let nodes = cluster.nodes.iter_mut().filter_map(|node| node.public.as_mut());
+    for endpoint in nodes.flat_map(|public| &mut public.endpoints) {
+        endpoint.host.take_if(|host| host.trim_matches(['[', ']']).parse().is_ok_and(is_private));
+    }
 }
 
 /// Leaves each address with one node. The responding node comes first, because the site's host

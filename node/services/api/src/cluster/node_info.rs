@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use raftpool_alarms::Alarm;
+use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_coin_traits::{Condition, TemplateInfo};
 
 use super::node_types::Daemon;
@@ -94,11 +94,12 @@ pub struct BuildInfo {
     pub revision: Option<String>,
 }
 
-/// State of the payout task on this node.
+/// State of the payout task on this node, for visitors. It has no room for the text of an error,
+/// which can name a host.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PayoutInfo {
-    /// Description of the current step.
-    pub status: String,
+    /// The kind of the current step.
+    pub status: &'static str,
     /// Problems that need an operator's attention.
-    pub alarms: Vec<String>,
+    pub alarms: Vec<AlarmKind>,
 }

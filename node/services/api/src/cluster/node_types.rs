@@ -1,5 +1,6 @@
 //! Local state and readiness of the responding node.
 
+use raftpool_alarms::{AlarmKind, Subject};
 use raftpool_coin_traits::Condition;
 use raftpool_ledger::cluster::Leadership;
 use serde::{Deserialize, Serialize};
@@ -29,15 +30,17 @@ pub struct Node {
     pub now_ms: u64,
     /// Number of open miner connections to this node.
     pub miner_connections: u64,
-    /// The node's daemons.
+    /// The node's daemons, in order of preference. Each is named by its position, such as
+    /// "daemon 1".
     pub daemons: Vec<Daemon>,
     /// The block template that the node's miners are working on.
     pub template: Option<Template>,
     /// Number of heights after which a block's position in the chain is final.
     pub stability_heights: u64,
-    /// Description of the current payout step.
+    /// The kind of the current payout step, such as "waiting".
     pub payout_status: String,
-    /// Payout alarms that need an operator's attention; empty if there are none.
+    /// Payout alarms that need an operator's attention, each as `KIND: TITLE`; empty if there are
+    /// none.
     pub payout_alarms: Vec<String>,
 }
 
@@ -82,13 +85,27 @@ impl Node {
             started_at_ms: info.started_at_ms,
             now_ms,
             miner_connections: info.miner_connections,
-            daemons: info.daemons,
+            daemons: (1..).zip(&info.daemons).map(public_daemon).collect(),
             template,
             stability_heights: info.stability_heights,
-            payout_status: info.payout.status,
-            payout_alarms: info.payout.alarms,
+            payout_status: info.payout.status.to_owned(),
+            payout_alarms: info.payout.alarms.into_iter().map(public_alarm).collect(),
         }
     }
+}
+
+/// Omits the daemon's name and its error, which contain its address.
+fn public_daemon((position, daemon): (usize, &Daemon)) -> Daemon {
+    Daemon {
+        name: format!("daemon {position}"),
+        healthy: daemon.healthy,
+        height: daemon.height,
+        problem: daemon.problem.is_some().then(|| "the daemon is not in use".to_owned()),
+    }
+}
+
+fn public_alarm(kind: AlarmKind) -> String {
+    format!("{kind}: {}", Subject::Alarm(kind).title())
 }
 
 impl From<Vec<Condition>> for Readiness {

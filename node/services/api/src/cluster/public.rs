@@ -1,9 +1,14 @@
 //! The public lists of the cluster's nodes, and of how miners and browsers reach them.
 
+use std::net::SocketAddr;
+
 use axum::Json;
-use axum::extract::State;
+use axum::extract::{ConnectInfo, State};
+use axum::http::request::Parts;
+use raftpool_net::ip::is_private;
 
 use super::connect_types::Connect;
+use super::miner_addresses::remove_private_hosts;
 use super::types::Nodes;
 use crate::http::app::App;
 use crate::http::main_site;
@@ -16,9 +21,15 @@ pub(crate) async fn nodes(State(app): State<App>, _: QueryParams) -> Result<Json
 
 pub(crate) async fn connect(
     State(app): State<App>,
+    parts: Parts,
     _: QueryParams,
 ) -> Result<Json<Connect>, Problem> {
-    let mut connect = Connect::new(&app.about, app.control.status().await);
+    let mut status = app.control.status().await;
+    let visitor = parts.extensions.get::<ConnectInfo<SocketAddr>>();
+    if !visitor.is_some_and(|visitor| is_private(visitor.ip())) {
+        remove_private_hosts(&mut status);
+    }
+    let mut connect = Connect::new(&app.about, status);
     connect.links.main_site_url = main_site::url(&app);
     let name = app.branding_if_readable().await.map(|it| it.name);
     connect.pool_name = name.filter(|name| !name.is_empty()).or(connect.pool_name);

@@ -7,6 +7,7 @@ use raftpool_ledger::view::{self, LedgerView};
 use serde_json::Value;
 
 use super::values::{Reply, coins, number, respond};
+use crate::cluster::miner_addresses::remove_private_hosts;
 use crate::cluster::types::{ClusterStatus, Endpoint};
 use crate::dto::enums::Protocol;
 use crate::http::app::App;
@@ -107,8 +108,9 @@ pub(super) fn unpaid_atomic(miner: &view::Miner) -> u64 {
     miner.balance_atomic.saturating_add(miner.in_flight_atomic)
 }
 
-/// Returns the Stratum endpoints of this node.
-pub(super) fn stratum_endpoints(status: ClusterStatus) -> impl Iterator<Item = Endpoint> {
+/// Returns the public Stratum endpoints of this node.
+pub(super) fn stratum_endpoints(mut status: ClusterStatus) -> impl Iterator<Item = Endpoint> {
+    remove_private_hosts(&mut status);
     let node = status.nodes.into_iter().find(|node| node.id == status.node_id);
     let public = node.and_then(|node| node.public).unwrap_or_default();
     public.endpoints.into_iter().filter(|endpoint| endpoint.protocol == Protocol::Stratum)

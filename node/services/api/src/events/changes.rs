@@ -104,7 +104,7 @@ fn payout_change(
     let change = PayoutChange {
         index: entry.index,
         change: entry.kind.into(),
-        payout: public_summary(view, payout)?,
+        payout: public_summary(view, &payout)?,
     };
     Ok(encode_change(entry, ChangeTopic::Payouts, &change))
 }

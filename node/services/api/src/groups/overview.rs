@@ -66,7 +66,7 @@ fn recent_payouts(view: &LedgerView<'_>, user: &User) -> Result<AccountPayouts, 
     let mut payouts = BTreeMap::new();
     for address in &addresses {
         for payout in view.miner_payouts(address, None, PAYOUTS_MAX)? {
-            payouts.insert(payout.id, crate::miners::privacy::redact_payout(view, payout)?);
+            payouts.insert(payout.id, payout);
         }
     }
     let newest = payouts.values().rev().take(PAYOUTS_MAX);

@@ -199,11 +199,11 @@ impl Reader {
                 error = &error as &dyn std::error::Error,
                 "cannot read the ledger for an API request"
             );
-            let detail = match &error {
+            let detail = match error {
                 ReadError::State(StateError::Archive { .. }) => {
-                    format!("{error}; try another node")
+                    "cannot read the archived history; try another node"
                 }
-                _ => "try another node".to_owned(),
+                _ => "try another node",
             };
             Problem::new(problem::LEDGER_UNREADABLE, detail)
         })

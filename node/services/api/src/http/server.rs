@@ -82,7 +82,7 @@ impl ApiConfig {
         Self {
             listen,
             additional_listen: Vec::new(),
-            serves_diagnostics: true,
+            serves_diagnostics: false,
             connections_max: 1024,
             connections_per_ip_max: 256,
             reads_max: 16,
@@ -186,9 +186,9 @@ impl ApiServer {
     ///
     /// Fails if an address cannot be bound, the first coin is not the default coin, or a registry
     /// already has the API's metrics.
-    pub async fn start(config: ApiConfig, mut deps: ApiDeps) -> Result<Self, ApiError> {
+    pub async fn start(config: ApiConfig, deps: ApiDeps) -> Result<Self, ApiError> {
         let (stop, stopped) = watch::channel(false);
-        let tls = deps.tls.take();
+        let tls = deps.tls.clone();
         let (mut router, apps) = build_router(&config, deps, stopped)?;
         if let Some(tls) = &tls {
             router = https::with_https_policy(router, tls, &config.proxied_from);

@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 
 use raftpool_ledger::StateError;
-use raftpool_ledger::view::{BlockPart, LedgerView, Payout, PayoutStatus};
+use raftpool_ledger::view::{BlockPart, LedgerView, Payout};
 
 use crate::payouts::types::PayoutSummary;
 
@@ -139,27 +139,13 @@ pub(crate) fn reveals_amount(view: &LedgerView<'_>, payees: usize) -> Result<boo
 /// Returns a payout's summary for a request that names none of its payees.
 pub(crate) fn public_summary(
     view: &LedgerView<'_>,
-    payout: Payout,
+    payout: &Payout,
 ) -> Result<PayoutSummary, StateError> {
     let is_private = reveals_amount(view, payout.payees.len())?;
-    let summary = PayoutSummary::from(&redact_payout(view, payout)?);
+    let summary = PayoutSummary::from(payout);
     Ok(if is_private {
         PayoutSummary { tx_hash: None, block_hash: None, topoheight: None, ..summary }
     } else {
         summary
     })
-}
-
-/// Redacts a payout's reason. All payees are kept, because the totals depend on them.
-pub(crate) fn redact_payout(
-    view: &LedgerView<'_>,
-    mut payout: Payout,
-) -> Result<Payout, StateError> {
-    match &mut payout.status {
-        PayoutStatus::Released { reason } | PayoutStatus::Abandoned { reason, .. } => {
-            redact(view, reason)?;
-        }
-        PayoutStatus::Reserved | PayoutStatus::Signed | PayoutStatus::Confirmed { .. } => {}
-    }
-    Ok(payout)
 }

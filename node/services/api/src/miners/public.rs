@@ -8,7 +8,7 @@ use axum::http::request::Parts;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, LedgerView};
 
-use super::privacy::{listed, redact_payout};
+use super::privacy::listed;
 use super::rejection_types::Rejections;
 use super::reward_types::Reward;
 use super::types::{Miner, MinerDetail, MinerEarnings, TopMiners};
@@ -250,9 +250,7 @@ pub(crate) async fn miner_payouts(
     let NewestFirst { before, limit } = query.params;
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
-            let payouts = view.miner_payouts(address, before, limit + 1)?.into_iter();
-            let payouts = payouts.map(|payout| redact_payout(view, payout));
-            let payouts = payouts.collect::<Result<Vec<_>, _>>()?;
+            let payouts = view.miner_payouts(address, before, limit + 1)?;
             let item = |payout| MinerPayout::new(&payout, address);
             Ok(PageBack::new(payouts, limit, |payout| payout.id, item))
         })

@@ -17,7 +17,7 @@ use crate::dto::enums::Ranking;
 use crate::dto::number::blocks_of_work;
 use crate::network::next_block::NextBlock;
 use crate::payouts::admin_types::Preferences;
-use crate::payouts::types::MinerPayout;
+use crate::payouts::types::{MinerPayout, PayoutSummary};
 use crate::workers::types::{Hashrates, last_day};
 
 /// Number of payouts in an operator's view of a miner.
@@ -32,13 +32,17 @@ impl MinerFunds {
         let address = &miner.address;
         let payouts = view.miner_payouts(address, None, RECENT_PAYOUTS)?;
         let sum = |on_chain: u64, sold: u64| Decimal(u128::from(on_chain) + u128::from(sold));
+        let own = |payout| MinerPayout {
+            payout: PayoutSummary::for_operators(payout),
+            ..MinerPayout::new(payout, address)
+        };
         Ok(Self {
             confirming_atomic: view.immature_atomic(address)?.into(),
             ready_atomic: miner.balance_atomic.into(),
             sending_atomic: sum(miner.in_flight_atomic, miner.selling_atomic),
             total_paid_atomic: sum(miner.paid_atomic, miner.sold_atomic),
             next_payout,
-            recent_payouts: payouts.iter().map(|it| MinerPayout::new(it, address)).collect(),
+            recent_payouts: payouts.iter().map(own).collect(),
         })
     }
 }

@@ -53,7 +53,7 @@ pub(super) async fn send_code(
     }
     // Browsers do not send the fragment, so no server or proxy logs the code.
     let page = format!("verify#{contact_id}.{code}");
-    let sending = send(service, recipient, ("confirmation", "Verification code"), text, &page);
+    let sending = send(caller, recipient, ("confirmation", "Verification code"), text, &page);
     Ok((index, sending.await))
 }
 

@@ -109,7 +109,7 @@ pub(crate) async fn test_contact(
     };
     service.propose(Body::CountMessage(count)).await?;
     let text = "This is a test. Notifications for your account will be delivered here.".to_owned();
-    let sending = send(service, recipient, ("test", "Test"), text, "notifications").await;
+    let sending = send(&caller, recipient, ("test", "Test"), text, "notifications").await;
     Ok(SanitizedJson(sending).into_response())
 }
 

@@ -107,7 +107,8 @@ pub struct TelegramLink {
 pub struct Sending {
     /// The result.
     pub result: SendingResult,
-    /// For a failure, the server's response or the reason that it could not be reached.
+    /// For a failure, the server's response or the reason that it could not be reached. For email,
+    /// SMS and Telegram, only operators get it, and others a fixed text.
     pub words: Option<String>,
 }
 
@@ -247,7 +248,7 @@ pub struct Notification {
     pub amount_atomic: Option<Decimal>,
     /// Delivery state.
     pub state: NotificationState,
-    /// The reason for the state, quoting the server's response if there was one.
+    /// The reason for the state, quoting the server's response on the same terms as `Sending`.
     pub words: Option<String>,
     /// Number of delivery attempts.
     pub tries: u32,

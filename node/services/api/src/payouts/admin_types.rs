@@ -90,8 +90,12 @@ pub struct PreferencesRequest {
     pub address: String,
     /// Minimum balance for a payout; "0" means the pool's threshold.
     pub payout_threshold_atomic: Decimal,
-    /// Reward scheme for shares that do not specify one; null means the pool's default.
-    pub scheme: Option<String>,
+    /// Reward scheme for shares that do not specify one; null means the pool's default. If it is
+    /// omitted, the miner's scheme stays as it is.
+    #[serde(default, deserialize_with = "crate::owners::types::deserialize_present")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub scheme: Option<Option<String>>,
     /// Whether the miner's threshold stays as it is, whatever `payout_threshold_atomic` says.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_threshold: bool,
@@ -179,6 +183,20 @@ pub struct Hold {
     /// Whether Support placed it. Removing any other hold needs a cashier.
     #[serde(default)]
     pub is_by_support: bool,
+    /// The holds that take this one's place, in turn, when it is removed.
+    #[serde(default)]
+    pub queued: Vec<QueuedHold>,
+}
+
+/// A further hold on an address.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct QueuedHold {
+    /// Reason for the hold.
+    pub reason: String,
+    /// Start time of the hold.
+    pub since_ms: u64,
+    /// Author of the hold.
+    pub author: String,
 }
 
 /// Response of `GET /admin/v1/payouts`: the payout history, newest first.
@@ -317,12 +335,15 @@ impl MinerTerms {
 
 impl From<view::Hold> for Hold {
     fn from(hold: view::Hold) -> Self {
+        let queued =
+            |view::Hold { reason, since_ms, author, .. }| QueuedHold { reason, since_ms, author };
         Self {
             address: hold.miner,
             reason: hold.reason,
             since_ms: hold.since_ms,
             author: hold.author,
             is_by_support: hold.is_by_support,
+            queued: hold.queued.into_iter().map(queued).collect(),
         }
     }
 }
@@ -333,7 +354,7 @@ impl HistoryEntry {
         stable_topoheight: Option<u64>,
         with_payees: bool,
     ) -> Self {
-        let summary = PayoutSummary::from(&payout);
+        let summary = PayoutSummary::for_operators(&payout);
         let executed = summary.topoheight.zip(stable_topoheight);
         let approvals = payout.first_approval.into_iter().chain(payout.approval);
         let authors = approvals.map(|approval| approval.author);

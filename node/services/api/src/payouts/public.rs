@@ -37,7 +37,7 @@ pub(crate) async fn payouts(
                 if status.is_some_and(|status| stage != status) {
                     return Ok(None);
                 }
-                public_summary(view, payout).map(Some)
+                public_summary(view, &payout).map(Some)
             })
         })
         .await
@@ -54,7 +54,7 @@ pub(crate) async fn payout(
             let Some(payout) = view.payout(id)? else {
                 return Ok(None);
             };
-            let summary = public_summary(view, payout.clone())?;
+            let summary = public_summary(view, &payout)?;
             let mut detail = PayoutDetail { summary, ..payout.into() };
             if reveals_amount(view, detail.transfers.len())? {
                 detail.variants.clear();

@@ -8,6 +8,9 @@ use utoipa::ToSchema;
 use crate::dto::enums::{PayoutStage, PayoutStageName};
 use crate::dto::{Decimal, Hash};
 
+const RELEASED: &str = "the pool cancelled the payout before it was sent";
+const ABANDONED: &str = "the pool stopped waiting for the payout's transaction";
+
 /// Summary of a payout.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct PayoutSummary {
@@ -37,8 +40,8 @@ pub struct PayoutSummary {
     pub topoheight: Option<u64>,
     /// Confirmation time; null unless confirmed.
     pub confirmed_at_ms: Option<u64>,
-    /// The reason that the payout was cancelled or abandoned; null unless the status is `released`
-    /// or `abandoned`.
+    /// Why the payout was cancelled or abandoned; null unless the status is `released` or
+    /// `abandoned`. Only operators get the recorded reason, and others a fixed text.
     pub release_reason: Option<String>,
     /// Whether the payout awaits operator approval.
     pub awaits_approval: bool,
@@ -142,13 +145,26 @@ impl From<&view::Payout> for PayoutSummary {
                 confirmed_at_ms: Some(*confirmed_at_ms),
                 ..reserved
             },
-            PayoutStatus::Abandoned { reason, .. } => {
-                Self { release_reason: Some(reason.clone()), ..reserved }
+            PayoutStatus::Abandoned { .. } => {
+                Self { release_reason: Some(ABANDONED.to_owned()), ..reserved }
             }
-            PayoutStatus::Released { reason } => {
-                Self { release_reason: Some(reason.clone()), ..reserved }
+            PayoutStatus::Released { .. } => {
+                Self { release_reason: Some(RELEASED.to_owned()), ..reserved }
             }
         }
+    }
+}
+
+impl PayoutSummary {
+    /// Includes the recorded reason of a cancellation, which can be a wallet's error.
+    pub(crate) fn for_operators(payout: &view::Payout) -> Self {
+        let release_reason = match &payout.status {
+            PayoutStatus::Released { reason } | PayoutStatus::Abandoned { reason, .. } => {
+                Some(reason.clone())
+            }
+            PayoutStatus::Reserved | PayoutStatus::Signed | PayoutStatus::Confirmed { .. } => None,
+        };
+        Self { release_reason, ..payout.into() }
     }
 }
 

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use raftpool_ledger::view::LedgerView;
 
 use super::types::PoolAndNode;
 use crate::blocks::delay_types::Lateness;
@@ -12,24 +11,15 @@ use crate::cluster::node_types::Node;
 use crate::http::app::App;
 use crate::http::common::ApiResult;
 use crate::http::parameters::QueryParams;
-use crate::miners::privacy::redact;
 
 pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResult<PoolAndNode> {
     let (cache, min_index) = (Arc::clone(&app.pool), query.min_index);
     let queue = cache.queue(&app.reader, min_index).await?;
-    let mut info = app.live.node();
-    let read = move |view: &LedgerView<'_>| {
-        let payout = &mut info.payout;
-        for text in payout.alarms.iter_mut().chain([&mut payout.status]) {
-            redact(view, text)?;
-        }
-        Ok((cache.read(view, queue)?, info))
-    };
-    let mut found = app.reader.read(min_index, read).await?;
-    found.value.0.expire_price(app.clock.now_ms());
+    let mut found = app.reader.read(min_index, move |view| cache.read(view, queue)).await?;
+    found.value.expire_price(app.clock.now_ms());
     let stats = app.miner_stats.get(&app.reader, app.offline_after()).await?;
-    Ok(found.map(|(pool, info)| {
-        let node = Node::new(info, app.cluster.leadership(), app.clock.now_ms());
+    Ok(found.map(|pool| {
+        let node = Node::new(app.live.node(), app.cluster.leadership(), app.clock.now_ms());
         PoolAndNode {
             pool,
             active: stats.value.active,

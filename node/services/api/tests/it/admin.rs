@@ -126,7 +126,9 @@ async fn releasing_unsigned_payout_is_idempotent() -> anyhow::Result<()> {
     assert_eq!(released["payout_id"], json!(1));
     let payout = admin.pool.json("/api/v1/payouts/1").await?;
     assert_eq!(payout["status"], json!("released"));
-    assert_eq!(payout["release_reason"], json!("too early"));
+    assert_eq!(payout["release_reason"], "the pool cancelled the payout before it was sent");
+    let history = admin.socket.get("/admin/v1/payouts").await?;
+    assert_eq!(history["items"][0]["release_reason"], "too early");
 
     let named = json!({"author": "otto", "reason": "again", "payout_id": 1});
     admin.socket.post("/admin/v1/payouts/release", &named).await?;

@@ -69,7 +69,7 @@ async fn archived_history_is_served_and_missing_file_is_reported() -> Result<()>
     let file = segments[0].file(Table::Entries).context("no file")?;
     archive.remove(file);
     let problem = pool.problem("/api/v1/journal", 503).await?;
-    assert!(problem["detail"].to_string().contains(&file.name), "{problem}");
+    assert_eq!(problem["detail"], "cannot read the archived history; try another node");
     let ancient = format!("/api/v1/miners/{ALICE}/yearly.csv?year=1969");
     pool.problem(&ancient, 400).await.map(drop)
 }

@@ -27,7 +27,7 @@ const MONERO: &str = "/api/v1/coins/monero";
 /// 0.6 XMR.
 const REWARD_ATOMIC: u64 = 600_000_000_000;
 
-fn monero_deps() -> CoinDeps {
+pub fn monero_deps() -> CoinDeps {
     CoinDeps {
         id: SAMPLE_COIN,
         live: Arc::new(TestNodeInfo::default()),
@@ -39,7 +39,7 @@ fn monero_deps() -> CoinDeps {
 }
 
 /// Adds the coin with one settled block. Each of its payouts requires an approval.
-fn add_monero(pool: &TestPool) -> Result<()> {
+pub fn add_monero(pool: &TestPool) -> Result<()> {
     let coin = CoinDefinition { open_payouts_max: 2, ..sample_coin() };
     let settings = Settings { payout_approval_above_atomic: Some(0), ..sample_coin_settings() };
     pool.propose(add_coin(coin, settings))?;

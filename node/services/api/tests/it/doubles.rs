@@ -34,7 +34,8 @@ pub struct TestNodeInfo {
     pub liveness: Mutex<Condition>,
     pub template_fresh: Mutex<Condition>,
     pub caught_up: Mutex<Condition>,
-    pub payout: Mutex<PayoutInfo>,
+    /// The details of the payout alarms, which only the conditions have.
+    pub payout_alarms: Mutex<Vec<String>>,
     /// Replaces the default state of the node and its chain.
     pub node: Option<NodeInfo>,
     /// The number of calls to `is_slow_to_commit`.
@@ -49,7 +50,7 @@ impl Default for TestNodeInfo {
             liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
             template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
             caught_up: Mutex::new(Condition::new("caught_up", true, "0 entries behind")),
-            payout: Mutex::new(PayoutInfo { status: "nothing to pay".into(), alarms: vec![] }),
+            payout_alarms: Mutex::default(),
         }
     }
 }
@@ -351,7 +352,7 @@ impl NodeInfoSource for TestNodeInfo {
     }
 
     fn conditions(&self) -> Vec<Condition> {
-        let alarms = self.payout.lock().expect("no panic").alarms.clone();
+        let alarms = self.payout_alarms.lock().expect("no panic").clone();
         let mut conditions = vec![
             self.template_fresh.lock().expect("no panic").clone(),
             Condition::new("storage", true, "the log accepts writes"),
@@ -394,7 +395,7 @@ impl NodeInfoSource for TestNodeInfo {
                 received_at_ms: NOW_MS - 1_500,
             }),
             stability_heights: 24,
-            payout: self.payout.lock().expect("no panic").clone(),
+            payout: PayoutInfo { status: "waiting", alarms: Vec::new() },
         }
     }
 

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_api::PayoutInfo;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{OrphanBlock, ReleasePayout, Scheme};
 use raftpool_ledger::testing::{
@@ -80,8 +79,7 @@ async fn pool_with_alice_everywhere() -> Result<TestPool> {
         ..OrphanBlock::default()
     }))?;
     pool.propose(set_paused(true, &reason))?;
-    *pool.info.payout.lock().expect("no panic") =
-        PayoutInfo { status: reason.clone(), alarms: vec![reason] };
+    pool.info.payout_alarms.lock().expect("no panic").push(reason);
     Ok(pool)
 }
 
@@ -206,8 +204,6 @@ async fn no_public_response_exposes_hidden_address() -> Result<()> {
         "incidents",
         "miners",
         "miners/top",
-        "miners/{address}/payouts",
-        "payouts",
         "payouts/{id}",
         "pool",
         "window/shares",
@@ -303,9 +299,9 @@ async fn transaction_with_one_payee_is_shown_only_with_that_payees_address() -> 
     hide_everyone(&pool)?;
     let own = pool.json(&format!("/api/v1/miners/{ALICE}/payouts")).await?;
     let hash = own["items"][0]["payout"]["tx_hash"].as_str().context("the hash")?;
-    pool.info.payout.lock().expect("no panic").status = format!("transaction {hash}: unstable");
+    pool.info.payout_alarms.lock().expect("no panic").push(format!("transaction {hash}: unstable"));
     assert_eq!(endpoints_exposing(&pool, hash).await?, BTreeSet::new());
-    let status = pool.json("/api/v1/pool").await?["node"].to_string();
+    let status = pool.get("/readyz").await?.text().await?;
     assert!(status.contains("transaction [hidden]: unstable"), "{status}");
     Ok(())
 }

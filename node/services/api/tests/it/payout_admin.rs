@@ -115,7 +115,8 @@ async fn preferences_are_set_shown_and_bounded_by_the_pools_threshold() -> anyho
     assert_eq!(before["preferences"]["threshold_atomic"], json!("50000"));
     let preferences = |threshold: &str, scheme: Value| json!({"address": BOB, "payout_threshold_atomic": threshold, "scheme": scheme});
     let set = |body| fixture.done("miners/preferences", body);
-    set(preferences("70000", json!("solo"))).await?;
+    set(preferences("60000", json!("solo"))).await?;
+    set(json!({"address": BOB, "payout_threshold_atomic": "70000"})).await?;
     let after = fixture.get(&path).await?;
     assert_eq!(after["preferences"]["threshold_atomic"], json!("70000"));
     assert_eq!(after["preferences"]["own_scheme"], json!("solo"));
@@ -172,7 +173,8 @@ async fn signed_payout_is_abandoned_only_after_leader_sees_nonce_used() -> anyho
     fixture.done("payouts/abandon", abandon(false)).await?;
     let public = fixture.pool.json("/api/v1/payouts/2").await?;
     assert_eq!(public["status"], json!("abandoned"));
-    assert_eq!(public["release_reason"], json!("a try"));
+    assert_eq!(public["release_reason"], "the pool stopped waiting for the payout's transaction");
+    assert_eq!(fixture.get("payouts").await?["items"][0]["release_reason"], "a try");
     Ok(())
 }
 

@@ -1,6 +1,9 @@
 //! Derived and live data in responses: the network, mining endpoints, hashrates, worker states,
 //! rewards, and rejections of workers that are not in the ledger.
 
+use std::sync::Arc;
+
+use raftpool_api::{ClusterControl, CoinDeps, NodeInfoSource};
 use raftpool_base::time::{DAY_MS, HOUR_MS};
 use raftpool_ledger::command::{Account, Scheme, Settings, Share};
 use raftpool_ledger::testing::{
@@ -9,7 +12,8 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::view::LedgerView;
 use serde_json::{Value, json};
 
-use crate::doubles::REJECTED_MINER;
+use crate::coins::{add_monero, monero_deps};
+use crate::doubles::{REJECTED_MINER, TestControl, TestNodeInfo};
 use crate::support::{ALICE, BOB, NOW_MS, TestPool, decimal};
 
 #[tokio::test]
@@ -28,6 +32,49 @@ async fn network_shows_nodes_view_of_chain() -> anyhow::Result<()> {
     );
     let daemons = json!({"configured": 1, "healthy": 1, "heights_apart": null});
     assert_eq!(network["daemons"], daemons);
+    Ok(())
+}
+
+#[tokio::test]
+async fn pool_shows_a_daemons_position_and_an_alarms_kind() -> anyhow::Result<()> {
+    let mut node = TestNodeInfo::default().node();
+    let mut second = node.daemons[0].clone();
+    (second.name, second.healthy) = ("10.9.8.7:8080".into(), false);
+    second.problem = Some("cannot reach 10.9.8.7:8080".into());
+    node.daemons.push(second);
+    node.payout.alarms = vec![raftpool_alarms::AlarmKind::WalletUnusable];
+    let live = Arc::new(TestNodeInfo { node: Some(node), ..TestNodeInfo::default() });
+    let pool = TestPool::with_deps(NOW_MS, |deps| deps.coins[0].live = live).await?;
+    let node = pool.json("/api/v1/pool").await?["node"].take();
+    let daemons = json!([
+        {"name": "daemon 1", "healthy": true, "height": 41, "problem": null},
+        {"name": "daemon 2", "healthy": false, "height": 41, "problem": "the daemon is not in use"},
+    ]);
+    assert_eq!(node["daemons"], daemons);
+    assert_eq!(node["payout_alarms"], json!(["wallet_unusable: A wallet is not working"]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn private_mining_address_is_offered_only_to_private_visitors() -> anyhow::Result<()> {
+    let mut status = TestControl::default().status().await;
+    for public in status.nodes.iter_mut().filter_map(|node| node.public.as_mut()) {
+        public.endpoints[0].host = Some("10.9.8.7".into());
+    }
+    let control = Arc::new(TestControl { status: Some(status), ..TestControl::default() });
+    let proxies = vec!["127.0.0.1/32".parse()?];
+    let coin = CoinDeps { control, ..monero_deps() };
+    let pool = TestPool::with_supported_coin(coin, |it| it.proxied_from = proxies).await?;
+    add_monero(&pool)?;
+    for (path, visitor, is_shown) in [
+        ("connect", "192.168.1.2", true),
+        ("connect", "203.0.113.9", false),
+        ("stats", "203.0.113.9", false),
+    ] {
+        let path = format!("/api/v1/coins/monero/{path}");
+        let text = pool.get_with(&path, &[("x-forwarded-for", visitor)]).await?.text().await?;
+        assert!(text.contains("5077") && text.contains("10.9.8.7") == is_shown, "{path}: {text}");
+    }
     Ok(())
 }
 

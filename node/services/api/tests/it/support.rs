@@ -208,6 +208,8 @@ impl TestPool {
         let mut config = ApiConfig::new("127.0.0.1:0".parse()?);
         // Tests send many requests from a single address, so disable the rate limit.
         config.requests_per_minute_per_ip_max = 0;
+        // Tests read the metrics and the conditions without a health listener.
+        config.serves_diagnostics = true;
         change(&mut config);
         let accounts = keys.map(|keys| AccountDeps {
             keys: Arc::new(keys),

@@ -3,7 +3,10 @@
 use anyhow::{Context, Result};
 use raftpool_api::notifications::unsubscribe_url;
 use raftpool_base::time::HOUR_MS;
+use raftpool_ledger::command::Role;
+use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::notifications::WRONG_CODES_MAX;
+use raftpool_ledger::testing::manage_user;
 use raftpool_ledger::view::LedgerView;
 use raftpool_secrets::{Purpose, StartToken};
 use reqwest::redirect::Policy;
@@ -114,16 +117,20 @@ async fn mailbox_gets_three_codes_per_day_across_accounts_and_aliases() -> Resul
 }
 
 #[tokio::test]
-async fn test_message_shows_server_error_and_counts_toward_sms_limit() -> Result<()> {
+async fn test_message_shows_relay_error_only_to_operators_and_counts_toward_sms_limit() -> Result<()>
+{
     let (pool, farm) = farm().await?;
     let full = add_confirmed(&pool, &farm, "mail", "full@example.org").await?;
+    let failed = json!({ "result": "failed", "words": "the message could not be delivered" });
+    assert_eq!(send(&farm, full, "test").await?.expect(200)?, failed);
+    pool.propose(manage_user(farm_user_id(&pool)?, Action::SetRole(Role::Viewer.into())))?;
     let failed = json!({ "result": "failed", "words": "552 5.2.2 mailbox full" });
     assert_eq!(send(&farm, full, "test").await?.expect(200)?, failed);
     let phone = add_confirmed(&pool, &farm, "sms", "+12025550123").await?;
     send(&farm, phone, "test").await?.expect(200)?;
     send(&farm, phone, "test").await?.expect(429)?;
     add(&farm, "sms", "+12025550124").await?.expect(429)?;
-    assert_eq!(pool.sender.sent().len(), 4);
+    assert_eq!(pool.sender.sent().len(), 5);
     Ok(())
 }
 

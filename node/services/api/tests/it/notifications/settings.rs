@@ -141,7 +141,8 @@ async fn history_shows_delivery_state_and_omits_muted_contact() -> Result<()> {
         }];
         propose(&pool, Body::RecordDeliveries(RecordDeliveries { results }))?;
         let finished = latest_offline_notification(&farm).await?;
-        assert!(finished["state"] == state && finished["words"].as_str() == detail, "{finished}");
+        let shown = detail.map(|_| "the message could not be delivered");
+        assert!(finished["state"] == state && finished["words"].as_str() == shown, "{finished}");
     }
     let newest = farm.get(&format!("{NOTIFICATIONS}?limit=1")).await?.expect(200)?;
     let older = format!("{NOTIFICATIONS}?limit=1&before={}", newest["next_before"]);
