@@ -39,7 +39,8 @@ pub(super) async fn serve_probes(
     let listener = TcpListener::bind(address).await;
     let listener = listener.with_context(|| format!("cannot listen on {address} for probes"))?;
     let address = listener.local_addr().context("cannot listen for probes")?;
-    let router = router(last)?;
+    let has_diagnostics = config.raw.health.listen.is_some() || config.raw.api.serves_diagnostics;
+    let router = router(last, has_diagnostics)?;
     if let Some(file) = &args.addresses_file {
         let addresses = NodeAddresses {
             stratum: Vec::new(),
@@ -62,9 +63,16 @@ pub(super) async fn serve_probes(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Creates a router that reports live but not ready, and serves the metrics that trigger the
-/// alerts.
-fn router(last: &LastStop) -> anyhow::Result<Router> {
+/// Creates a router that reports live but not ready. With diagnostics, it also serves the reason, and
+/// the metrics that trigger the alerts.
+fn router(last: &LastStop, has_diagnostics: bool) -> anyhow::Result<Router> {
+    let stopped = (StatusCode::SERVICE_UNAVAILABLE, "this node has stopped permanently\n");
+    let public = Router::new()
+        .route("/livez", get(|| async { "ok\n" }))
+        .fallback(move || async move { stopped });
+    if !has_diagnostics {
+        return Ok(public);
+    }
     let registry = Registry::new();
     let gauges = [
         ("raftpool_raft_stopped", "1 if storage or consensus has stopped after a fatal error"),
@@ -82,8 +90,32 @@ fn router(last: &LastStop) -> anyhow::Result<Router> {
     let metrics = metrics.context("cannot write the metrics")?;
     let message = format!("this node has stopped permanently: {}\n", last.reason);
     let not_ready = (StatusCode::SERVICE_UNAVAILABLE, message);
-    Ok(Router::new()
-        .route("/livez", get(|| async { "ok\n" }))
+    Ok(public
         .route("/metrics", get(move || async move { metrics }))
-        .fallback(move || async move { not_ready }))
+        .route("/readyz", get(move || async move { not_ready })))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_diagnostics_have_the_reason_and_the_metrics() -> anyhow::Result<()> {
+        let last = LastStop { reason: "/srv/ledger".into(), at_ms: 0, is_ledger_wrong: true };
+        let http = raftpool_server::system::local_http_client().build()?;
+        for (has_diagnostics, expected) in [(false, &[][..]), (true, &["/metrics", "/readyz"])] {
+            let listener = TcpListener::bind("127.0.0.1:0").await?;
+            let address = listener.local_addr()?;
+            tokio::spawn(axum::serve(listener, router(&last, has_diagnostics)?).into_future());
+            let mut revealing = Vec::new();
+            for path in ["/", "/api/v1/pool", "/livez", "/metrics", "/readyz"] {
+                let text = http.get(format!("http://{address}{path}")).send().await?.text().await?;
+                if text.contains("/srv") || text.contains("raftpool_") {
+                    revealing.push(path);
+                }
+            }
+            assert_eq!(revealing, expected);
+        }
+        Ok(())
+    }
 }
