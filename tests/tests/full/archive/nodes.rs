@@ -46,7 +46,7 @@ async fn pruned_history_survives_outages_and_leader_replacement() -> Result<()> 
     let history = fetch_history(&first, first_day).await?;
 
     s3.stop().await?;
-    first.process.apply_settings("history_days = 100")?;
+    first.process.apply_settings("history_days = 100\nhistory_forever = false")?;
     wait::until_ok("the unreachable bucket is reported", || async {
         let status = pool.health().await?.status.to_string();
         ensure_contains(&status, "cannot use the remote archive")?;
