@@ -32,21 +32,17 @@ pub enum Blocker {
 
 impl Blocker {
     /// Returns the operator's next step.
-    pub fn advice(&self) -> &'static str {
-        match self {
-            Self::UsedWallet { .. } => {
-                "a new pool would forget what its miners are owed. To continue the former pool, \
-                 mount the data directory's volume, or restore it (see `raftpool help \
-                 RestoreFromBackup`). To start a new pool with this wallet on purpose, as in a \
-                 migration, run `raftpool pool create`"
-            }
-            Self::Unknown { .. } => {
-                "start the daemon and the wallet, and let them sync. To continue a former pool, \
-                 mount the data directory's volume, or restore it (see `raftpool help \
-                 RestoreFromBackup`). To start a new pool without this check, run `raftpool pool \
-                 create`"
-            }
-        }
+    pub fn advice(&self) -> String {
+        let first = match self {
+            Self::UsedWallet { .. } => "a new pool would forget what miners are owed",
+            Self::Unknown { .. } => "start the daemon and the wallet, and let them sync",
+        };
+        format!(
+            "{first}. To continue a former pool, mount the data directory's volume, join the \
+             cluster if other nodes still run, or else restore the pool (see `raftpool help \
+             RestoreFromBackup`). To start a new pool on purpose, as in a migration, run `raftpool \
+             pool create`"
+        )
     }
 }
 
@@ -74,7 +70,7 @@ pub async fn check(config: &Config) -> Result<(), Blocker> {
                 return Err(Blocker::UsedWallet { data_directory, coin, evidence });
             }
             Err(error) => {
-                let cause = error_chain(error);
+                let cause = error_chain(&error);
                 result = result.and(Err(Blocker::Unknown { data_directory, coin, cause }));
             }
         }

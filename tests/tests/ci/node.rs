@@ -2,6 +2,7 @@
 
 mod bad_input;
 mod binary;
+mod empty_directory;
 mod example_address;
 mod https;
 mod process;

@@ -26,14 +26,7 @@ const SYNC_TOO_SLOW: Duration = Duration::from_millis(100);
 
 /// Runs the checks that also apply while a node is running.
 pub(super) fn examine(config: &Config) -> Vec<Finding> {
-    let mut findings = vec![space(&nearest_existing(&config.raw.node.data_directory))];
-    if let Some(backup) = &config.raw.backup {
-        findings.push(Finding {
-            subject: "backup space".into(),
-            ..space(&nearest_existing(&backup.directory))
-        });
-    }
-    findings
+    vec![space(&nearest_existing(&config.raw.node.data_directory))]
 }
 
 /// Runs the checks that apply only before startup. A running node has its own limits, reports disk
@@ -95,10 +88,10 @@ async fn check_new_pool(config: &Config) -> Option<Finding> {
         return None;
     }
     let blocker = new_pool::check(config).await.err()?;
-    Some(Finding::problem("data directory", blocker.to_string(), blocker.advice()))
+    Some(Finding::problem("data directory", blocker.to_string(), &blocker.advice()))
 }
 
-fn space(directory: &Path) -> Finding {
+pub(super) fn space(directory: &Path) -> Finding {
     let shown = directory.display();
     let advice = "free up space or enlarge the disk; do not delete anything in the data directory";
     let space = match Space::of(directory) {

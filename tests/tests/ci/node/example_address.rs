@@ -28,13 +28,20 @@ health.listen = "127.0.0.1:0"
     ensure_contains(&node.run_cli(&["config", "check"], &[])?, "comes from an example")?;
     ensure_contains(&advice(&node)?, "raftpool config init")?;
 
+    node.run_cli(&["pool", "create"], &["--yes"])?;
     node.start(&[]).await?;
     node.retry_cli(&["pool", "show"], &[]).await?;
     ensure!(node.stop().await, "the node did not stop cleanly");
     node.replace_in_config(EXAMPLE, OWN)?;
     ensure_contains(&advice(&node)?, "move its data and backup directories away")?;
 
-    std::fs::rename(directory.path().join("data"), directory.path().join("old"))?;
+    let old = tempfile::tempdir()?;
+    for name in ["data", "data-backups"] {
+        if directory.path().join(name).exists() {
+            std::fs::rename(directory.path().join(name), old.path().join(name))?;
+        }
+    }
+    node.run_cli(&["pool", "create"], &["--yes"])?;
     node.start(&[]).await?;
     ensure_contains(&node.retry_cli(&["pool", "show"], &[]).await?, OWN)
 }

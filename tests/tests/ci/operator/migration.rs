@@ -23,13 +23,18 @@ pub(crate) const REASON: [&str; 2] = ["--reason", "Balance at the previous pool"
 async fn start_with_used_wallet() -> Result<(Pool, String)> {
     let mut pool = Pool::start(hashing_options()).await?;
     pool.stop_node().await;
-    std::fs::remove_dir_all(pool.directory().join("data"))?;
+    for directory in ["data", "data-backups"].map(|name| pool.directory().join(name)) {
+        if directory.exists() {
+            std::fs::remove_dir_all(directory)?;
+        }
+    }
     let own = json!({"count": 10, "miner": pool.network.addresses.pool_address});
     pool.control("produce_blocks", own).await?;
     pool.network.produce_blocks(10).await?;
     let spend = json!({"amount_atomic": 30_000_000});
     pool.control("foreign_spend", spend).await?;
     pool.network.produce_blocks(10).await?;
+    pool.node.run_cli(&["pool", "create"], &["--yes"])?;
     pool.start_node(&[]).await?;
     let state = pool.network_state().await?;
     let mut accounts = state["accounts"].as_array().context("accounts")?.iter();

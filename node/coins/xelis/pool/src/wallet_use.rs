@@ -14,6 +14,7 @@ use raftpool_xelis_chain::{
     without_credentials,
 };
 
+use super::chain::wallet_daemons;
 use super::{network_of, peers_needed};
 
 /// The pool's account according to a current daemon.
@@ -75,10 +76,14 @@ async fn check_funds(
         config.wallet_password.as_deref().unwrap_or_default(),
         network,
         Duration::from_millis(section.timeout_ms),
-    )?;
+    )?
+    .with_daemons(&wallet_daemons(config, section));
     let address = wallet.address().await?;
     ensure!(address == config.pool.address, "the configured wallet has another address, {address}");
-    ensure!(wallet.is_online().await?, "the wallet is offline");
+    // A wallet that has started before its daemon stays offline.
+    if !wallet.is_online().await? {
+        wallet.reconnect().await.context("the wallet is offline")?;
+    }
     let scanned = wallet.topoheight().await?;
     ensure!(scanned >= topoheight, "the wallet is at topoheight {scanned} of {topoheight}");
     // In this order, a deposit that arrives in between does not look like a reward.
