@@ -2,6 +2,7 @@
 //! finalization. Earlier releases are tested from their recordings, in `quick::released`.
 
 mod cli;
+mod defaults;
 mod region;
 mod repair;
 mod script;
