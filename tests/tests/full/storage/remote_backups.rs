@@ -114,9 +114,11 @@ async fn node_creates_no_scheduled_backup_before_it_has_caught_up() -> Result<()
     }
 
     let directory = pool.root().join("late-backups").display().to_string();
+    let before = behind.process.log().len();
     behind.process.start(&[("RAFTPOOL__BACKUP__DIRECTORY", &directory)]).await?;
     let logs = async |message: &str| {
-        let is_logged = || async { Ok(behind.process.log().contains(message).then_some(())) };
+        let is_logged =
+            || async { Ok(behind.process.log()[before..].contains(message).then_some(())) };
         wait::until(message, DEADLINE, is_logged).await
     };
     logs("backups start when this node has caught up").await?;

@@ -41,6 +41,9 @@ async fn backups_and_payouts_do_not_wait_for_the_check_which_replaces_cold_files
 async fn lower_keep_frees_a_full_bucket() -> Result<()> {
     let (pool, bucket) = start(PoolOptions::default()).await?;
     let node = &pool.node;
+    // Nothing may expire, or the full bucket would get room again.
+    node.stop().await;
+    node.start(&[("RAFTPOOL__BACKUP__KEEP", "48")]).await?;
     for _ in 0..12 {
         back_up(node).await?;
     }
