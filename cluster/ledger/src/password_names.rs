@@ -1,4 +1,4 @@
-//! Hides the worker names that rigs give as their passwords (guarantee P20).
+//! Hides the worker names that Monero rigs give as their passwords (guarantee P20).
 //!
 //! Records stay under the whole name, so a worker keeps its identity. Every query returns a
 //! *shortened name* in its place, such as `***4~1`, and finds the worker only by that, so a reader
@@ -64,7 +64,11 @@ pub(crate) fn record_source(
         NameSource::Login => worker.name_number == 0,
         NameSource::Password => true,
     };
-    if is_settled || source == NameSource::Unspecified || !may_be_password(draft, name) {
+    if is_settled
+        || source == NameSource::Unspecified
+        || !may_be_password(name)
+        || !draft.view().is_monero()?
+    {
         return Ok(());
     }
     worker.set_name_source(source);
@@ -81,7 +85,7 @@ pub(crate) fn record_source(
 /// Hides the names of a coin's existing workers until a share gives their source, because earlier
 /// versions did not record it.
 pub(crate) fn hide_existing(draft: &mut Draft<'_>) -> Result<(), CommandError> {
-    if !draft.view().has_password_names() {
+    if !draft.view().is_monero()? {
         return Ok(());
     }
     let mut by_address: BTreeMap<String, Vec<(String, row::Worker)>> = BTreeMap::new();
@@ -92,7 +96,7 @@ pub(crate) fn hide_existing(draft: &mut Draft<'_>) -> Result<(), CommandError> {
             let name = text(key::worker_name(found.as_bytes(), &address))?;
             // One corrupt record must not stop the upgrade.
             if let Some(worker) = load_readable(draft.state(), &found)?
-                && may_be_password(draft, &name)
+                && may_be_password(&name)
             {
                 by_address.entry(address).or_default().push((name, worker));
             }
@@ -123,8 +127,8 @@ fn number_in(name: &str) -> Option<u64> {
     name.strip_prefix(MASK)?.rsplit_once(NUMBER_SIGN)?.1.parse().ok()
 }
 
-fn may_be_password(draft: &Draft<'_>, name: &str) -> bool {
-    draft.view().has_password_names() && !name.is_empty() && name != DEFAULT_WORKER
+fn may_be_password(name: &str) -> bool {
+    !name.is_empty() && name != DEFAULT_WORKER
 }
 
 fn assign_number(

@@ -122,6 +122,12 @@ impl LedgerView<'_> {
         Ok(coins.find(|coin| coin.params.id == self.coin_id()))
     }
 
+    /// Returns whether this view's coin is Monero, whose number depends on the pool. Only the rules
+    /// about its miners' privacy may ask.
+    pub(crate) fn is_monero(&self) -> ViewResult<bool> {
+        Ok(self.coin()?.is_some_and(|coin| coin.name == "monero"))
+    }
+
     /// Returns the parameters of this view's coin, or `None` if it has not been added.
     pub fn coin_params(&self) -> ViewResult<Option<CoinParams>> {
         Ok(self.coin()?.map(|coin| coin.params))

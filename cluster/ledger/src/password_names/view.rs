@@ -24,7 +24,7 @@ impl LedgerView<'_> {
 
     /// Replaces a whole name from a record with the public one.
     pub fn shorten_name(&self, address: &str, name: &mut String) -> Result<()> {
-        if self.has_password_names()
+        if self.is_monero()?
             && let Some(public) = self.public_name(address, name)?
         {
             *name = public;
@@ -34,7 +34,7 @@ impl LedgerView<'_> {
 
     /// Replaces the whole name in a ban, whose worker may have no record.
     pub(crate) fn shorten_ban(&self, mut ban: row::Ban) -> Result<row::Ban> {
-        if self.has_password_names() {
+        if self.is_monero()? {
             match self.public_name(&ban.miner, &ban.worker)? {
                 Some(public) => ban.worker = public,
                 None if ban.name_number > 0 => ban.worker = shortened(&ban.worker, ban.name_number),
@@ -74,12 +74,6 @@ impl LedgerView<'_> {
 
     /// Returns whether some worker of an address has ever had a shortened name.
     pub(crate) fn has_numbered_names(&self, address: &str) -> Result<bool> {
-        Ok(self.has_password_names()
-            && !keys(self.state, key::numbered_names(address), 1)?.is_empty())
-    }
-
-    /// The default coin is XELIS, whose passwords name no workers.
-    pub(super) fn has_password_names(&self) -> bool {
-        !self.coin_id().is_default()
+        Ok(self.is_monero()? && !keys(self.state, key::numbered_names(address), 1)?.is_empty())
     }
 }

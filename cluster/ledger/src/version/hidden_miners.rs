@@ -20,9 +20,6 @@ use crate::{Rule, key};
 /// The ledger recognizes the choice by it, so it cannot change.
 pub const PUBLIC_MINERS_REASON: &str = "miners_hidden = false was configured";
 
-/// The only coin that hid its miners by default when the rule was introduced.
-const COIN: &str = "monero";
-
 pub(super) fn hide(draft: &mut Draft<'_>) -> Result<(), CommandError> {
     if draft.view().will_hide_miners()? {
         let settings = Settings { miners_hidden: true, ..draft.get_or_default(&key::settings())? };
@@ -36,7 +33,7 @@ impl LedgerView<'_> {
     /// Returns whether finalizing [`Rule::HiddenByDefault`] will hide this coin's miners.
     pub fn will_hide_miners(&self) -> ViewResult<bool> {
         Ok(!self.has_rule(Rule::HiddenByDefault)?
-            && self.coin()?.is_some_and(|coin| coin.name == COIN)
+            && self.is_monero()?
             && self.settings()?.is_some_and(|settings| !settings.miners_hidden)
             && !self.was_added_with_hidden_default()?
             && !self.has_recorded_choice()?)

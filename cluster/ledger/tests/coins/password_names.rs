@@ -2,6 +2,7 @@
 
 use raftpool_ledger::coin::CoinState;
 use raftpool_ledger::series::Step;
+use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::view::{LedgerView, SeriesQuery};
 use raftpool_ledger::{COMMAND_VERSION, Rule, StateError, shares, version_needed};
 
@@ -152,6 +153,25 @@ fn notifications_have_the_shortened_name() {
     let queued = ledger.view().due_notifications(u64::MAX, 9).unwrap();
     let events = queued.iter().flat_map(|it| &it.facts);
     assert_eq!(Vec::from_iter(events.filter_map(|it| it.worker.as_deref())), [SHORT, SHORT]);
+}
+
+#[test]
+fn pool_that_mines_only_monero_hides_old_and_new_names() {
+    let mut ledger = TestLedger {
+        state: MemoryState::default(),
+        now_ms: 1,
+        author: "test".into(),
+        index: 0,
+        coin: FIRST,
+    };
+    ledger.apply_ok(finalize_at(Rule::PasswordNames.version() - 1, 1));
+    let monero = CoinDefinition { id: FIRST.number(), ..sample_coin() };
+    ledger.apply_ok(add_coin(monero, sample_coin_settings()));
+    mine(&mut ledger, SECRET, NameSource::Unspecified);
+    ledger.apply_ok(finalize_at(Rule::PasswordNames.version(), 1));
+    mine(&mut ledger, "hunter2", NameSource::Password);
+    let workers = ledger.view().workers("y", None, 9).unwrap();
+    assert_eq!(Vec::from_iter(workers.iter().map(|it| &it.name)), ["***2~2", SHORT]);
 }
 
 #[test]
