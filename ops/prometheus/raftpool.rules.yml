@@ -313,10 +313,10 @@ groups:
           runbook: raftpool help DiskDamaged
       - alert: NoBackup
         expr: 'max(raftpool_health_findings{alert="NoBackup"}) > 0'
-        for: 6h
+        for: 1h
         labels: { severity: ticket }
         annotations:
-          summary: 'no node has a backup of the ledger'
+          summary: 'what the pool owes is recorded on a single disk'
           runbook: raftpool help NoBackup
       - alert: PayoutNotBackedUp
         expr: 'max by (coin) (raftpool_payout_alarm{kind="not_backed_up"}) == 1'

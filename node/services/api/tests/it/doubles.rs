@@ -445,7 +445,7 @@ pub struct NoBackups;
 
 impl raftpool_api::BackupControl for NoBackups {
     fn back_up(&self) -> BoxFuture<'_, Result<raftpool_api::CreatedBackup, String>> {
-        Box::pin(async { Err("no [backup] is configured".into()) })
+        Box::pin(async { Err("the backup directory is full".into()) })
     }
 }
 
