@@ -12,7 +12,7 @@ mod admin;
 mod api;
 mod command_version;
 mod commands;
-mod data_directories;
+pub(crate) mod data_directories;
 pub(crate) mod export;
 mod list;
 pub(crate) mod node;

@@ -4,6 +4,7 @@
 //! 0.2.0, each with that release's report on its ledger. `UPDATE_EXPECT=1` records the previous
 //! release if it is missing. Existing recordings are never rewritten.
 
+pub(crate) mod buckets;
 mod coins;
 mod record;
 

@@ -16,6 +16,7 @@ use raftpool_tests::wait;
 use super::{
     back_up, create, lose_host, sections, status, submit_share, wait_for_problem, wait_until_copied,
 };
+use crate::quick::released::data_directories::buckets::extract_data_and_bucket;
 
 const PAST: Past = Past { miners: 3, blocks_per_day: 1, archived_days: 35, live_days: 0 };
 
@@ -89,8 +90,7 @@ async fn bucket_of_the_previous_release_restores_with_its_archive() -> Result<()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn upgrade_keeps_the_archive_in_old_backups_until_it_has_its_own_copy() -> Result<()> {
-    let (pool, bucket, files) = aged_pool().await?;
-    back_up_with_previous_release(&pool).await?;
+    let (pool, bucket, files) = pool_with_archive_in_backups().await?;
     let old_keys = keys_with_content(&bucket, &files).await?;
     bucket.set_rule(|operation, key| {
         (operation == Operation::Write && key.starts_with("archive/")).then_some(Fault::Deny)
@@ -126,6 +126,22 @@ async fn aged_pool() -> Result<(Pool, AwkwardBucket, Files)> {
     pool.node.append_to_config(&sections(&bucket))?;
     let files = archive_of(&pool)?;
     ensure!(files.len() >= 22, "{:?}", files.keys());
+    Ok((pool, bucket, files))
+}
+
+/// Returns a stopped pool with the recorded data and bucket of 0.9.0.
+async fn pool_with_archive_in_backups() -> Result<(Pool, AwkwardBucket, Files)> {
+    let bucket = AwkwardBucket::start().await?;
+    let pool = Pool::start(PoolOptions::default().without_gap()).await?;
+    lose_host(&pool).await?;
+    extract_data_and_bucket(Release::Ninth, pool.directory())?;
+    let (storage, objects) = (bucket.server.storage("")?, pool.directory().join("bucket"));
+    for path in files_under(&objects, |_| false)? {
+        let key = path.strip_prefix(&objects)?.display().to_string();
+        storage.put(&key, std::fs::read(path)?.into()).await?;
+    }
+    pool.node.append_to_config(&sections(&bucket))?;
+    let files = archive_of(&pool)?;
     Ok((pool, bucket, files))
 }
 

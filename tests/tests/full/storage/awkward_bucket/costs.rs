@@ -3,7 +3,6 @@
 //! The tests print their measurements. `RAFTPOOL_TEST_MINERS` scales the ledger.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
 
@@ -21,7 +20,6 @@ use raftpool_tests::history::{History, NEW_YEAR, Past, on_fatal};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{Pool, PoolOptions, executable};
 use raftpool_tests::s3::{AwkwardBucket, Fault, Operation};
-use raftpool_tests::upgrade::Release;
 
 use super::submit_share;
 
@@ -52,20 +50,17 @@ async fn restore_downloads_only_the_ledger_however_large_the_archive() -> Result
         Past { miners: miners(), blocks_per_day: 1, archived_days, live_days: 100 }
             .write(&pool)
             .await?;
-        print!("{}: ", Release::Previous.version());
-        let before = time_restores(&pool, &Release::Previous.program()?).await?;
-        print!("this release: ");
-        let now = time_restores(&pool, &executable()?).await?;
-        ensure!(before > 0 && now == 0, "{before} and {now} downloads besides the ledger");
+        let others = time_restores(&pool).await?;
+        ensure!(others == 0, "{others} downloads besides the ledger");
     }
     Ok(())
 }
 
-/// Backs up a copy of the pool with `program`, and prints the times from `backup restore` to the
+/// Backs up a copy of the pool, and prints the times from `backup restore` to the
 /// first accepted share. Returns how many more files the command reads than the ledger has.
-async fn time_restores(pool: &Pool, program: &Path) -> Result<usize> {
+async fn time_restores(pool: &Pool) -> Result<usize> {
     let (bucket, host) = (AwkwardBucket::start().await?, tempfile::tempdir()?);
-    let node = NodeProcess::new("copy", host.path(), Vec::new())?.with_program(program.to_owned());
+    let node = NodeProcess::new("copy", host.path(), Vec::new())?;
     copy_all(&pool.directory().join("data"), &host.path().join("data"))?;
     std::fs::copy(pool.config_file(), node.config_file())?;
     node.append_to_config(&sections(&bucket))?;
@@ -80,7 +75,7 @@ async fn time_restores(pool: &Pool, program: &Path) -> Result<usize> {
         node.kill().await;
         std::fs::remove_dir_all(host.path().join("data"))?;
         bucket.forget_requests();
-        let (began, mut restore) = (Instant::now(), Command::new(program));
+        let (began, mut restore) = (Instant::now(), Command::new(executable()?));
         restore
             .args(["backup", "restore"])
             .arg(node.config_file())

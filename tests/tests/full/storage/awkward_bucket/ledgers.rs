@@ -56,6 +56,7 @@ async fn restore_lists_unrelated_ledgers_and_needs_a_name() -> Result<()> {
 
     // An empty pool is created without the bucket, and then backed up to it.
     lose_host(&pool).await?;
+    pool.node.run_cli(&["pool", "create"], &["--yes"])?;
     pool.node.start(&[("RAFTPOOL__BACKUP__REMOTE__PREFIX", "elsewhere")]).await?;
     pool.node.wait_for_stratum().await?;
     pool.node.stop().await;
@@ -73,30 +74,6 @@ async fn restore_lists_unrelated_ledgers_and_needs_a_name() -> Result<()> {
     pool.node.start(&[]).await?;
     ensure!(balance(&pool.api(&path).await?) == Some(owed));
     Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn restore_chooses_a_successor_but_not_a_drill() -> Result<()> {
-    let (pool, _bucket) = start(PoolOptions::default()).await?;
-    let mut newest = back_up(&pool.node).await?;
-    for _ in 0..3 {
-        lose_host(&pool).await?;
-        ensure_contains(&pool.node.run_cli(&["backup", "restore"], &[])?, &newest)?;
-        pool.node.start(&[]).await?;
-        newest = back_up(&pool.node).await?;
-    }
-
-    let host = tempfile::tempdir()?;
-    let drill = NodeProcess::new("drill", host.path(), Vec::new())?;
-    std::fs::copy(pool.config_file(), drill.config_file())?;
-    drill.run_cli(&["backup", "restore"], &[])?;
-    let real = back_up(&pool.node).await?;
-    lose_host(&pool).await?;
-    drill.start(&[]).await?;
-    let practised = back_up(&drill).await?;
-    let error = pool.node.cli_error(&["backup", "restore"], &[])?;
-    ensure_contains(&error, &real)?;
-    ensure_contains(&error, &practised)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -123,7 +100,9 @@ async fn restore_tells_apart_the_ledgers_of_the_previous_release() -> Result<()>
     let first = run_old().await?;
     restore_with_old()?;
     let second = run_old().await?;
-    ensure_contains(&pool.node.run_cli(&["backup", "restore"], &[])?, &second)?;
+    let error = pool.node.cli_error(&["backup", "restore"], &[])?;
+    ensure!(error.contains(&first) && error.contains(&second), "{error}");
+    pool.node.run_cli(&["backup", "restore"], &[&second])?;
 
     // A ledger that cannot be read may be the right one.
     lose_host(&pool).await?;

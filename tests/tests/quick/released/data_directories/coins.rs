@@ -37,7 +37,7 @@ fn is_superset(actual: &Value, expected: &Value) -> bool {
 }
 
 /// Compares a running node's balances, statements, payouts and sales with those that the release served.
-async fn check_responses(node: &NodeProcess, name: &str) -> Result<()> {
+pub(super) async fn check_responses(node: &NodeProcess, name: &str) -> Result<()> {
     let expected = read_json(&recording_path(name, "json"))?;
     for coin in COINS {
         let path = format!("/api/v1/coins/{coin}/pool");
