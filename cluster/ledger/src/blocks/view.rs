@@ -74,7 +74,7 @@ pub struct Block {
 
 impl LedgerView<'_> {
     pub fn block(&self, hash: &[u8; 32]) -> Result<Option<Block>> {
-        self.block_row(hash)?.map(|block| read_block(self, block)).transpose()
+        self.block_row(hash)?.map(|block| self.read_block(block, self.is_monero()?)).transpose()
     }
 
     /// Returns the PPLNS window in effect when a block was found. Searches the audit log unless the
@@ -88,8 +88,8 @@ impl LedgerView<'_> {
 
     /// Returns blocks numbered below `before`, newest first.
     pub fn blocks(&self, before: Option<u64>, limit: usize) -> Result<Vec<Block>> {
-        let range = key::blocks_below(before);
-        self.page_rev(range, limit, |_, block| read_block(self, block))
+        let (range, is_monero) = (key::blocks_below(before), self.is_monero()?);
+        self.page_rev(range, limit, |_, block| self.read_block(block, is_monero))
     }
 
     /// Returns all blocks that are neither settled nor orphaned, oldest first.
@@ -127,7 +127,18 @@ impl LedgerView<'_> {
 
     fn indexed_block(&self, number: u64) -> Result<Block> {
         let block = self.load(key::block(number))?;
-        read_block(self, block.ok_or_else(|| damaged("indexed block"))?)
+        self.read_block(block.ok_or_else(|| damaged("indexed block"))?, self.is_monero()?)
+    }
+
+    /// The caller passes `is_monero`, so that a page reads the coin only once.
+    fn read_block(&self, mut block: row::Block, is_monero: bool) -> Result<Block> {
+        if is_monero
+            && !block.worker.is_empty()
+            && let Some(name) = self.public_name(&block.miner, &block.worker)?
+        {
+            block.worker = name;
+        }
+        from_row(block)
     }
 
     pub(crate) fn block_row(&self, hash: &[u8; 32]) -> Result<Option<row::Block>> {
@@ -138,10 +149,7 @@ impl LedgerView<'_> {
     }
 }
 
-fn read_block(view: &LedgerView<'_>, mut block: row::Block) -> Result<Block> {
-    if !block.worker.is_empty() {
-        view.shorten_name(&block.miner, &mut block.worker)?;
-    }
+fn from_row(block: row::Block) -> Result<Block> {
     let scheme = block.scheme();
     Ok(Block {
         hash: hash(&block.hash)?,
