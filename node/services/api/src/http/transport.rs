@@ -7,6 +7,7 @@ use axum::http::request::Parts;
 use axum::http::uri::{Scheme, Uri};
 use axum::http::{HeaderMap, Version};
 use ipnet::IpNet;
+use raftpool_net::ip::is_private;
 
 use super::client_ip::is_in_networks;
 use super::problem::{self, Problem};
@@ -107,13 +108,6 @@ fn is_loopback(text: &str) -> bool {
         let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
         host == "localhost" || host.ends_with(".localhost") || ip.is_ok_and(|ip| ip.is_loopback())
     })
-}
-
-fn is_private(ip: IpAddr) -> bool {
-    match ip {
-        IpAddr::V4(ip) => ip.is_private(),
-        IpAddr::V6(ip) => ip.is_unique_local(),
-    }
 }
 
 #[cfg(test)]
