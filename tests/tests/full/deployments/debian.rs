@@ -184,7 +184,11 @@ async fn lose_everything(operator: &mut Operator) -> Result<()> {
     operator.lose(1)?;
     operator.provision(1).await?;
     operator.host(1).until(&format!("base64 -d <<<{copy} | tar -xz -C /etc/raftpool")).await?;
-    recover(operator.host(1), RESTORE, "").await?;
+    // The ledger from `force-new` is less than a day old, so it could be a drill's.
+    let ledgers = operator.host(1).error("raftpool backup restore").await?;
+    let used = ledgers.lines().find(|line| line.contains(", restored "));
+    let name = used.and_then(|line| line.split([' ', ':']).find(|it| it.starts_with("backup-")));
+    recover(operator.host(1), RESTORE, name.with_context(|| ledgers.clone())?).await?;
     diagnose(operator.host(1)).await
 }
 
