@@ -11,6 +11,10 @@ if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then suite=bookworm; fi
 packages=systemd,systemd-sysv,dbus,sudo,curl,iproute2,procps,ca-certificates,adduser,openssl
 root=${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}/debian-$suite-$(sha256sum <<<"$packages" | cut -c1-16)
 
+# Tests that need the directory start at the same time.
+mkdir -p "$(dirname "$root")"
+exec 9>"$root.lock"
+flock 9
 if [ ! -d "$root" ]; then
   say "installing Debian $suite into $root (first run only)" >&2
   rm -rf --one-file-system "$root.new"
