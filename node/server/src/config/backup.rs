@@ -109,7 +109,7 @@ pub(super) fn default_directory(data_directory: &Path) -> PathBuf {
     name.push("-backups");
     let beside = parent.join(name);
     let place = |path: &Path| path.metadata().ok().map(|it| (it.dev(), it.uid()));
-    // Whoever creates the data directory can create another beside it.
+    // A user who can create the data directory can create another beside it.
     let can_create = !data.exists()
         || (place(&data) == place(parent) && access(parent, Access::WRITE_OK).is_ok());
     if !inside.is_dir() && (beside.is_dir() || can_create) { beside } else { inside }
