@@ -42,7 +42,7 @@ jobs:
       - run: cargo install --locked cargo-cyclonedx
       - run: ops/bin/release-archive.sh /tmp/release
       - name: Check the hashes on this architecture
-        run: ops/bin/cargo.sh test --locked --package raftpool-xelis-pow --package raftpool-randomx -- vectors
+        run: ops/bin/cargo.sh test --locked --package raftpool-xelis-pow --package raftpool-monero-randomx -- vectors
       - name: Install the package
         run: |
           apt-get install --yes /tmp/release/*.deb

@@ -25,7 +25,7 @@ slow='
   raftpool-api ^blocks::weights::tests:: _archive_rows$
   raftpool-api::it ^contract::hostile_ csv_links_
   raftpool-cli every_command_works_without_config_
-  raftpool-devnet random_histories_
+  raftpool-xelis-devnet random_histories_
   raftpool-ledger::it ^statistics:: ^incentives::simulated:: ^properties::random_scenarios_cover_
   raftpool-payout::it for_every_crash_and_fault
   raftpool-raft::it ^distance:: polling_status_

@@ -9,8 +9,6 @@
 //! | `arguments`, `amount`, `confirmation` | Arguments, parsers and the prompt that several commands share |
 //! | `doctor` | Checks a host and a node from outside |
 //! | `wording` | Today's terms for released names |
-//!
-//! Log events set a `raftpool::command` target explicitly, because operators' filters name it.
 
 #![forbid(unsafe_code)]
 

@@ -146,7 +146,7 @@ pub async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
             .with_context(|| format!("cannot write {}", file.display()))?;
     }
     let reason = shutdown::requested(args.exit_on_stdin_close).await?;
-    tracing::info!(target: "raftpool::command::devnet", reason, "stopping");
+    tracing::info!(reason, "stopping");
     devnet.shutdown().await.context("cannot save the network state")?;
     Ok(ExitCode::SUCCESS)
 }

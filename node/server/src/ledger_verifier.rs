@@ -14,9 +14,6 @@ use raftpool_ledger::{Checkpoint, StateError};
 
 use crate::config::Config;
 
-/// Operators name this target in log filters, so it does not follow the module path.
-const LOG_TARGET: &str = "raftpool::verifier";
-
 /// File in the data directory. A missing, damaged or outdated checkpoint only costs a full pass.
 const CHECKPOINT_NAME: &str = "verify-checkpoint";
 
@@ -77,7 +74,7 @@ impl Verifier for NodeVerifier {
         // Without a checkpoint, the next run finds a violation again even if it is in old entries.
         let bytes = checkpoint.map(|it| it.to_bytes()).unwrap_or_default();
         if let Err(error) = crate::host::files::write(&self.checkpoint, &bytes) {
-            tracing::warn!(target: LOG_TARGET, %error, "cannot save the verification checkpoint");
+            tracing::warn!(%error, "cannot save the verification checkpoint");
         }
         Ok(verified)
     }

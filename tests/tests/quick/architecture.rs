@@ -16,9 +16,9 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftpool-store", &["raftpool-proto", "raftpool-ledger"]),
     ("raftpool-raft", &["raftpool-proto", "raftpool-ledger", "raftpool-store"]),
     ("raftpool-xelis-pow", &[]),
-    ("raftpool-chain", &["raftpool-net", "raftpool-xelis-pow"]),
+    ("raftpool-xelis-chain", &["raftpool-net", "raftpool-xelis-pow"]),
     ("raftpool-monero-chain", &["raftpool-net", "raftpool-coin-traits", "raftpool-ledger"]),
-    ("raftpool-devnet", &["raftpool-chain", "raftpool-xelis-pow"]),
+    ("raftpool-xelis-devnet", &["raftpool-xelis-chain", "raftpool-xelis-pow"]),
     ("raftpool-coin-traits", &["raftpool-ledger"]),
     (
         "raftpool-stratum",
@@ -36,7 +36,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "raftpool-ledger",
             "raftpool-coin-traits",
             "raftpool-stratum",
-            "raftpool-chain",
+            "raftpool-xelis-chain",
             "raftpool-xelis-pow",
         ],
     ),
@@ -50,12 +50,12 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "raftpool-coin-traits",
         ],
     ),
-    ("raftpool-xelis-payout", &["raftpool-ledger", "raftpool-coin-traits", "raftpool-chain"]),
+    ("raftpool-xelis-payout", &["raftpool-ledger", "raftpool-coin-traits", "raftpool-xelis-chain"]),
     (
         "raftpool-monero-payout",
         &["raftpool-ledger", "raftpool-coin-traits", "raftpool-monero-chain"],
     ),
-    ("raftpool-randomx", &[]),
+    ("raftpool-monero-randomx", &[]),
     (
         "raftpool-monero-mining",
         &[
@@ -63,7 +63,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "raftpool-coin-traits",
             "raftpool-stratum",
             "raftpool-monero-chain",
-            "raftpool-randomx",
+            "raftpool-monero-randomx",
         ],
     ),
     ("raftpool-base", &[]),
@@ -113,7 +113,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "raftpool-secrets",
         ],
     ),
-    ("raftpool-miner", &["raftpool-net", "raftpool-chain", "raftpool-xelis-pow"]),
+    ("raftpool-xelis-miner", &["raftpool-net", "raftpool-xelis-chain", "raftpool-xelis-pow"]),
     ("raftpool-config", &["raftpool-ledger"]),
     (
         "raftpool-adapter",
@@ -140,7 +140,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "raftpool-payout",
             "raftpool-proto",
             "raftpool-stratum",
-            "raftpool-chain",
+            "raftpool-xelis-chain",
             "raftpool-xelis-pow",
             "raftpool-xelis-mining",
             "raftpool-xelis-payout",
@@ -160,14 +160,14 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "raftpool-monero-chain",
             "raftpool-monero-mining",
             "raftpool-monero-payout",
-            "raftpool-randomx",
+            "raftpool-monero-randomx",
         ],
     ),
-    ("raftpool", &["raftpool-cli", "raftpool-node"]),
+    ("raftpool", &["raftpool-cli", "raftpool-server"]),
 ];
 
 const MAY_USE_ALL: &[&str] = &[
-    "raftpool-node",
+    "raftpool-server",
     "raftpool-client",
     "raftpool-demo",
     "raftpool-cli",
@@ -190,12 +190,12 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-monero-mining", &["rocksdb", "openraft"]),
     ("raftpool-payout", &["rocksdb", "openraft"]),
     ("raftpool-api", &["rocksdb", "openraft"]),
-    ("raftpool-node", &["raftpool-devnet"]),
+    ("raftpool-server", &["raftpool-xelis-devnet"]),
     ("raftpool-xelis-pow", &["tokio"]),
     ("raftpool-testkit", &["rocksdb", "openraft", "raftpool-coin-traits"]),
     ("raftpool", &["raftpool-testkit"]),
     ("raftpool-sim", &["raftpool-cli", "raftpool-client", "raftpool-demo"]),
-    ("raftpool-randomx", &["tokio"]),
+    ("raftpool-monero-randomx", &["tokio"]),
 ];
 
 fn metadata() -> Metadata {

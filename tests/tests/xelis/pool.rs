@@ -240,7 +240,7 @@ directory = "backups"
 # The restore must find the payout in the wallet's history alone.
 after_payouts = false
 [log]
-filter = "info,openraft=error,raftpool_payout=debug,raftpool_chain=debug"
+filter = "info,openraft=error,raftpool_payout=debug,raftpool_xelis_chain=debug"
 "#
     )
 }

@@ -21,9 +21,6 @@ use tokio::runtime::Handle;
 use super::TestHooksLoader;
 use super::examples;
 
-/// Operators name this target in log filters, so it does not follow the module path.
-const LOG_TARGET: &str = "raftpool::command::run";
-
 /// Start a pool node
 ///
 /// The node stores its ledger in the configured data directory, accepts miner connections, serves
@@ -57,7 +54,7 @@ pub(super) fn execute(args: &RunArgs, load_hooks: TestHooksLoader) -> anyhow::Re
     log_as_configured(&config.raw.log)
         .map_err(|problem| ConfigError::Value { key: "log.filter".into(), problem })?;
     for warning in config.warnings() {
-        tracing::warn!(target: LOG_TARGET, doubt = warning, "possible configuration mistake");
+        tracing::warn!(doubt = warning, "possible configuration mistake");
     }
     check_user(&config)?;
     raftpool_server::host::files::restrict_umask();
@@ -111,14 +108,14 @@ async fn serve(
                 node.record_failure(&reason).await;
                 abort_process(&reason)
             }
-            tracing::warn!(target: LOG_TARGET, reason, "stopping");
+            tracing::warn!(reason, "stopping");
             Ok(())
         }
         served = serve_miners(args, &node) => served,
     };
     node.shutdown().await;
     result?;
-    tracing::info!(target: LOG_TARGET, "stopped");
+    tracing::info!("stopped");
     Ok(ExitCode::SUCCESS)
 }
 
@@ -129,16 +126,13 @@ async fn wait_for_shutdown(node: &Node, stop: &mut ShutdownSignal) {
     supervisor::notify_stopping();
     match request {
         ShutdownRequest::StdinClosed => {
-            tracing::info!(target: LOG_TARGET, reason = "standard input closed", "stopping")
+            tracing::info!(reason = "standard input closed", "stopping")
         }
         ShutdownRequest::BySignal(reason) => {
-            tracing::info!(
-                target: LOG_TARGET,
-                reason, "stopping; send another signal to stop immediately"
-            );
+            tracing::info!(reason, "stopping; send another signal to stop immediately");
             tokio::select! {
                 () = node.drain_for_shutdown() => {}
-                _ = stop.received() => tracing::info!(target: LOG_TARGET, "stopping immediately"),
+                _ = stop.received() => tracing::info!("stopping immediately"),
             }
         }
     }
@@ -169,7 +163,6 @@ async fn serve_miners(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
 fn publish_addresses(args: &RunArgs, node: &Node) -> anyhow::Result<()> {
     let addresses = node.addresses();
     tracing::info!(
-        target: LOG_TARGET,
         stratum = ?addresses.stratum,
         api = %addresses.api,
         peer = addresses.peer.map(tracing::field::display),

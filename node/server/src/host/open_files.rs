@@ -6,9 +6,6 @@ use raftpool_stratum::StratumSection;
 use crate::config::RawConfig;
 use crate::system::raise_open_file_limit;
 
-/// Operators name this target in log filters, so it does not follow the module path.
-const LOG_TARGET: &str = "raftpool::open_files";
-
 /// File descriptors needed besides miner connections: for the store, peers and the API.
 pub const OTHER_FILES: u64 = 2_048;
 
@@ -55,7 +52,6 @@ impl OpenFiles {
         config.coins.values_mut().for_each(|coin| lower(&mut coin.stratum));
         config.api.files_max = Some(((limit - allowed) / 4).max(1) as usize);
         tracing::warn!(
-            target: LOG_TARGET,
             limit,
             needed = self.needed(),
             connections_max = allowed,

@@ -29,7 +29,7 @@ async fn node_stops_cleanly_while_a_backup_is_inside_rocksdb() -> Result<()> {
     .await?;
     node.terminate().await?;
     ensure!(node.exit_code().await? == Some(0), "{}", node.log());
-    ensure_contains(&node.log(), "raftpool::command::run: stopped")?;
+    ensure_contains(&node.log(), "raftpool_cli::command::run: stopped")?;
     let mut unfinished = files_under(&snapshots, |_| false)?;
     unfinished.retain(|file| !earlier.contains(file));
     ensure!(!unfinished.is_empty(), "the backup had not begun");

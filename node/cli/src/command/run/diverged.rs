@@ -28,7 +28,6 @@ pub(super) async fn serve_probes(
     let mut stop = ShutdownSignal::listen(args.exit_on_stdin_close)?;
     let file = file_of_last_stop(&config.raw.node.data_directory);
     tracing::error!(
-        target: "raftpool::command::run::diverged",
         reason = last.reason,
         file = %file.display(),
         "this node's ledger has diverged from the cluster, so the node does not participate; if \

@@ -54,7 +54,6 @@ async fn send_heartbeats(interval: Duration) {
 fn send(state: &[NotifyState]) {
     if let Err(error) = notify(state) {
         tracing::warn!(
-            target: "raftpool::command::run::supervisor",
             %error, "cannot notify the service manager"
         );
     }

@@ -3,11 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use crate::common::{DEADLINE, config, fund, start, start_with_two_daemons};
-use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
 use raftpool_xelis_chain::{
     Address, Daemon, DaemonClient, DaemonSet, Network, SubmitBlockResponse,
     SubmitTransactionResponse, TemplateFeed, Transfer, Wallet, WalletClient,
 };
+use raftpool_xelis_devnet::{Devnet, Endpoint, Fault, FaultKind};
 
 fn daemon(url: &str) -> Arc<dyn Daemon> {
     Arc::new(DaemonClient::new(url, Network::Devnet, DEADLINE).unwrap())

@@ -6,8 +6,8 @@ use std::{
 };
 
 use futures_util::{SinkExt, StreamExt};
-use raftpool_devnet::{Clock, Devnet, DevnetConfig, DifficultyRule};
 use raftpool_xelis_chain::{BlockHeader, MinerWork};
+use raftpool_xelis_devnet::{Clock, Devnet, DevnetConfig, DifficultyRule};
 use raftpool_xelis_pow::{Difficulty, Hasher};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;

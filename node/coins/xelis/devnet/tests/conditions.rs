@@ -1,8 +1,8 @@
 //! Behaviour of official daemons and wallets under adverse conditions, which a pool must tolerate.
 
 use crate::common::*;
-use raftpool_devnet::{Devnet, Dialect};
 use raftpool_xelis_chain::{Address, BlockHeader, Network};
+use raftpool_xelis_devnet::{Devnet, Dialect};
 use serde_json::{Value, json};
 
 /// One coin, in atomic units.

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::common::*;
-use raftpool_devnet::{Devnet, Endpoint, Fault, FaultKind};
 use raftpool_xelis_chain::MinerWork;
+use raftpool_xelis_devnet::{Devnet, Endpoint, Fault, FaultKind};
 use serde_json::{Value, json};
 
 fn field_names(value: &Value) -> BTreeSet<String> {

@@ -1,8 +1,8 @@
 //! Tests of a pool's workflow against the simulated network, over real sockets.
 
 use crate::common::*;
-use raftpool_devnet::{Endpoint, Fault, FaultKind, NetworkState};
 use raftpool_xelis_chain::{BlockHeader, Hash};
+use raftpool_xelis_devnet::{Endpoint, Fault, FaultKind, NetworkState};
 use raftpool_xelis_pow::Algorithm;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! Each daemon's mempool and the wallet's state after a reorganization or a restart.
 
-use raftpool_devnet::Devnet;
 use raftpool_xelis_chain::{Network, Wallet, WalletClient};
+use raftpool_xelis_devnet::Devnet;
 use serde_json::{Value, json};
 
 use crate::common::{DEADLINE, build, config, fund, start, submit, *};

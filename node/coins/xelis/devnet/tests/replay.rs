@@ -7,8 +7,8 @@
 use std::collections::{BTreeSet, HashMap};
 
 use crate::common::*;
-use raftpool_devnet::{Devnet, Dialect};
 use raftpool_xelis_chain::{BlockHeader, MinerWork};
+use raftpool_xelis_devnet::{Devnet, Dialect};
 use serde_json::{Value, json};
 
 /// Fields that vary between runs or are not simulated.

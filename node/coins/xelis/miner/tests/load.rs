@@ -4,8 +4,8 @@ use std::future::pending;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use raftpool_miner::load::{LoadConfig, LoadReport, LoadTest, Rate, ShareKind};
 use raftpool_testkit::{free_address, with_timeout};
+use raftpool_xelis_miner::load::{LoadConfig, LoadReport, LoadTest, Rate, ShareKind};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use tokio::sync::watch;

@@ -4,8 +4,8 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use crate::pool::{Peer, Pool, config};
-use raftpool_miner::{Miner, MinerEvent};
 use raftpool_testkit::{eventually, with_timeout};
+use raftpool_xelis_miner::{Miner, MinerEvent};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]

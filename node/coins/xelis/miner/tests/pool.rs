@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use raftpool_miner::{MinerConfig, PoolAddress, Timing};
 use raftpool_testkit::{free_address, with_timeout};
 use raftpool_xelis_chain::MinerWork;
+use raftpool_xelis_miner::{MinerConfig, PoolAddress, Timing};
 use raftpool_xelis_pow::{Algorithm, Difficulty, Hasher};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};

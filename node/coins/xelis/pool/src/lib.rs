@@ -8,8 +8,6 @@
 //! | `clock` | Reads the time from the chain |
 //! | `wallet_use` | Finds out whether the wallet has served a pool before |
 //! | `doctor` | Checks the daemons and the wallet for `raftpool doctor` |
-//!
-//! Log events set a `raftpool::coins::xelis` target explicitly, because operators' filters name it.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
@@ -230,7 +228,6 @@ async fn reject_wrong_network(config: &ChainConfig) -> anyhow::Result<Vec<String
     for daemon in daemons {
         match daemon.info().await {
             Ok(info) => tracing::info!(
-                target: "raftpool::coins::xelis",
                 daemon = daemon.name(), network = %info.network, height = info.height,
                 version = info.version, "connected to the chain"
             ),

@@ -17,8 +17,6 @@ use tokio::time;
 use super::call_kind::CallKind;
 use super::remotes::RemoteDaemons;
 
-const LOG_TARGET: &str = "raftpool::coins::xelis::daemons::cluster";
-
 /// Broadcast without delay, because any node's daemons may be the only well-connected ones.
 const NO_HEAD_START: Duration = Duration::ZERO;
 
@@ -90,7 +88,6 @@ impl ClusterDaemons {
                 Ok(response) => unknown = unknown.or(Some((node_id, response))),
                 Err(error) => {
                     tracing::debug!(
-                        target: LOG_TARGET,
                         node_id, method, %error, "daemon request through another node failed"
                     )
                 }
@@ -108,11 +105,10 @@ impl ClusterDaemons {
         match (self.template_from.swap(from, Ordering::Relaxed), from) {
             (before, now) if before == now => {}
             (_, THIS_NODE) => {
-                tracing::info!(target: LOG_TARGET, "using block templates from a local daemon again")
+                tracing::info!("using block templates from a local daemon again")
             }
             (_, node_id) => {
                 tracing::warn!(
-                    target: LOG_TARGET,
                     node_id,
                     "using block templates from another node because no local daemon has one"
                 );

@@ -85,10 +85,7 @@ impl WalletServer {
             Call::Build(build) => {
                 self.check_recorded(&build).await?;
                 let transfers = self.transfers(&build.transfers)?;
-                tracing::info!(
-                    target: "raftpool::coins::xelis::wallets::server",
-                    from_node, nonce = build.nonce, "signing a payout for the leader"
-                );
+                tracing::info!(from_node, nonce = build.nonce, "signing a payout for the leader");
                 let built = wallet.build(&transfers, build.nonce, build.fee_atomic).await;
                 built.map(write_built)
             }
