@@ -17,6 +17,7 @@ mod memory_cluster;
 mod payout_queue;
 mod payouts;
 mod properties;
+mod released;
 mod repairs;
 mod repayment;
 mod reserve;
