@@ -158,6 +158,7 @@ pub use shares::{schemes, terms};
 pub use state::{StateError, StateRead};
 pub use users::rejection::UserRejection;
 pub use verify::{Checkpoint, VerificationReport, verify, verify_from};
+pub use version::supported::{COMMAND_VERSION_MIN, RELEASE_MIN};
 pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, Rule};
 
 /// Items used by the doctests of typed keys.

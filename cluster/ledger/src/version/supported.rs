@@ -9,8 +9,14 @@ pub const COMMAND_FORMAT: u32 = 1;
 /// Each node announces it to its peers.
 pub const COMMAND_VERSION: u32 = Rule::ALL[Rule::ALL.len() - 1].version();
 
-/// The version of all commands that predate finalization. It is assumed for a node that announces
-/// no version, and for a cluster that has finalized none.
+/// The command version of [`RELEASE_MIN`]. A node works with no peer below it, and serves no ledger
+/// below it.
+pub const COMMAND_VERSION_MIN: u32 = 18;
+
+/// The oldest release that can run in one cluster with this one.
+pub const RELEASE_MIN: &str = "0.10.0";
+
+/// The version of a ledger that has finalized none.
 pub const FIRST_COMMAND_VERSION: u32 = Rule::Initial.version();
 
 /// A command requires a version above the finalized one.
