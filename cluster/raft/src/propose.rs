@@ -70,6 +70,7 @@ impl RaftNode {
             check_command(&command, own_id)?;
         }
         self.check(&command)?;
+        self.check_floor()?;
         let permit = self.admit_proposal(&command)?;
         let proposal = Proposal::new(command);
         let deadline = Instant::now() + self.config.propose_timeout;

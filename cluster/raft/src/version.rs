@@ -13,7 +13,7 @@ use raftpool_ledger::cluster::{ReadError, read};
 use raftpool_ledger::command::{Command, FinalizeVersion, command::Body};
 use raftpool_ledger::version::{FinalizedVersion, check_finalized};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{FIRST_COMMAND_VERSION, Outcome, Rule, compose, version_needed};
+use raftpool_ledger::{FIRST_COMMAND_VERSION, Outcome, compose, version_needed};
 
 use crate::error::RaftNodeError;
 use crate::leader::{ChangeError, rejected};
@@ -62,8 +62,7 @@ impl RaftNode {
         if finalized.is_ok_and(|finalized| finalized.version >= version) {
             return Ok(());
         }
-        // Check locally first, because a leader on the first version would not understand the
-        // request.
+        // Check locally first, which names an unreachable member even if there is no leader.
         if let Some(blocker) = self.finalization_blocker(version).await {
             return rejected(blocker);
         }
@@ -75,6 +74,10 @@ impl RaftNode {
     /// Finalizes a version on the leader, which blocks membership changes meanwhile.
     pub(crate) async fn finalize_here(&self, request: peer::Finalize) -> Result<(), ChangeError> {
         let version = request.version;
+        // Several members may ask at once.
+        if self.finalized_version().is_ok_and(|finalized| finalized.version >= version) {
+            return Ok(());
+        }
         // The term fences the command, because another leader may have a different membership.
         let term = self.leadership.borrow().term;
         if let Some(blocker) = self.finalization_blocker(version).await {
@@ -111,10 +114,7 @@ impl RaftNode {
                           checks that every member supports it";
             return rejected(reason);
         }
-        let needed = match command.coin {
-            0 => version_needed(body),
-            _ => version_needed(body).max(Rule::Coins.version()),
-        };
+        let needed = version_needed(body);
         // Fast path for almost all commands, which avoids a state read.
         if needed <= FIRST_COMMAND_VERSION {
             return Ok(());
@@ -124,6 +124,14 @@ impl RaftNode {
                 .or_else(|rejection| rejected(rejection.to_string())),
             Err(error) => rejected(error.to_string()),
         }
+    }
+
+    /// Rejects this node's own commands while the ledger is below its floor. Those of other nodes
+    /// pass, so that nodes of the previous release keep serving under this one as their leader.
+    pub(crate) fn check_floor(&self) -> Result<(), ChangeError> {
+        let finalized = self.finalized_version().or_else(|error| rejected(error.to_string()))?;
+        check_finalized(self.config.version_floor, finalized.version)
+            .or_else(|rejection| rejected(rejection.to_string()))
     }
 
     /// Rejects a joining node that does not support the finalized version.

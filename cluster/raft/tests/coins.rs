@@ -1,17 +1,15 @@
 //! A second coin on a real node.
 
-use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::testing::{
     SAMPLE_COIN, add_coin, credit_shares, sample_coin, sample_coin_settings, sample_share,
 };
-use raftpool_ledger::{Cluster, Outcome, Rule};
-use raftpool_testkit::assert_contains;
+use raftpool_ledger::{COMMAND_VERSION, Cluster, Outcome};
 
 use crate::common::*;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn coins_require_version_9_and_their_batches_with_equal_ids_stay_apart() {
+async fn batches_of_two_coins_with_equal_ids_stay_apart() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
     init_ledger(&node).await;
@@ -21,15 +19,7 @@ async fn coins_require_version_9_and_their_batches_with_equal_ids_stay_apart() {
     let shares = ["x", "y", ""].map(|miner| sample_share(miner, 10, 1_000_000));
     let other = command(credit_shares(1, shares.into()));
 
-    node.finalize(Rule::Coins.version() - 1, "otto", "-").await.unwrap();
-    let early = [node.propose(add.clone()).await, second.propose(other.clone()).await];
-    for result in early {
-        let Err(ProposeError::NotAccepted(reason)) = result else {
-            panic!("{result:?}");
-        };
-        assert_contains(reason, "requires command version 9");
-    }
-    node.finalize(Rule::Coins.version(), "otto", "-").await.unwrap();
+    node.finalize(COMMAND_VERSION, "otto", "-").await.unwrap();
     assert_eq!(node.propose(add).await.unwrap().outcome, Outcome::Done);
 
     // Guarantee P2: each batch is credited once, and a retry returns the outcome for its own coin.
