@@ -23,7 +23,7 @@ use crate::miner::ScriptedMiner;
 use crate::processes::{DEADLINE, MINERS, executable};
 use crate::{environment, wait};
 
-/// An earlier release. Each has recorded fixtures, and the tests run only the previous one.
+/// An earlier release. Each has recorded data, and the tests run only the previous one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Release {
     /// 0.1.0, the first commit in `tests/earlier-releases`.
@@ -93,12 +93,6 @@ impl Release {
             Self::Ninth => 17,
             Self::Previous => 18,
         }
-    }
-
-    /// Returns whether the release disconnects a miner whose scheme is withdrawn. The others keep
-    /// the miner, and the ledger rejects its shares.
-    pub fn disconnects_unpaid_miners(self) -> bool {
-        !matches!(self, Self::First | Self::Second | Self::Third | Self::Fourth)
     }
 
     /// Returns the release's binary. Fails if it has not been built.

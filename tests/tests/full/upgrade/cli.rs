@@ -13,13 +13,13 @@ use crate::quick::released::export::fill_ledger;
 use crate::quick::released::settings::{operate_current_node, operate_released_node};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn previous_cli_works_with_current_node_and_keeps_newer_settings() -> Result<()> {
-    operate_current_node(Release::Previous, &Release::Previous.program()?).await.map(drop)
+async fn previous_cli_works_with_current_node_and_keeps_other_settings() -> Result<()> {
+    operate_current_node(&Release::Previous.program()?).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn previous_node_receives_only_settings_that_it_supports() -> Result<()> {
-    operate_released_node(Release::Previous, &Release::Previous.program()?).await.map(drop)
+async fn current_cli_works_with_previous_node() -> Result<()> {
+    operate_released_node(&Release::Previous.program()?).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]

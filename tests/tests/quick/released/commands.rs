@@ -7,6 +7,7 @@ use raftpool_testkit::is_updating;
 use raftpool_tests::account::create_key_file;
 use raftpool_tests::command::run_cli;
 use raftpool_tests::files::{read, repository};
+use raftpool_tests::upgrade::Release;
 
 use super::list::{Surface, add, compare, released};
 
@@ -87,10 +88,11 @@ fn released_commands_and_flags_are_preserved() -> Result<()> {
     compare("command", commands(&read("docs/reference/commands.md")?))
 }
 
-/// Returns the text of each released configuration file, by file name.
+/// Returns the text of each configuration file of the previous release, by file name.
 fn configurations() -> Result<BTreeMap<String, String>> {
     let mut files = BTreeMap::new();
-    for entry in std::fs::read_dir(repository().join("tests/testdata/released"))? {
+    let directory = repository().join("tests/testdata/released");
+    for entry in std::fs::read_dir(directory.join(Release::Previous.version()))? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.ends_with(".toml") {

@@ -17,7 +17,7 @@ use super::admin::check_fields;
 
 const PLAIN: &str = "export.jsonl";
 const TABLE: &str = "export.csv";
-/// The export of a pool with incentives, which 0.1.0 does not support.
+/// The export of a pool with incentives. 0.1.0 has none.
 const INCENTIVES: &str = "export-incentives.jsonl";
 
 /// Finds a block and pays it out.
@@ -41,12 +41,10 @@ async fn record(release: Release, program: &Path) -> Result<()> {
     let run = |command| run_cli_with(program, command, &node.config_file());
     let plain = run("ledger export")?;
     release.write_fixture(TABLE, run("ledger export --format=csv")?.as_bytes())?;
-    if release != Release::First {
-        let incentives = "[settings]\nincentives.referral_bps = 1000";
-        fs::write(node.config_file(), config.replace("[settings]", incentives))?;
-        run("pool apply --yes")?;
-        release.write_fixture(INCENTIVES, run("ledger export")?.as_bytes())?;
-    }
+    let incentives = "[settings]\nincentives.referral_bps = 1000";
+    fs::write(node.config_file(), config.replace("[settings]", incentives))?;
+    run("pool apply --yes")?;
+    release.write_fixture(INCENTIVES, run("ledger export")?.as_bytes())?;
     release.write_fixture(PLAIN, plain.as_bytes())
 }
 
@@ -54,7 +52,7 @@ fn read(release: Release, name: &str) -> Result<String> {
     Ok(String::from_utf8(release.read_fixture(name)?)?)
 }
 
-fn rows(export: &str) -> Result<Vec<Value>> {
+pub(super) fn rows(export: &str) -> Result<Vec<Value>> {
     let rows = export.lines().map(serde_json::from_str);
     Ok(rows.collect::<Result<_, _>>()?)
 }
@@ -96,17 +94,16 @@ async fn released_exports_replay_and_current_format_matches() -> Result<()> {
     let current = pool.node.run_cli(&["ledger", "export"], &[])?;
     let table = pool.node.run_cli(&["ledger", "export"], &["--format=csv"])?;
     let file = pool.directory().join(PLAIN);
+    let previous = Release::Previous;
+    if let Some(program) = previous.program_to_record(PLAIN)? {
+        record(previous, &program).await?;
+    }
     for release in Release::ALL {
-        if let Some(program) = release.program_to_record(PLAIN)? {
-            record(release, &program).await?;
-        }
-        let plain = read(release, PLAIN)?;
-        check_replay(&plain, &file).context(release.version())?;
+        check_replay(&read(release, PLAIN)?, &file).context(release.version())?;
         if release != Release::First {
             check_replay(&read(release, INCENTIVES)?, &file).context(release.version())?;
         }
-        check_readable(&current, &plain).context(release.version())?;
         ensure!(table.lines().next() == read(release, TABLE)?.lines().next());
     }
-    Ok(())
+    check_readable(&current, &read(previous, PLAIN)?)
 }

@@ -1,5 +1,5 @@
-//! Compatibility with the peer protocol of every release, using its descriptors and recorded
-//! traffic.
+//! Compatibility with the peer protocol of the previous release, using its descriptors and
+//! recorded traffic.
 
 mod grpc;
 mod record;
@@ -33,8 +33,8 @@ use serde::{Deserialize, Serialize};
 use self::grpc::{Call, Certificates, Encoded, UNIMPLEMENTED};
 use self::replay::{RecordedPeers, Replay};
 use self::schema::{
-    COMMAND, NODE_REQUEST, NODE_RESPONSE, Schema, bytes, describe, enum_name, field,
-    has_unknown_fields, mismatch, number, variant,
+    COMMAND, NODE_REQUEST, NODE_RESPONSE, Schema, bytes, describe, field, has_unknown_fields,
+    mismatch, number, variant,
 };
 
 const FIXTURE: &str = "peer-traffic.json.gz";
@@ -139,11 +139,13 @@ fn configure(
     Ok(node)
 }
 
-async fn check(release: Release) -> Result<()> {
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_follows_and_leads_the_recorded_nodes_of_the_previous_release() -> Result<()> {
+    let release = Release::Previous;
     schema::check_every_released_field_is_read(release)?;
     let schema = Schema::of(release)?;
     if let Some(program) = release.program_to_record(FIXTURE)? {
-        let recording = record::record(release, &program, &schema).await?;
+        let recording = record::record(&program, &schema).await?;
         check_decoding(&schema, &recording)?;
         release.write_fixture(FIXTURE, &serde_json::to_vec_pretty(&recording)?)?;
     }
@@ -156,7 +158,7 @@ async fn check(release: Release) -> Result<()> {
     let certificates = Certificates::issue(directory.path())?;
     let peers = RecordedPeers::new(schema.clone(), recording.cluster);
     let replay = start_second_node(&certificates, &network, peers).await?;
-    let result = check_membership(release, &replay).await;
+    let result = check_membership(&replay).await;
     result.with_context(|| tail(&replay.node.log(), 40))?;
     replay.node.kill().await;
 
@@ -234,7 +236,7 @@ async fn start_fourth_node(
 }
 
 /// Checks that the node joins, follows two leaders, is elected, and serves its followers.
-async fn check_membership(release: Release, replay: &Replay) -> Result<()> {
+async fn check_membership(replay: &Replay) -> Result<()> {
     let schema = &replay.peers.schema;
     let transfer = replay.exchanges().find(|(_, Exchange { call, .. })| {
         let target = || number(&call.decode(schema)?, "to_node_id");
@@ -250,7 +252,7 @@ async fn check_membership(release: Release, replay: &Replay) -> Result<()> {
     })
     .await?;
     check_node_requests(replay).await?;
-    check_versions(release, replay).await?;
+    check_versions(replay).await?;
     let mut is_third_removed = false;
     for (position, exchange) in replay.exchanges().filter(|(at, _)| *at > transfer) {
         // A request that node 3 sent before its removal may have completed after it.
@@ -263,9 +265,6 @@ async fn check_membership(release: Release, replay: &Replay) -> Result<()> {
             let (recorded, response) = replay.replay(position).await?;
             let is_same = variant(&response) == variant(&recorded);
             ensure!(is_same, mismatch(&recorded, &response));
-            if release == Release::First && variant(&recorded) == "committed" {
-                check_outcome(&recorded, &response)?;
-            }
         }
     }
     let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "current", "d=1").await?;
@@ -306,8 +305,8 @@ async fn check_node_requests(replay: &Replay) -> Result<()> {
 
 /// Checks that each side reads the other's command version, and that an older member blocks
 /// finalization.
-async fn check_versions(release: Release, replay: &Replay) -> Result<()> {
-    let (own, known) = (replay.status().await?, release.command_version());
+async fn check_versions(replay: &Replay) -> Result<()> {
+    let (own, known) = (replay.status().await?, Release::Previous.command_version());
     ensure!(field(&own, "command_version")?.as_u32() == Some(COMMAND_VERSION));
     ensure!(field(&own, "finalized_version")?.as_u32() == Some(known));
     wait::until_ok("the status has the released node", || async {
@@ -324,28 +323,6 @@ async fn check_versions(release: Release, replay: &Replay) -> Result<()> {
         let rejection = replay.node.cli_error(&["cluster", "finalize"], &[])?;
         ensure_contains(&rejection, &format!("command versions up to {known},"))?;
     }
-    Ok(())
-}
-
-/// Checks the outcome in the leader's response, which 0.1.0 reads for its proposals.
-fn check_outcome(recorded: &DynamicMessage, response: &DynamicMessage) -> Result<()> {
-    let message = |message: &DynamicMessage, path: &str| {
-        let value = field(message, path)?;
-        value.as_message().cloned().context("not a message")
-    };
-    let expected = message(recorded, "committed.outcome")?;
-    let outcome = message(response, "committed.outcome")?;
-    let kind = enum_name(&outcome, "kind")?;
-    let is_understood = match enum_name(&expected, "kind")?.as_str() {
-        "SHARES_CREDITED" | "ALREADY_CREDITED" | "SETTINGS_CHANGED" => outcome == expected,
-        // 0.1.0 only prints the reason.
-        "REJECTED" => {
-            let reason = enum_name(&message(&outcome, "rejection")?, "kind")?;
-            kind == "REJECTED" && reason != "KIND_UNSPECIFIED"
-        }
-        _ => kind == "NOTHING",
-    };
-    ensure!(is_understood, mismatch(&expected, &outcome));
     Ok(())
 }
 
@@ -406,54 +383,4 @@ async fn check_every_rpc_is_served(replay: &Replay) -> Result<()> {
         ensure!(is_served(method.name()).await?, "{method:?} is not served");
     }
     Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_1_0() -> Result<()> {
-    check(Release::First).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_2_0() -> Result<()> {
-    check(Release::Second).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_3_0() -> Result<()> {
-    check(Release::Third).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_4_0() -> Result<()> {
-    check(Release::Fourth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_5_0() -> Result<()> {
-    check(Release::Fifth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_6_0() -> Result<()> {
-    check(Release::Sixth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_7_0() -> Result<()> {
-    check(Release::Seventh).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_8_0() -> Result<()> {
-    check(Release::Eighth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_9_0() -> Result<()> {
-    check(Release::Ninth).await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_follows_and_leads_the_recorded_nodes_of_0_10_0() -> Result<()> {
-    check(Release::Previous).await
 }

@@ -1,4 +1,4 @@
-//! Admin socket compatibility between a CLI and a node, one of which is from an earlier release.
+//! Admin socket compatibility between a CLI and a node, one of which is from the previous release.
 //!
 //! The functions that run a released binary record the fixtures, and also serve as the live tests
 //! in `upgrade`.
@@ -18,73 +18,55 @@ use super::admin::{Exchange, Exchanges, check_fields, send};
 
 const CLI_FIXTURE: &str = "admin-released-cli.json";
 const NODE_FIXTURE: &str = "admin-released-node.json";
-/// Settings that 0.1.0 does not support.
-const NEWER: [&str; 3] =
+/// Settings that differ from their defaults, and that a change of another one must keep.
+const CUSTOM: [&str; 3] =
     ["registration = \"closed\"", "payout_two_approvals = true", "incentives.referral_bps = 1000"];
 const CHANGE: &str = "solo_fee_bps = 77";
 
-/// Starts a current node with the newer settings. Also returns its configuration from before they
-/// were added.
-async fn start_current_node() -> Result<(Pool, String)> {
+async fn start_current_node() -> Result<Pool> {
     let pool = Pool::start(PoolOptions::default()).await?;
-    let config = fs::read_to_string(pool.config_file())?;
-    pool.node.apply_settings(&NEWER.join("\n"))?;
+    pool.node.apply_settings(&CUSTOM.join("\n"))?;
     wait_until_healthy(&pool.node).await?;
-    Ok((pool, config))
+    Ok(pool)
 }
 
 async fn wait_until_healthy(node: &NodeProcess) -> Result<()> {
     node.retry_cli(&["cluster", "status"], &[]).await.map(drop)
 }
 
-fn check_change_kept_newer_settings(pool: &Pool) -> Result<()> {
+fn check_change_kept_other_settings(pool: &Pool) -> Result<()> {
     let shown = pool.node.run_cli(&["pool", "show"], &[])?;
     ensure_contains(&shown, CHANGE)?;
-    NEWER.iter().try_for_each(|line| ensure_contains(&shown, line))
+    CUSTOM.iter().try_for_each(|line| ensure_contains(&shown, line))
 }
 
 /// Runs the released CLI against a current node, and returns the exchanges.
-pub(crate) async fn operate_current_node(release: Release, cli: &Path) -> Result<Vec<Exchange>> {
-    let (pool, mut config) = start_current_node().await?;
-    if release != Release::First {
-        config = fs::read_to_string(pool.config_file())?;
-    }
+pub(crate) async fn operate_current_node(cli: &Path) -> Result<Vec<Exchange>> {
+    let pool = start_current_node().await?;
+    let config = fs::read_to_string(pool.config_file())?;
     let proxy = pool.directory().join("proxy");
     let exchanges = Exchanges::record(&proxy.join("data"), &pool.directory().join("data"))?;
     let file = proxy.join("pool.toml");
     let config = config.replace("[settings]", &format!("[settings]\n{CHANGE}"));
     fs::write(&file, config)?;
-    let shown = match release {
-        Release::First => "settings.solo_fee_bps = 100",
-        _ => NEWER[1],
-    };
-    let (applied, payees) = match release {
-        Release::First | Release::Second => ("are in force since", "payees at a time"),
-        _ => ("applied the settings", "payees per payout"),
-    };
-    // Since 0.6.0, empty accounts are not listed.
-    let account = if release.command_version() < 14 { "bonus" } else { "available fees" };
     for (command, expected) in [
-        ("pool show", shown),
-        ("pool apply --yes", applied),
+        ("pool show", CUSTOM[1]),
+        ("pool apply --yes", "applied the settings"),
         ("pool apply --yes", "nothing to change"),
         ("pool history", "+ settings.solo_fee_bps = 77"),
-        ("pool accounts", account),
+        ("pool accounts", "available fees"),
         ("cluster status", env!("CARGO_PKG_VERSION")),
-        ("payout status", payees),
+        ("payout status", "payees per payout"),
         ("ledger verify", "every invariant holds"),
     ] {
         ensure_contains(&run_cli_with(cli, command, &file)?, expected)?;
     }
-    check_change_kept_newer_settings(&pool)?;
+    check_change_kept_other_settings(&pool)?;
     Ok(exchanges.take())
 }
 
 /// Runs the current CLI against a released node, and returns the exchanges.
-pub(crate) async fn operate_released_node(
-    release: Release,
-    program: &Path,
-) -> Result<Vec<Exchange>> {
+pub(crate) async fn operate_released_node(program: &Path) -> Result<Vec<Exchange>> {
     let directory = tempfile::tempdir()?;
     let network =
         SimulatedNetwork::start(directory.path(), &PoolOptions::default().without_gap()).await?;
@@ -93,7 +75,7 @@ pub(crate) async fn operate_released_node(
     wait_until_healthy(&node).await?;
     let proxy = directory.path().join("proxy");
     let exchanges = Exchanges::record(&proxy.join("data"), &directory.path().join("data"))?;
-    run_current_cli(release, &configure(&proxy, &network)?)?;
+    run_current_cli(&configure(&proxy, &network)?)?;
     Ok(exchanges.take())
 }
 
@@ -105,7 +87,7 @@ fn configure(directory: &Path, network: &SimulatedNetwork) -> Result<NodeProcess
     Ok(node)
 }
 
-fn run_current_cli(release: Release, node: &NodeProcess) -> Result<()> {
+fn run_current_cli(node: &NodeProcess) -> Result<()> {
     ensure_contains(&node.apply_settings(CHANGE)?, "applied the settings")?;
     for (command, expected) in [
         (["pool", "show"], CHANGE),
@@ -118,30 +100,25 @@ fn run_current_cli(release: Release, node: &NodeProcess) -> Result<()> {
     let config = node.config_file().display().to_string();
     let status = run(&["cluster", "status", &config])?;
     ensure!(status.status.success(), "{status:?}");
-    let applied = node.apply_settings(NEWER[2]);
-    if release != Release::First {
-        return ensure_contains(&applied?, "applied the settings");
-    }
-    ensure!(applied.is_err());
-    let rejection = node.cli_error(&["pool", "apply"], &["--yes"])?;
-    ensure_contains(&rejection, "does not support settings.incentives")
+    ensure_contains(&node.apply_settings(CUSTOM[2])?, "applied the settings")
 }
 
 async fn fixture(
-    release: Release,
     name: &str,
-    record: impl AsyncFnOnce(Release, &Path) -> Result<Vec<Exchange>>,
+    record: impl AsyncFnOnce(&Path) -> Result<Vec<Exchange>>,
 ) -> Result<Vec<Exchange>> {
+    let release = Release::Previous;
     if let Some(program) = release.program_to_record(name)? {
-        let exchanges = record(release, &program).await?;
+        let exchanges = record(&program).await?;
         release.write_fixture(name, &serde_json::to_vec_pretty(&exchanges)?)?;
     }
     Ok(serde_json::from_slice(&release.read_fixture(name)?)?)
 }
 
-async fn replay_released_cli(release: Release) -> Result<()> {
-    let exchanges = fixture(release, CLI_FIXTURE, operate_current_node).await?;
-    let (pool, _) = start_current_node().await?;
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_serves_the_recorded_requests_of_the_previous_cli() -> Result<()> {
+    let exchanges = fixture(CLI_FIXTURE, operate_current_node).await?;
+    let pool = start_current_node().await?;
     let mut compared_settings = 0;
     for Exchange { request, response } in exchanges {
         let current = send(&pool.directory().join("data"), &request).await?;
@@ -151,39 +128,23 @@ async fn replay_released_cli(release: Release) -> Result<()> {
         let Some(settings) = settings.filter(|_| request.target.starts_with("/admin/")) else {
             continue;
         };
-        let mut current = current.body["settings"].as_object().cloned();
-        // Only 0.1.0 rejects unknown settings.
-        if let Some(current) = current.as_mut().filter(|_| release != Release::First) {
-            current.retain(|name, _| settings.contains_key(name));
-        }
-        ensure!(current.as_ref() == Some(settings), "{current:?}");
+        let current = &current.body["settings"];
+        ensure!(settings.iter().all(|(name, value)| current[name] == *value), "{current}");
         compared_settings += 1;
     }
     ensure!(compared_settings > 0, "no response has settings");
-    check_change_kept_newer_settings(&pool)
+    check_change_kept_other_settings(&pool)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_serves_the_recorded_requests_of_every_released_cli() -> Result<()> {
-    for release in Release::ALL {
-        let result = replay_released_cli(release).await;
-        result.context(release.version())?;
-    }
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_cli_works_with_the_recorded_responses_of_every_released_node() -> Result<()> {
+async fn the_cli_works_with_the_recorded_responses_of_the_previous_node() -> Result<()> {
     let root = tempfile::tempdir()?;
     let network = SimulatedNetwork::start(root.path(), &PoolOptions::default()).await?;
-    for release in Release::ALL {
-        let recorded = fixture(release, NODE_FIXTURE, operate_released_node).await?;
-        let directory = root.path().join(release.version());
-        let exchanges = Exchanges::serve(&directory.join("data"), recorded)?;
-        run_current_cli(release, &configure(&directory, &network)?).context(release.version())?;
-        let mut unsent = exchanges.take();
-        unsent.retain(|exchange| exchange.request.method != "GET");
-        ensure!(unsent.is_empty(), "{unsent:?}");
-    }
+    let recorded = fixture(NODE_FIXTURE, operate_released_node).await?;
+    let exchanges = Exchanges::serve(&root.path().join("data"), recorded)?;
+    run_current_cli(&configure(root.path(), &network)?)?;
+    let mut unsent = exchanges.take();
+    unsent.retain(|exchange| exchange.request.method != "GET");
+    ensure!(unsent.is_empty(), "{unsent:?}");
     Ok(())
 }

@@ -16,7 +16,7 @@ use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, MINERS, PoolOptions};
-use raftpool_tests::upgrade::{Release, run_cli_with};
+use raftpool_tests::upgrade::run_cli_with;
 use raftpool_tests::wait;
 use tokio::sync::Mutex;
 
@@ -31,7 +31,6 @@ struct Node {
 }
 
 struct Recorder {
-    release: Release,
     program: PathBuf,
     schema: Schema,
     network: SimulatedNetwork,
@@ -39,13 +38,12 @@ struct Recorder {
     exchanges: Arc<Mutex<Vec<Exchange>>>,
 }
 
-pub async fn record(release: Release, program: &Path, schema: &Schema) -> Result<Recording> {
+pub async fn record(program: &Path, schema: &Schema) -> Result<Recording> {
     // The nodes' logs are kept if the recording fails.
     let mut directory = tempfile::tempdir()?;
     directory.disable_cleanup(true);
     println!("recording in {}", directory.path().display());
     let recorder = Recorder {
-        release,
         program: program.to_owned(),
         schema: schema.clone(),
         network: SimulatedNetwork::start(directory.path(), &PoolOptions::default().without_gap())
@@ -147,21 +145,15 @@ impl Recorder {
         .await
     }
 
-    /// Has a follower propose a command for each outcome that 0.1.0 distinguishes: accepted and
-    /// rejected shares, a settings change, a rejected command and any other success.
+    /// Has a follower propose shares, a settings change, a rejected command and a pause.
     async fn forward_commands(&self, node: &Node) -> Result<()> {
         let mut paid = connect(node, "paid", "d=1").await?;
-        let mut unpaid = connect(node, "unpaid", "d=1;scheme=solo").await?;
         let config = node.process.config_file();
         let text = std::fs::read_to_string(&config)?;
         let text = text.replace("[settings]", "[settings]\nschemes = [\"pplns\"]");
         std::fs::write(&config, text)?;
         self.run(node, "pool apply --yes").await?;
         submit(&mut paid, 2).await?;
-        if !self.release.disconnects_unpaid_miners() {
-            unpaid.submit_and_wait(1).await?;
-            ensure_contains(&unpaid.rejected.concat(), "scheme solo is not offered")?;
-        }
         let revoke = format!("token revoke {} 00112233445566ff", MINERS[0]);
         let rejection = run_cli_with(&self.program, &revoke, &config).err();
         ensure_contains(&rejection.context("revoked")?.to_string(), "has no token")?;

@@ -122,17 +122,6 @@ pub fn has_unknown_fields(message: &DynamicMessage) -> bool {
         || message.fields().any(|(_, value)| has_unknown(value))
 }
 
-/// Returns the name of an enum field's value.
-pub fn enum_name(message: &DynamicMessage, name: &str) -> Result<String> {
-    let field = message.descriptor().get_field_by_name(name);
-    let field = field.with_context(|| format!("there is no field {name}"))?;
-    let (kind, number) = (field.kind(), message.get_field(&field).as_enum_number());
-    let value = kind.as_enum().zip(number);
-    let value = value.and_then(|(values, number)| values.get_value(number));
-    let value = value.with_context(|| format!("unknown {name} {number:?}"))?;
-    Ok(value.name().to_owned())
-}
-
 fn compile(root: &Path) -> Result<Vec<u8>> {
     let mut compiler = Compiler::new([root.join("proto/proto")])?;
     compiler.include_imports(true);
