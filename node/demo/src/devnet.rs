@@ -169,7 +169,7 @@ fn next_steps(args: &DevnetArgs, addresses: &DevnetAddresses) -> String {
 
 fn configuration(args: &DevnetArgs) -> anyhow::Result<DevnetConfig> {
     let wallet_password = match &args.wallet_password_file {
-        Some(file) => std::fs::read_to_string(file)
+        Some(file) => raftpool_base::text::read(file)
             .with_context(|| format!("cannot read {}", file.display()))?
             .trim_end()
             .to_owned(),

@@ -28,7 +28,6 @@ mod example_address;
 mod gateways;
 mod health;
 mod init;
-mod legacy_encoding;
 mod listening;
 mod location;
 mod node_id;
@@ -51,7 +50,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use raftpool_api::input::trimmed;
-use raftpool_config::text::{self, Decoded};
+use raftpool_base::text;
 use raftpool_raft::{certified_name, stored_identity};
 
 use crate::system::now_ms;
@@ -121,16 +120,11 @@ impl Config {
     ) -> Result<Self, ConfigError> {
         let bytes = std::fs::read(path)
             .map_err(|source| ConfigError::Read { path: path.into(), source })?;
-        let Decoded { text, has_unreadable } = text::decode(&bytes);
-        match has_unreadable.then(|| legacy_encoding::first_unreadable(&text)) {
-            Some(Some(message)) => Err(ConfigError::Parse { path: path.into(), message }),
-            _ => Self::parse_without_secrets(path, &text, environment),
-        }
-    }
-
-    /// Reads a configuration file as text, detecting its encoding.
-    pub fn read_text(path: &Path) -> std::io::Result<String> {
-        Ok(text::decode(&std::fs::read(path)?).text)
+        let text = text::decode(&bytes).map_err(|error| ConfigError::Parse {
+            path: path.into(),
+            message: error.to_string(),
+        })?;
+        Self::parse_without_secrets(path, &text, environment)
     }
 
     /// Like [`Config::load`], but parses `text`. `path` is used only in errors and to resolve

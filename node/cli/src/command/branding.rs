@@ -9,6 +9,7 @@ use anyhow::{Context, ensure};
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 use raftpool_api::branding::types::{BrandLink, BrandingRequest, BrandingSettings, encode_logo};
 use raftpool_api::paths;
+use raftpool_base::text::decode;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::branding::LOGO_BYTES_MAX;
 use raftpool_server::system::user_name;
@@ -112,8 +113,7 @@ pub(super) async fn execute(
 fn build_request(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
     let logo = args.logo.as_deref().map(|file| read(file, LOGO_BYTES_MAX));
     let terms = args.terms.as_deref().map(|file| read(file, TERMS_BYTES_MAX));
-    let terms = terms.transpose()?.map(String::from_utf8).transpose();
-    let terms = terms.context("invalid --terms: expected a UTF-8 text file")?;
+    let terms = terms.transpose()?.as_deref().map(decode).transpose().context("invalid --terms")?;
     let logo = logo.transpose()?.map(|image| encode_logo(&image));
     let links = Some(args.link.clone()).filter(|links| !links.is_empty());
     Ok(BrandingRequest {

@@ -186,7 +186,7 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         print!("{text}");
         return Ok(());
     };
-    if is_service && Config::read_text(file).is_ok_and(|text| has_example_address(&text)) {
+    if is_service && raftpool_base::text::read(file).is_ok_and(|text| has_example_address(&text)) {
         service::create_directory(&data_directory)?;
         NodeUser::of(&data_directory)?.replace_config(file, &text)?;
     } else {

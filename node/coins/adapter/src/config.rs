@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use raftpool_config::text::decode;
+use raftpool_base::text::decode;
 use raftpool_config::{ConfigError, forms, require};
 use raftpool_payout::PayoutConfig;
 use raftpool_stratum::Protocol;
@@ -153,10 +153,10 @@ impl WalletSection {
             path: file.clone(),
             source,
         })?;
-        let secret = decode(&secret);
-        let problem = format!("{} is not valid UTF-8", file.display());
-        require(!secret.has_unreadable, "wallet.password_file", problem)?;
-        Ok(Some(secret.text.trim_end_matches(['\r', '\n']).to_owned()))
+        let secret = decode(&secret).map_err(|error| {
+            ConfigError::value("wallet.password_file", format!("{}: {error}", file.display()))
+        })?;
+        Ok(Some(secret.trim_end_matches(['\r', '\n']).to_owned()))
     }
 
     /// Validates the keys that mean the same for every coin.

@@ -3,6 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use raftpool_base::pem::normalize_pem;
 use raftpool_net::tls::ServerCertificate;
 use tokio_rustls::rustls::client::verify_server_name;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
@@ -94,7 +95,8 @@ fn host_of(rest: &str) -> &str {
 
 /// Returns whether the certificate is valid for `host`, or `None` if either cannot be parsed.
 fn is_valid_for(certificate: &Path, host: &str) -> Option<bool> {
-    let certificate = CertificateDer::from_pem_file(certificate).ok()?;
+    let pem = normalize_pem(&std::fs::read(certificate).ok()?);
+    let certificate = CertificateDer::from_pem_slice(&pem).ok()?;
     let certificate = ParsedCertificate::try_from(&certificate).ok()?;
     let host = ServerName::try_from(host).ok()?;
     Some(verify_server_name(&certificate, &host).is_ok())

@@ -12,7 +12,7 @@ impl Config {
     /// # Errors
     /// Fails if the file is read-only, or an environment variable sets the ID.
     pub(crate) fn write_node_id(&self, node_id: u64) -> anyhow::Result<()> {
-        let text = with_node_id(&Self::read_text(&self.file)?, node_id);
+        let text = with_node_id(&raftpool_base::text::read(&self.file)?, node_id);
         let text = text.context("the file does not set it")?;
         let changed = Self::parse_without_secrets(&self.file, &text, environment()?)?;
         ensure!(changed.raw.node.id == node_id, "an environment variable overrides the file");

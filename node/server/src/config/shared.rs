@@ -77,7 +77,7 @@ impl Config {
     pub fn text_with_cluster(&self, address: &str) -> anyhow::Result<String> {
         let text = format!(
             "{}\n\n[cluster]\naddress = {}\nlisten = \"{}\"\ncertificates = \"{CERTIFICATES_DIRECTORY}\"\n",
-            Self::read_text(&self.file)?.trim_end(),
+            raftpool_base::text::read(&self.file)?.trim_end(),
             Value::from(address),
             listen_address(address)
         );
@@ -302,7 +302,7 @@ fn listen_address(address: &str) -> SocketAddr {
 
 /// Parses a file, which may be missing, with current key names and the overrides applied.
 fn read_table(file: &Path, variables: Vec<(String, String)>) -> anyhow::Result<Table> {
-    let text = match Config::read_text(file) {
+    let text = match raftpool_base::text::read(file) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => String::new(),
         text => text.with_context(|| format!("cannot read {}", file.display()))?,
     };

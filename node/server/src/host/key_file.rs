@@ -6,7 +6,6 @@ use std::path::Path;
 use anyhow::Context;
 use raftpool_secrets::Keyring;
 
-use crate::config::Config;
 use crate::host::files::{self, AtomicFile, PRIVATE};
 
 const HEADER: &str = "# Raftpool account keys. The first key encrypts; all keys decrypt.";
@@ -23,7 +22,7 @@ pub fn create_key_file(file: &Path) -> anyhow::Result<()> {
 
 /// Appends a new key to a valid key file.
 pub fn add_key(file: &Path) -> anyhow::Result<()> {
-    let text = format!("{}\n{}\n", Config::read_text(file)?.trim_end(), new_key_line());
+    let text = format!("{}\n{}\n", raftpool_base::text::read(file)?.trim_end(), new_key_line());
     Keyring::parse(&text)?;
     Ok(files::write(file, text.as_bytes())?)
 }

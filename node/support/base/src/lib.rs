@@ -1,4 +1,4 @@
-//! Small utilities that any crate may use. They need only the standard library, and read no clock.
+//! Small utilities that any crate may use. They read no clock.
 //!
 //! The ledger uses only [`time`] and [`decimal`], which are pure. Their results are part of the
 //! replicated state, so they must never change.
@@ -11,6 +11,7 @@ pub mod decimal;
 pub mod durable;
 pub mod error;
 pub mod pem;
+pub mod text;
 
 /// Units of time in milliseconds.
 pub mod time {

@@ -99,7 +99,7 @@ impl Keyring {
     /// Parses a key file, which consists of `ID:HEX` lines, blank lines and `#` comments.
     pub fn parse(text: &str) -> Result<Self, KeyringError> {
         let mut keys: Vec<Key> = Vec::new();
-        for (line, number) in text.trim_start_matches('\u{feff}').lines().zip(1..) {
+        for (line, number) in text.lines().zip(1..) {
             let (line, comment) = line.split_once('#').unwrap_or((line, ""));
             if line.trim().is_empty() {
                 continue;

@@ -3,6 +3,7 @@
 use anyhow::{Context, bail, ensure};
 use csv::StringRecord;
 use raftpool_api::input::trimmed;
+use raftpool_base::text::{InvalidText, decode_lossy};
 use raftpool_ledger::coin::Currency;
 
 use super::amounts::AmountParser;
@@ -47,11 +48,13 @@ pub(super) fn read(
         !bytes.starts_with(b"PK\x03\x04") && !bytes.starts_with(b"\xd0\xcf\x11\xe0"),
         "it is a workbook or an archive; save it as CSV"
     );
-    let text = decode(bytes).replace("\r\n", "\n").replace('\r', "\n");
+    // Titles and ignored columns may be in any 8-bit encoding.
+    let text = decode_lossy(bytes).replace("\r\n", "\n").replace('\r', "\n");
     for separator in SEPARATORS {
         let mut records = records(&text, separator);
         let mut titles = records.by_ref().take(TITLE_ROWS_MAX + 1);
-        let header = titles.find_map(|(_, record)| Header::parse(&record, currency).transpose());
+        let header =
+            titles.find_map(|(line, record)| Header::parse(line, &record, currency).transpose());
         let Some(header) = header else {
             continue;
         };
@@ -70,24 +73,6 @@ pub(super) fn read(
         "it is neither xelis-pool's pool.db nor a CSV file with a header row that names the columns \
          `address` and `amount`"
     )
-}
-
-/// Decodes UTF-16 or UTF-8. All significant characters are ASCII, so any other 8-bit encoding can
-/// be read as Latin-1.
-fn decode(bytes: &[u8]) -> String {
-    let utf16 = |unit: fn([u8; 2]) -> u16| {
-        let units = bytes.as_chunks().0.iter().copied().map(unit);
-        String::from_utf16_lossy(&units.collect::<Vec<_>>())
-    };
-    let text = match bytes {
-        [0xff, 0xfe, ..] | [1..=u8::MAX, 0, ..] => utf16(u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=u8::MAX, ..] => utf16(u16::from_be_bytes),
-        _ => match std::str::from_utf8(bytes) {
-            Ok(text) => text.to_owned(),
-            Err(_) => bytes.iter().copied().map(char::from).collect(),
-        },
-    };
-    text.trim_start_matches('\u{feff}').to_owned()
 }
 
 /// Returns the non-empty records with their line numbers.
@@ -111,7 +96,7 @@ fn records(text: &str, separator: u8) -> impl Iterator<Item = (u64, StringRecord
 
 impl Header {
     /// Returns `None` if the record is not the header.
-    fn parse(record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
+    fn parse(line: u64, record: &StringRecord, currency: Currency) -> anyhow::Result<Option<Self>> {
         let names: Vec<_> = record.iter().map(|cell| column_name(cell, currency)).collect();
         let has = |accepted: &[&str]| names.iter().any(|name| accepted.contains(&name.as_str()));
         if !has(ADDRESS) || !has(AMOUNT) {
@@ -131,21 +116,36 @@ impl Header {
         };
         let named = (0..record.len()).rfind(|column| !trimmed(&record[*column]).is_empty());
         let width = named.map_or(0, |last| last + 1);
-        Ok(Some(Self {
+        let header = Self {
             address: find(ADDRESS)?.context("no address column")?,
             amount: find(AMOUNT)?.context("no amount column")?,
             threshold: find(THRESHOLD)?,
             paid: find(PAID)?,
             payment_id: find(PAYMENT_ID)?,
             names: record.iter().take(width).map(|cell| trimmed(cell).to_owned()).collect(),
-        }))
+        };
+        header.check_encoding(line, record)?;
+        Ok(Some(header))
+    }
+
+    fn used_columns(&self) -> impl Iterator<Item = usize> {
+        [Some(self.address), Some(self.amount), self.threshold, self.paid, self.payment_id]
+            .into_iter()
+            .flatten()
+    }
+
+    /// An undecodable character in a used column could be part of a number or a unit.
+    fn check_encoding(&self, line: u64, record: &StringRecord) -> Result<(), InvalidText> {
+        let mut cells = self.used_columns().filter_map(|column| record.get(column));
+        if cells.any(|cell| cell.contains([char::REPLACEMENT_CHARACTER, '\0'])) {
+            return Err(InvalidText { line });
+        }
+        Ok(())
     }
 
     fn ignored_columns(&self) -> Vec<String> {
-        let used =
-            [Some(self.address), Some(self.amount), self.threshold, self.paid, self.payment_id];
         (0..self.names.len())
-            .filter(|column| !used.contains(&Some(*column)))
+            .filter(|column| !self.used_columns().any(|used| used == *column))
             .map(|column| match self.names[column].as_str() {
                 "" => format!("column {}", column + 1),
                 name => format!("`{}`", name.escape_debug()),
@@ -171,6 +171,7 @@ impl Header {
         };
         let mut fill = || {
             self.check_shape(record, is_address)?;
+            self.check_encoding(line, record).map_err(|error| error.to_string())?;
             let read =
                 |name, column| parser.read(cell(column)).map_err(|it| format!("{name}: {it}"));
             let amount = read("amount", Some(self.amount))?;
@@ -253,12 +254,12 @@ mod tests {
             format!("\u{feff}{}", plain.replace('\n', "\r\n")).into(),
             plain.replace('\n', "\r").into(),
             utf16(&format!("\u{feff}{}", plain.replace(',', "\t")), u16::to_le_bytes),
-            utf16(plain, u16::to_be_bytes),
+            utf16(&format!("\u{feff}{plain}"), u16::to_be_bytes),
             "sep=;\nBalances, December;;\n;;\n Address ;Amount (XEL);THRESHOLD;\n\n\
              xel:a;1.234,5\n;;\nxel:b;1,125;2;\n"
                 .into(),
             "address,amount,threshold\nxel:a,\"1234,5\",\nxel:b,\"1,125\",2".into(),
-            b"G\xfcthaben\naddress;amount;threshold\nxel:a;1\xa0234,5;\nxel:b;1,125;2\n".into(),
+            b"G\xfcthaben\naddress;amount;threshold;\xe9\nxel:a;1234,5;;\x80\nxel:b;1,125;2".into(),
             "note|paymentthreshold|balance|miner\n\"x\ny\"||1234.500000000000|xel:a\n|2|1.125|xel:b"
                 .into(),
             "address, amount, threshold\nxel:a, 1234.5 XEL, \nxel:b, 1.125, 2\n".into(),
@@ -284,6 +285,19 @@ mod tests {
             assert!(problem.contains(cause), "{row}: {problem}");
             assert_eq!((rows[1].line, &rows[0].problem), (Some(6), &None), "{row}");
         }
+    }
+
+    #[test]
+    fn undecodable_character_in_a_used_column_is_rejected_with_its_line() {
+        let rows = read(b"address;amount\nxel:a;1\nxel:b;1\xa0234,5\n").unwrap();
+        assert_eq!(rows[0].problem, None);
+        assert!(rows[1].problem.as_deref().unwrap().starts_with("line 3 is not UTF-8"));
+        // In Windows-1252, this unit is a millionth of the coin.
+        let error = read(b"Title\naddress;amount (\xb5XEL)\nxel:a;1\n").unwrap_err();
+        assert!(error.to_string().starts_with("line 2 is not UTF-8"), "{error}");
+        let unmarked = "address,amount\nxel:a,1".encode_utf16().flat_map(u16::to_le_bytes);
+        let error = read(&unmarked.collect::<Vec<_>>()).unwrap_err();
+        assert!(error.to_string().starts_with("line 1 is not UTF-8"), "{error}");
     }
 
     #[test]

@@ -4,7 +4,7 @@ mod incentives;
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{BufRead, BufReader, stdin};
+use std::io::{Read, stdin};
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -12,21 +12,19 @@ use anyhow::{Context, bail, ensure};
 use raftpool_api::ledger::export::{
     Amounts, EXPORT_FORMAT, EXPORT_FORMAT_WORK, ExportRow, miners_accounts,
 };
+use raftpool_base::text;
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::terminal::formatting::sanitize;
 
 use incentives::IncentiveCheck;
 
 pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
-    let lines: Box<dyn BufRead> = match file {
+    let problems = match file {
         Some(file) => {
-            let opened =
-                File::open(file).with_context(|| format!("cannot open {}", file.display()))?;
-            Box::new(BufReader::new(opened))
+            replay(File::open(file).with_context(|| format!("cannot open {}", file.display()))?)?
         }
-        None => Box::new(BufReader::new(stdin())),
+        None => replay(stdin())?,
     };
-    let problems = replay(lines)?;
     for problem in &problems {
         println!("{problem}");
     }
@@ -38,19 +36,12 @@ pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
     }
 }
 
-/// Replays an export and returns all discrepancies. Ignores the byte order mark and the blank lines
-/// that editors may add.
-fn replay(mut export: impl BufRead) -> anyhow::Result<Vec<String>> {
-    let beginning = export.fill_buf().context("cannot read line 1")?;
-    ensure!(
-        !matches!(beginning, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]),
-        "the export is encoded as UTF-16, which PowerShell's `>` produces: save it as UTF-8, or \
-         export with --output"
-    );
+/// Replays an export and returns all discrepancies. Ignores the blank lines that editors may add.
+fn replay(export: impl Read) -> anyhow::Result<Vec<String>> {
     let mut replay = Replay::default();
-    for (line, number) in export.lines().zip(1..) {
+    for (line, number) in text::lines(export).zip(1..) {
         let line = line.with_context(|| format!("cannot read line {number}"))?;
-        let line = line.trim_start_matches('\u{feff}').trim();
+        let line = line.trim();
         if line.is_empty() {
             continue;
         }
@@ -216,8 +207,9 @@ mod tests {
         let saved = format!("\u{feff}{}\r\n\r\n", EXPORT.replace('\n', "\r\n  \r\n"));
         assert_eq!(problems(&saved).unwrap(), Vec::<String>::new());
         let wide: Vec<u8> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        assert_eq!(replay(&wide[..]).unwrap(), Vec::<String>::new());
         let cause = |bytes: &[u8]| replay(bytes).unwrap_err().to_string();
-        assert!(cause(&wide).contains("UTF-16"));
+        assert_eq!(cause(b"\n\xfc\n"), "cannot read line 2");
         assert!(cause(b"index,kind\n").contains("--format json"));
     }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use raftpool_api::paths::{self, Get};
+use raftpool_base::text::decode_lossy;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::config::{Config, environment};
 
@@ -48,7 +49,7 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
     let version = raftpool_server::embedded::full_version();
     dump.add("version.txt", format!("raftpool {version}\n"));
     let mut redaction = Redactor::new();
-    let text = Config::read_text(config_file).context("cannot read the file");
+    let text = read_lossy(config_file).context("cannot read the file");
     dump.try_add(
         "configuration.toml",
         text.and_then(|text| redaction.configuration(config_file, &text)),
@@ -67,7 +68,7 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
         Ok(config) => {
             add_node_info(&mut dump, &config, config_file).await;
             for (_, file) in config.raw.secret_files() {
-                redaction.remember_file(&Config::read_text(&file).unwrap_or_default());
+                redaction.remember_file(&read_lossy(&file).unwrap_or_default());
             }
             for coin in config.coins() {
                 if let Ok(Some(password)) = coin.chain().read_wallet_password() {
@@ -144,6 +145,11 @@ fn connect_address(listen: SocketAddr) -> SocketAddr {
         ip => ip,
     };
     (ip, listen.port()).into()
+}
+
+/// Reads a file even if the node rejects its encoding, because the log may contain its secrets.
+fn read_lossy(file: &Path) -> std::io::Result<String> {
+    Ok(decode_lossy(&std::fs::read(file)?))
 }
 
 fn host_info() -> String {

@@ -242,12 +242,10 @@ fn file_is_read_in_common_encodings() {
         assert_eq!(format!("{:?}", config.raw.public), plain);
     }
     let latin_1 = |text: &str| text.chars().map(|c| c as u8).collect::<Vec<_>>();
-    load(&latin_1(&with("# für alle")), b"").unwrap();
-    let error = load(&latin_1(&text), b"").unwrap_err();
-    assert!(
-        error.contains("line 10, column 13: ") && error.contains("save it as UTF-8"),
-        "{error}"
-    );
+    for text in [text, with("\n# für alle")] {
+        let error = load(&latin_1(&text), b"").unwrap_err();
+        assert!(error.ends_with("line 10 is not UTF-8 text; save the file as UTF-8"), "{error}");
+    }
 }
 
 #[test]
@@ -273,5 +271,7 @@ fn password_file_is_decoded_and_problems_are_reported() {
         "{warnings:?}"
     );
     assert!(read(b"\n").1[0].contains("secret is empty"));
-    assert!(load(wallet.as_bytes(), b"h\xfcsh").unwrap_err().contains("not valid UTF-8"));
+    for other in [&b"h\xfcsh"[..], b"h\0u\0s\0h\0"] {
+        assert!(load(wallet.as_bytes(), other).unwrap_err().contains("line 1 is not UTF-8"));
+    }
 }

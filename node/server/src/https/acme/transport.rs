@@ -13,6 +13,7 @@ use hyper::header::RETRY_AFTER;
 use hyper::{Request, Response, StatusCode};
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
 use parking_lot::Mutex;
+use raftpool_base::pem::normalize_pem;
 use raftpool_net::http::Client;
 use raftpool_net::tls::TrustRoots;
 use tokio::time::Instant;
@@ -36,7 +37,7 @@ impl Transport {
         let read = |file: &Path| {
             std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))
         };
-        let pem = file.map(read).transpose()?;
+        let pem = file.map(read).transpose()?.map(|pem| normalize_pem(&pem));
         Ok(Self {
             client: Client::new(pem.as_deref().map_or(TrustRoots::System, TrustRoots::Only))?,
             pause: Arc::default(),
