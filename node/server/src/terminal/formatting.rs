@@ -12,8 +12,8 @@ pub fn sanitize(text: &str) -> String {
 
 /// Formats a time to the minute: "2026-12-30 14:42 UTC".
 pub fn date_time(time_ms: u64) -> String {
-    match time::OffsetDateTime::from_unix_timestamp((time_ms / 1_000).cast_signed()) {
-        Ok(at) => format!("{} {:02}:{:02} UTC", at.date(), at.hour(), at.minute()),
+    match jiff::Timestamp::from_second((time_ms / 1_000).cast_signed()) {
+        Ok(at) => at.strftime("%Y-%m-%d %H:%M UTC").to_string(),
         Err(_) => "an unknown time".into(),
     }
 }

@@ -7,6 +7,9 @@ use std::process::ExitCode;
 
 use anyhow::{Context, anyhow, ensure};
 use clap::{Args, ValueEnum};
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
 use raftpool_api::CsvWriter;
 use raftpool_api::coins::types::CoinSummary;
 use raftpool_api::ledger::export::selection::Selection;
@@ -22,8 +25,6 @@ use raftpool_server::config::{Config, environment};
 use raftpool_server::host::files::AtomicFile;
 use raftpool_server::terminal::formatting::sanitize;
 use raftpool_server::terminal::output::{Output, is_closed};
-use time::format_description::well_known::{Iso8601, Rfc3339};
-use time::{Date, OffsetDateTime};
 
 use super::read_stopped;
 use crate::arguments::ConfigArgs;
@@ -416,11 +417,11 @@ fn time_ms(text: &str) -> Result<u64, String> {
     if let Ok(milliseconds) = text.parse() {
         return Ok(milliseconds);
     }
-    let moment = OffsetDateTime::parse(text, &Rfc3339).ok().or_else(|| {
-        let date = Date::parse(text, &Iso8601::DATE).ok()?;
-        Some(date.midnight().assume_utc())
+    let moment = text.parse::<Timestamp>().or_else(|_| {
+        // `Date::from_str` would also accept a time without an offset, and drop it.
+        TimeZone::UTC.to_timestamp(Date::strptime("%Y-%m-%d", text)?.into())
     });
-    let milliseconds = moment.map(|moment| moment.unix_timestamp_nanos() / 1_000_000);
+    let milliseconds = moment.ok().map(Timestamp::as_millisecond);
     milliseconds.and_then(|milliseconds| u64::try_from(milliseconds).ok()).ok_or_else(|| {
         "expected a date (2026-11-26), a timestamp (2026-11-26T08:00:00Z) or Unix time in \
              milliseconds"
@@ -431,6 +432,22 @@ fn time_ms(text: &str) -> Result<u64, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn time_is_a_date_or_has_an_offset() {
+        for (text, expected) in [
+            ("2027-01-01", Some(1_798_761_600_000)),
+            ("2027-01-01T02:00:00.25+02:00", Some(1_798_761_600_250)),
+            ("2027-01-01T00:00:01Z", Some(1_798_761_601_000)),
+            ("1798761600000", Some(1_798_761_600_000)),
+            ("2027-01-01T08:00:00", None),
+            ("2027-02-29", None),
+            ("27-01-01", None),
+            ("01-02-2027", None),
+        ] {
+            assert_eq!(time_ms(text).ok(), expected, "{text}");
+        }
+    }
 
     #[test]
     fn csv_has_extra_columns_only_for_incentives_or_non_default_coin() {

@@ -19,6 +19,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use jiff::Timestamp;
 use raftpool_ledger::cluster::{self, Cluster};
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::view::LedgerView;
@@ -298,10 +299,8 @@ fn is_miner_fault(reason: RejectReason) -> bool {
 
 /// Formats a timestamp as RFC 3339.
 fn format_utc(time_ms: u64) -> String {
-    let seconds = i64::try_from(time_ms / 1_000).ok();
-    let moment =
-        seconds.and_then(|seconds| time::OffsetDateTime::from_unix_timestamp(seconds).ok());
-    let format = &time::format_description::well_known::Rfc3339;
-    let text = moment.and_then(|moment| moment.format(format).ok());
-    text.unwrap_or_else(|| format!("Unix time {time_ms} ms"))
+    match Timestamp::from_second((time_ms / 1_000).cast_signed()) {
+        Ok(time) => time.to_string(),
+        Err(_) => format!("Unix time {time_ms} ms"),
+    }
 }
