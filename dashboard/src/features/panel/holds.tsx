@@ -74,7 +74,7 @@ function HoldFields() {
 
 type Hold = Schemas["Hold"] | null | undefined;
 
-/** The holds that remain when this one is removed. */
+/** The holds that remain when this one is removed. A node of 0.10.0 omits them. */
 export function QueuedHolds({ hold }: { hold: Hold }) {
   return hold?.queued?.map(({ author, reason }) => (
     <span key={author + reason} className="block">
