@@ -288,7 +288,7 @@ export function change(page, method, path, body) {
 async function changePassword(page, fixture) {
   await register(page, fixture, "changing");
   await visit(fixture, async (other) => {
-    await other.goto(`${fixture.pool.api(3)}/account/security`);
+    await other.goto(`${fixture.pool.api(3)}/account/settings`);
     await sendPassword(other, "changing");
     await button(other, "End all other sessions").waitFor();
     await field(other, "New password").fill(NEW_PASSWORD);
@@ -300,7 +300,7 @@ async function changePassword(page, fixture) {
   await sendPassword(page, "changing", NEW_PASSWORD);
   await loggedIn(page);
 
-  await page.goto(new URL("/account/security", page.url()).href);
+  await page.goto(new URL("/account/settings", page.url()).href);
   await beginSecuring(page, NEW_PASSWORD);
   await page.getByText("Only the password and the sessions change.").waitFor();
   await inspectPage(page, "account-secure");

@@ -13,7 +13,7 @@ export function firstShareTests(fixture) {
     const { page, close } = await openPage(fixture.browser);
     let stopMiner = () => {};
     try {
-      // Releases up to 0.7.0 left viewed addresses under this key, and treated them as the visitor's.
+      // An address in the search history is not the visitor's own.
       await page.addInitScript(
         (address) => localStorage.setItem("raftpool.addresses", JSON.stringify([address])),
         STRANGER,

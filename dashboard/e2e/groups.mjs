@@ -80,10 +80,8 @@ async function receiveLoginEmail(page, fixture) {
   await logOut(page);
   await sendPassword(page, "farm");
   await link(page, "Alerts").click();
-  const url = await fixture.mailbox.find(MAILBOX, /http\S+\/account\/security/);
-  // Emails from earlier releases link to the former URL.
-  await page.goto(new URL("/account/notices", page.url()).href);
-  await page.waitForURL("**/account/notifications");
+  const url = await fixture.mailbox.find(MAILBOX, /http\S+\/account\/settings/);
+  await page.goto(new URL("/account/notifications", page.url()).href);
   await row(page, "History", "New login").getByText("Sent").waitFor();
   await region(page, "Exceptions").getByText("Group Home").waitFor();
   assert.equal(await choice(page, "Time zone").inputValue(), "Europe/Berlin");

@@ -188,7 +188,7 @@ async function recompute(page, fixture) {
 async function compare(page, fixture) {
   const open = async (name) => {
     await page.context().clearCookies();
-    await page.goto(`${fixture.balancer.url}/account/fees`);
+    await page.goto(`${fixture.balancer.url}/account/payouts?view=fees`);
     await sendPassword(page, name);
     await region(page, "Refer other miners").waitFor();
     await inspectPage(page, `incentives_${name}`);

@@ -112,7 +112,7 @@ async function download(page, { pool }, downloads) {
   const path = `/api/v1/miners/${ALICE}/statement`;
   const hasRows = async () => (await json(pool.api(1) + path))?.items.length > 0;
   if (!(await hasRows())) await pool.withEasyBlocks(() => pool.untilStable("a reward", hasRows));
-  await page.open(`${pool.api(1)}/miner/${ALICE}?tab=statement`);
+  await page.open(`${pool.api(1)}/miner/${ALICE}?tab=earnings&view=statement`);
   await page.find("main a", "Export statement");
   await page.inspect("statement");
   await page.click("main a", "Export statement");

@@ -280,8 +280,7 @@ async function approve(page, fixture) {
   await button(page, "Simulate").click();
   await page.getByText("Simulated").waitFor();
   await inspectPage(page, "panel-payouts");
-  await page.goto(`${fixture.pool.panel(second)}/panel/health`);
-  await page.waitForURL(/\/panel$/);
+  await page.goto(`${fixture.pool.panel(second)}/panel`);
   const task = page.getByRole("listitem").filter({ hasText: `Payout ${id} needs approval` });
   await button(task, "Runbook").click();
   await dialog(page).getByText("raftpool payout approve").first().waitFor();

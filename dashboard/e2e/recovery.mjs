@@ -116,7 +116,7 @@ async function losePhone(lost, fixture) {
   const [code] = await addPasskey(lost, "Old phone");
   await logOut(lost);
   await visit(fixture, async (page) => {
-    await page.goto(`${fixture.balancer.url}/account/security`);
+    await page.goto(`${fixture.balancer.url}/account/settings`);
     await sendPassword(page, "lost-phone");
     await sendCode(page, code);
     await confirm(page, "Remove", "Old phone");
@@ -149,7 +149,7 @@ async function turnOff(page, fixture) {
   const codes = await addPasskey(page, "Phone");
   const id = await addMailbox(page, fixture, to);
   await visit(fixture, async (thief) => {
-    await thief.goto(`${fixture.balancer.url}/account/security`);
+    await thief.goto(`${fixture.balancer.url}/account/settings`);
     await sendPassword(thief, "turned-off");
     await sendCode(thief, codes[0]);
     await confirm(thief, "Remove", "Phone");
@@ -184,7 +184,7 @@ async function stealCookie(page, fixture) {
   await loggedIn(page);
   await visit(fixture, async (thief) => {
     await thief.context().addCookies(await page.context().cookies());
-    await thief.goto(`${fixture.balancer.url}/account/security`);
+    await thief.goto(`${fixture.balancer.url}/account/settings`);
     await addAuthenticator(thief);
     await field(thief, "Device name").fill("Thief");
     await button(thief, "Add passkey").click();
@@ -203,7 +203,7 @@ async function stealCookie(page, fixture) {
 
 async function promote(page, fixture) {
   await register(page, fixture, "promoter");
-  await prove(page, fixture.wallet, "/account/fees");
+  await prove(page, fixture.wallet, "/account/payouts?view=fees");
   await button(page, "Create referral code").click();
   const [, code] = /ref=(\w+)/.exec(await page.getByText(/\/start\?ref=/).textContent());
   assert.equal(await field(page, "Commission address").inputValue(), fixture.wallet.address);

@@ -39,8 +39,7 @@ export async function checkStatement(page, { pool }, address) {
   };
   const { rows, balance } = await until("a statement of unchanged funds", async () => {
     const before = await funds();
-    // The released form of the link.
-    await page.goto(`${pool.api(1)}/miner/${address}?tab=statement`);
+    await page.goto(`${pool.api(1)}/miner/${address}?tab=earnings&view=statement`);
     const rows = await readRows(page);
     return String(before) === String(await funds()) && { rows, balance: BigInt(before[0]) };
   });

@@ -77,19 +77,13 @@ const settings = createRoute({
   component: preloadedPage(() => import("@/features/account/settings-page")),
 });
 
-/**
- * A released URL, which emails and bookmarks link to. The query and the fragment are kept unless
- * the target has its own: the fragment can hold the secret of a read-only link.
- */
-function moved<Path extends string>(
-  path: Path,
-  target: { to: string; search?: Record<string, string>; hash?: string },
-) {
+/** A URL that the previous release's notifications link to. */
+function moved<Path extends string>(path: Path, to: string) {
   return createRoute({
     getParentRoute: () => offered,
     path,
     beforeLoad: ({ location: { search, hash } }) => {
-      throw redirect({ search, hash, ...target, replace: true } as never);
+      throw redirect({ to, search, hash, replace: true } as never);
     },
   });
 }
@@ -149,13 +143,8 @@ const unsubscribe = createRoute({
 export const accountRoutes = offered.addChildren([
   own.addChildren([overview, workers, payouts, notifications, settings]),
   shared.addChildren([sharedOverview, sharedWorkers]),
-  moved("groups", { to: "/account/workers" }),
-  moved("shared/groups", { to: "/account/shared/workers" }),
-  moved("notices", { to: "/account/notifications" }),
-  moved("fees", { to: "/account/payouts", search: { view: "fees" } }),
-  moved("security", { to: "/account/settings" }),
-  moved("access", { to: "/account/settings", hash: "access" }),
-  moved("data", { to: "/account/settings", hash: "data" }),
+  moved("groups", "/account/workers"),
+  moved("security", "/account/settings"),
   register,
   alerts,
   verify,

@@ -34,15 +34,12 @@ const start = createRoute({
 const miner = createRoute({
   getParentRoute: () => rootRoute,
   path: "/miner/$address",
-  validateSearch: ({ range, tab, view }: Search) => {
-    // Released links name a view of the earnings as a tab.
-    const viewAsTab = oneOf(tab, EARNINGS_VIEWS);
-    return checked({
+  validateSearch: ({ range, tab, view }: Search) =>
+    checked({
       range: oneOf(range, RANGES),
-      tab: oneOf(viewAsTab ? "earnings" : tab, MINER_TABS),
-      view: viewAsTab ?? oneOf(view, EARNINGS_VIEWS),
-    });
-  },
+      tab: oneOf(tab, MINER_TABS),
+      view: oneOf(view, EARNINGS_VIEWS),
+    }),
   component: preloadedPage(() => import("@/features/miner/page")),
 });
 

@@ -1,6 +1,6 @@
 // The operators' panel, which has a layout and a listener of its own.
 
-import { createRoute, redirect } from "@tanstack/react-router";
+import { createRoute } from "@tanstack/react-router";
 import { lazyPage } from "@/app/lazy-page";
 import { RANGES } from "@/lib/range";
 import { rootRoute } from "./root";
@@ -21,9 +21,6 @@ const panel = createRoute({
 const section = createRoute({
   getParentRoute: () => panel,
   path: "$section",
-  beforeLoad: ({ params }) => {
-    if (params.section === "health") throw redirect({ to: "/panel", replace: true });
-  },
 });
 
 export const panelRoutes = panel.addChildren([section]);
