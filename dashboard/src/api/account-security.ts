@@ -32,9 +32,7 @@ export function previewSecuring(remove: string[]) {
 
 /** Ends this session too. `remove` has the IDs of the recovery methods to remove. */
 export function secureAccount(password: string, remove: string[]) {
-  // Nodes of an older release reject unknown fields.
-  const body = { password, ...(remove.length > 0 && { remove }) };
-  return doneOf(client.POST(`${ACCOUNT}/secure`, { body }));
+  return doneOf(client.POST(`${ACCOUNT}/secure`, { body: { password, remove } }));
 }
 
 /** Requests a TOTP secret. Nothing is stored until a code confirms it. */

@@ -16,6 +16,6 @@ export function useReferral() {
     enabled: code !== null,
     staleTime: 60_000,
   });
-  const referral = code && data?.is_valid ? { code, appliesAtLogin: data.applies_at_login } : null;
+  const referral = data?.is_valid ? code : null;
   return { referral, isLoading };
 }

@@ -20,11 +20,9 @@ const visitOrder = new Map<number, number>();
  */
 export function serversOf(connect: Connect, pageHost: string, order = visitOrder): Server[] {
   for (const { id } of connect.nodes) if (!order.has(id)) order.set(id, Math.random());
-  // A node of an older release reports no rank.
-  const rankOf = (node: Node) => node.rank ?? Number(!node.serving);
-  const nodes = connect.nodes
-    .map((node) => ({ ...node, rank: rankOf(node) }))
-    .sort((a, b) => a.rank - b.rank || (order.get(a.id) ?? 0) - (order.get(b.id) ?? 0));
+  const nodes = [...connect.nodes].sort(
+    (a, b) => a.rank - b.rank || (order.get(a.id) ?? 0) - (order.get(b.id) ?? 0),
+  );
   const pool = { id: POOL_ID, name: null, region: null, api_url: null, is_offered: true, rank: -1 };
   return distinct(connect.pool ? [{ ...pool, ...connect.pool }, ...nodes] : nodes, pageHost);
 }

@@ -154,7 +154,13 @@ test("the panel selects its coin after the login, before it reads anything else"
   const { asked } = await openSite("/coins/dozen/panel/payouts", [], {
     "/api/v1/account/service": { is_panel: true, is_logged_in: true },
     "/admin/v1/coins": only("/admin/v1/coins", [DOZEN]),
-    [`${admin}/operator`]: { name: "teller", role: "cashier", may_post, now_ms: Date.now() },
+    [`${admin}/operator`]: {
+      name: "teller",
+      role: "cashier",
+      may_post,
+      blocked_by_second_factor: [],
+      now_ms: Date.now(),
+    },
     [`${admin}/status`]: {
       open_payouts: [payout(7, false), payout(8, true)],
       payouts_paused_reason: null,

@@ -3,7 +3,6 @@ import { Link } from "@tanstack/react-router";
 import { connectionStore } from "@/api/connection";
 import { nodesQuery } from "@/api/queries";
 import { useStore } from "@/api/store";
-import { isMiningStopped } from "@/api/verdict";
 import { connection as messages, navigation, trouble } from "@/lib/messages";
 import { formatClock } from "@/lib/time";
 import { cx } from "@/ui/cx";
@@ -23,7 +22,7 @@ export function StatusDot() {
   const isCutOff = nodes?.is_cut_off;
   const isDegraded = nodes?.health === "degraded" || nodes?.items.some((node) => node.drain_phase);
   const health =
-    isCutOff || isMiningStopped(nodes) ? "stopped" : isDegraded ? "degraded" : "healthy";
+    isCutOff || nodes?.is_mining_stopped ? "stopped" : isDegraded ? "degraded" : "healthy";
   const isCluster = nodes !== undefined && nodes.items.length > 1;
   const summary = isCluster
     ? messages.cluster(nodes.items.filter(({ serving }) => serving).length, nodes.items.length)

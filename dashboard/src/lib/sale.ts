@@ -5,9 +5,9 @@ import { language } from "./messages";
 
 export const PROVIDERS = { paypal: "PayPal", stripe: "Stripe" } as const;
 
-/** "PayPal or Stripe", as far as the pool offers them. A node of an earlier release does not say. */
-export function providerNames({ providers }: { providers?: (keyof typeof PROVIDERS)[] }): string {
-  const names = providers?.map((provider) => PROVIDERS[provider]) ?? Object.values(PROVIDERS);
+/** "PayPal or Stripe", as far as the pool offers them. */
+export function providerNames({ providers }: { providers: (keyof typeof PROVIDERS)[] }): string {
+  const names = providers.map((provider) => PROVIDERS[provider]);
   return new Intl.ListFormat(language.tag, { type: "disjunction" }).format(names);
 }
 

@@ -34,8 +34,15 @@ const LOGGED_OUT = problem(401, "login_required", "over");
 const TOO_OLD = problem(403, "step_up_required", "too old");
 const RESPONSES = {
   [`${API}/service`]: SERVICE,
-  [`GET ${API}`]: { name: "farm", addresses: [] },
-  [`GET ${API}/security`]: { pending: [], passkeys: [], sessions: [], tokens: [], links: [] },
+  [`GET ${API}`]: { name: "farm", coins: [], addresses: [] },
+  [`GET ${API}/security`]: {
+    pending: [],
+    recovery_methods: [],
+    passkeys: [],
+    sessions: [],
+    tokens: [],
+    links: [],
+  },
   [`GET ${API}/workers`]: { items: [] },
   [`GET ${API}/series`]: { items: [], step_ms: 600_000 },
   [`GET ${API}/earnings`]: { items: [] },
@@ -207,7 +214,7 @@ test.each([true, false])(
   async (is_owned) => {
     const requests = serve({
       ...RESPONSES,
-      [`GET ${API}`]: { name: "farm", addresses: [{ address: OWNED, is_owned }] },
+      [`GET ${API}`]: { name: "farm", coins: [], addresses: [{ address: OWNED, is_owned }] },
       [`${OF_OWNED}/settings`]: settingsOf(),
     });
     const { queryClient } = renderPage(<SettingsTab address={OWNED} />);
@@ -231,7 +238,7 @@ test.each([true, false])(
 function alertsNode(isLoggedIn: boolean) {
   let addresses: object[] | null = isLoggedIn ? [] : null;
   return {
-    [`GET ${API}`]: () => (addresses ? { name: "farm", addresses } : LOGGED_OUT),
+    [`GET ${API}`]: () => (addresses ? { name: "farm", coins: [], addresses } : LOGGED_OUT),
     [`POST ${API}`]: ({ body }: RecordedRequest) => {
       const { address } = body as { address?: string };
       addresses = address ? [{ address }] : [];
@@ -340,7 +347,7 @@ test("registering with an address without shares explains why it is not tracked"
   const node = alertsNode(false);
   open("/account/register", {
     ...node,
-    [`GET ${API}`]: { name: "farm", addresses: [] },
+    [`GET ${API}`]: { name: "farm", coins: [], addresses: [] },
   });
   await enter(entry.firstAddress, OWNED);
   await screen.findByText(/can be tracked after its first accepted share/);

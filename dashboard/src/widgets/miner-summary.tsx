@@ -23,7 +23,6 @@ import { AverageRate } from "@/ui/pool/average-rate";
 import { Fiat } from "@/ui/pool/fiat";
 import { fundsOf } from "@/ui/pool/funds";
 import { Stat } from "@/ui/stat";
-import { schemeOf } from "./next-payout";
 import { type Interruption, liveFigure, PoolTrouble, useTrouble } from "./pool-trouble";
 import { UnpaidCard } from "./unpaid-card";
 
@@ -47,9 +46,7 @@ export function MinerSummary({
 }) {
   const pool = useQuery(poolQuery).data;
   const { interruption } = useTrouble();
-  const usesReserve = miners.some(
-    (miner) => miner.fallback_from || isPaidPerShare(schemeOf(miner)),
-  );
+  const usesReserve = miners.some((miner) => miner.fallback_from || isPaidPerShare(miner.scheme));
   return (
     <>
       <PoolTrouble usesReserve={usesReserve} />
@@ -141,7 +138,7 @@ function EarnedCard({ miners, pool }: Props) {
   const { label, hint, estimate, estimateNonstop, scheme, fee } = messages.earned;
   const earned = useQuery(lastDayQuery(miners.map(({ address }) => address)));
   const price = pool?.price ?? null;
-  const names = new Set(miners.map((miner) => schemeName(schemeOf(miner), miner.fallback_from)));
+  const names = new Set(miners.map((miner) => schemeName(miner.scheme, miner.fallback_from)));
   const only = miners.length === 1 ? miners[0] : undefined;
   const isAssumed = miners.some(
     (miner) => !miner.history && Number(miner.estimated_day_atomic) > 0,

@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
 import type { Miner, Network, Pool } from "@/api/types";
-import type { Service } from "@/api/verdict";
 import { isPaidPerShare } from "@/lib/earnings";
 import { SPAN } from "@/lib/time";
 import { SEED, seeded } from "@/testing/random";
 import { recorded } from "@/testing/recorded";
-import { firstPayout, nextPayout, type PoolState } from "./next-payout";
+import { firstPayout, nextPayout, type PoolState, type Service } from "./next-payout";
 
 const { SECOND, MINUTE, HOUR, DAY } = SPAN;
 const CONFIRM_MS = 2 * HOUR;
@@ -36,10 +35,9 @@ const IDLE = { workers: { ...base.workers, active: 0 } };
 
 /** The time is 0, and payouts run every hour. */
 const WORKING: Service = {
-  health: "healthy",
   is_mining_stopped: false,
   is_cut_off: false,
-  are_payouts_delayed: false,
+  delayed_methods: [],
 };
 
 function stateWith(payouts: Partial<Pool["payouts"]> = {}, more: Partial<Pool> = {}): PoolState {
@@ -141,7 +139,7 @@ test.each([
   ["paypal", ["expected", "delayed"]],
   ["stripe", ["expected", "due"]],
 ] as const)("a delay of %s concerns only its own miners", (method, kinds) => {
-  const nodes = { ...WORKING, are_payouts_delayed: true, delayed_methods: [method] };
+  const nodes = { ...WORKING, delayed_methods: [method] };
   expect([READY, SELLER].map((miner) => next(miner, { ...stateWith(), nodes }).kind)).toEqual(
     kinds,
   );
@@ -158,13 +156,12 @@ test("an outage, a pause or an open payout is stated instead of a time", () => {
   expect(next(open, stateWith({ open_payouts }))).toEqual({ kind: "approval", amount: 5000n });
   const kindIn = (change: Partial<Service>, miner: Partial<Miner> = open) =>
     next(miner, { ...state, nodes: { ...WORKING, ...change } }).kind;
-  expect(kindIn({ health: "no_quorum", is_cut_off: true })).toBe("unknown");
-  expect(kindIn({ health: "no_quorum" })).toBe("outage");
-  expect(kindIn({ is_mining_stopped: true, are_payouts_delayed: true })).toBe("outage");
+  expect(kindIn({ is_cut_off: true })).toBe("unknown");
+  expect(kindIn({ is_mining_stopped: true, delayed_methods: ["wallet"] })).toBe("outage");
   expect(kindIn({ is_mining_stopped: true })).toBe("sending");
   expect(kindIn({ is_mining_stopped: true }, {})).toBe("short");
-  expect(kindIn({ are_payouts_delayed: true })).toBe("delayed");
-  expect(kindIn({ are_payouts_delayed: true }, READY)).toBe("delayed");
+  expect(kindIn({ delayed_methods: ["wallet"] })).toBe("delayed");
+  expect(kindIn({ delayed_methods: ["wallet"] }, READY)).toBe("delayed");
   expect(next(READY, stateWith({ paused_reason: "maintenance" })).kind).toBe("paused");
   expect(next({ ...READY, on_hold: true }).kind).toBe("held");
 });

@@ -1,7 +1,6 @@
 // When a miner can expect the next payout.
 
-import type { Miner, Network, Pool } from "@/api/types";
-import { delayedMethods, isMiningStopped, type Service } from "@/api/verdict";
+import type { Miner, Network, Nodes, Pool } from "@/api/types";
 import { parseAtomic } from "@/lib/amount";
 import { workUntil } from "@/lib/block-wait";
 import { adapter } from "@/lib/coin";
@@ -34,6 +33,8 @@ type Forecast =
  */
 const LUCK_PART_MIN = 0.8;
 
+export type Service = Pick<Nodes, "is_mining_stopped" | "is_cut_off" | "delayed_methods">;
+
 export type PoolState = {
   pool: Pool;
   network: Network | undefined;
@@ -57,9 +58,6 @@ const PRECEDENCE: NextPayout["kind"][] = [
   "short",
   "unknown",
 ];
-
-/** A node of an earlier release reports only the preference. */
-export const schemeOf = (miner: Miner) => miner.scheme ?? miner.preferences.scheme;
 
 /** The balance at which the miner's payout method pays; null while that is unknown. */
 export function minimumOf(miner: Miner): bigint | null {
@@ -92,7 +90,7 @@ export function nextPayout(miner: Miner, state: PoolState): NextPayout {
 /** What a block pays its miners after the fee of this miner's scheme; 0 if that is unknown. */
 export function netReward(miner: Miner, { pool, network }: PoolState): number {
   if (!network?.next_reward_atomic) return 0;
-  const offered = pool.settings?.schemes.find(({ name }) => name === schemeOf(miner));
+  const offered = pool.settings?.schemes.find(({ name }) => name === miner.scheme);
   const reward = Number(network.next_reward_atomic) + Number(network.average_fees_atomic);
   return Math.floor((reward * (10_000 - (offered?.fee_bps ?? 0))) / 10_000);
 }
@@ -101,16 +99,16 @@ export function netReward(miner: Miner, { pool, network }: PoolState): number {
 export function blockInterval(miner: Miner, state: PoolState): number {
   const reward = netReward(miner, state);
   const own_ms = reward > 0 ? reward / incomePerMs(miner, state) : Number.NaN;
-  if (schemeOf(miner) === "solo") return own_ms;
+  if (miner.scheme === "solo") return own_ms;
   // The miner counts with its daily average, whether its rigs are on or off at the moment.
   const own = miner.history ? miner.hashrates.day - miner.hashrates.ten_minutes : 0;
-  const hashrate = Math.max(0, (state.pool.pplns_hashrate ?? state.pool.hashrate ?? 0) + own);
+  const hashrate = Math.max(0, state.pool.pplns_hashrate + own);
   return Math.min(own_ms, expectedBlockTime(hashrate, Number(state.network?.difficulty)));
 }
 
 function incomePerMs(miner: Miner, { nodes, isReserveStopped }: PoolState): number {
-  if (isMiningStopped(nodes)) return 0;
-  if (isReserveStopped && isPaidPerShare(schemeOf(miner))) return 0;
+  if (nodes?.is_mining_stopped) return 0;
+  if (isReserveStopped && isPaidPerShare(miner.scheme)) return 0;
   // Without a day's average, nothing suggests that a stopped rig will start again.
   if (miner.workers.active === 0 && !miner.history) return 0;
   return Number(miner.estimated_day_atomic) / SPAN.DAY;
@@ -119,17 +117,17 @@ function incomePerMs(miner: Miner, { nodes, isReserveStopped }: PoolState): numb
 function obstacleOf(miner: Miner, { pool: { payouts }, nodes }: PoolState): NextPayout | null {
   if (nodes?.is_cut_off) return { kind: "unknown" };
   const onChain = BigInt(miner.in_flight_atomic);
-  const selling = BigInt(miner.selling_atomic ?? 0);
-  const delayed = delayedMethods(nodes);
+  const selling = BigInt(miner.selling_atomic);
+  const delayed = nodes?.delayed_methods ?? [];
   const isDelayed =
     delayed.includes(miner.payout_provider ?? "wallet") ||
     (onChain > 0n && delayed.includes("wallet"));
   const sale = miner.next_sale?.state;
   // Payouts continue while a drained pool, for example, admits no miners.
-  if (isDelayed && isMiningStopped(nodes)) return { kind: "outage" };
+  if (isDelayed && nodes?.is_mining_stopped) return { kind: "outage" };
   if (miner.on_hold) return { kind: "held" };
   if (payouts.paused_reason) return { kind: "paused" };
-  const open = payouts.open_payouts ?? [];
+  const open = payouts.open_payouts;
   if (onChain > 0n && open.length > 0 && open.every((payout) => payout.awaits_approval)) {
     return { kind: "approval", amount: onChain };
   }
@@ -179,7 +177,7 @@ function forecastFor(minimum: bigint, miner: Miner, state: PoolState): Forecast 
   const { slowest, fastest, swing_ms } = miner.history ? routineOf(miner.history) : NONSTOP;
   const low_ms = Math.max(0, (at(fastest) ?? usual).low_ms - swing_ms);
   const high_ms = (at(slowest) ?? usual).high_ms + swing_ms;
-  const wait = isPaidPerShare(schemeOf(miner))
+  const wait = isPaidPerShare(miner.scheme)
     ? { low_ms, high_ms: Math.max(high_ms, miner.immature_atomic === "0" ? 0 : confirm_ms) }
     : { low_ms: low_ms + confirm_ms, high_ms: high_ms + confirm_ms };
   return after(wait, usual.high_ms - usual.low_ms, !miner.history);
@@ -187,8 +185,8 @@ function forecastFor(minimum: bigint, miner: Miner, state: PoolState): Forecast 
 
 /** The time until a steady income of `rate` a millisecond has earned `amount`; null if unknown. */
 function timeToEarn(amount: number, rate: number, miner: Miner, state: PoolState): Wait | null {
-  if (isPaidPerShare(schemeOf(miner))) return { low_ms: amount / rate, high_ms: amount / rate };
-  const isSolo = schemeOf(miner) === "solo";
+  if (isPaidPerShare(miner.scheme)) return { low_ms: amount / rate, high_ms: amount / rate };
+  const isSolo = miner.scheme === "solo";
   const block_ms = isSolo ? netReward(miner, state) / rate : blockInterval(miner, state);
   if (!(block_ms > 0 && Number.isFinite(block_ms))) return null;
   const window = isSolo ? null : state.pool.window;

@@ -6,7 +6,6 @@ import { useLinks } from "@/api/links";
 import { otherOrigins } from "@/api/nodes";
 import { nodesQuery, poolQuery, reserveQuery } from "@/api/queries";
 import { useStore } from "@/api/store";
-import { delayedMethods, isMiningStopped } from "@/api/verdict";
 import { isPaidPerShare } from "@/lib/earnings";
 import { trouble as messages } from "@/lib/messages";
 import { Banner } from "@/ui/banner";
@@ -25,12 +24,12 @@ export function useTrouble() {
   const isFetched = nodes.isFetched && pool.isFetched && (reserve.isFetched || !enabled);
   const level = enabled ? reserve.data?.reserve?.level : null;
   const ofReserve = level === "exhausted" || level === "stopped" ? level : null;
-  const outage = isMiningStopped(nodes.data) ? "outage" : null;
+  const outage = nodes.data?.is_mining_stopped ? "outage" : null;
   const interruption: Interruption = nodes.data?.is_cut_off ? "cutOff" : outage;
   const trouble: Trouble = interruption ?? ofReserve;
   const isOnlyReserve = level === "stopped" && outage && nodes.data?.health !== "no_quorum";
   const notice = trouble && messages[isOnlyReserve ? "stopped" : trouble];
-  return { trouble, interruption, notice, delayed: delayedMethods(nodes.data), isFetched };
+  return { trouble, interruption, notice, delayed: nodes.data?.delayed_methods ?? [], isFetched };
 }
 
 /** A figure of current mining. The ledger keeps its last value while no shares arrive. */

@@ -20,7 +20,6 @@ import {
   type NextPayout,
   netReward,
   type PoolState,
-  schemeOf,
 } from "./next-payout";
 import { useTrouble } from "./pool-trouble";
 
@@ -107,7 +106,7 @@ function nextBlock(miners: readonly Miner[], state: PoolState) {
     const interval_ms = miner ? blockInterval(miner, state) : Number.NaN;
     return Number.isFinite(interval_ms) && block.average(formatRoughly(interval_ms));
   };
-  if (miners.length === 1 && schemeOf(first) === "solo") {
+  if (miners.length === 1 && first.scheme === "solo") {
     const reward = netReward(first, state);
     const effort = toNumber(first.round_effort);
     return [
@@ -120,7 +119,7 @@ function nextBlock(miners: readonly Miner[], state: PoolState) {
   if (part === 0n) return [];
   return [
     block.pool(formatShortAmount(part)),
-    average(miners.find((miner) => schemeOf(miner) === "pplns")),
+    average(miners.find((miner) => miner.scheme === "pplns")),
   ];
 }
 

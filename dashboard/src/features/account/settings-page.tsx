@@ -33,7 +33,7 @@ export default function SettingsPage() {
               />
               <CodesSection security={security} onCodes={setCodes} />
               <SessionsSection sessions={security.sessions} />
-              <SecureSection methods={security.recovery_methods ?? []} />
+              <SecureSection methods={security.recovery_methods} />
             </Sections>
             <Sections id="access">
               <KeysSection kind="tokens" keys={security.tokens} />

@@ -36,7 +36,7 @@ function Calculator({ pool, network }: { pool: Pool; network: Network }) {
   const price = currentPrice(pool.price, useNow());
   const { hashrate, fee, fields } = inputs;
   const daily = hashrate === null ? null : dailyEarnings(hashrate, network, fee);
-  const others = fields.scheme === "solo" ? 0 : (pool.pplns_hashrate ?? pool.hashrate);
+  const others = fields.scheme === "solo" ? 0 : pool.pplns_hashrate;
   const block_ms = expectedBlockTime((hashrate ?? 0) + others, Number(network.difficulty));
   const awaitsBlocks = !isPaidPerShare(fields.scheme) && Number.isFinite(block_ms);
   return (

@@ -74,8 +74,8 @@ test("the address is that of a serving node, on a port with the default scheme",
     return { protocol: "stratum", host: "pool.example", port, encryption: "both", default_scheme };
   };
   const nodes = [
-    { id: 1, api_url: null, serving: false, endpoints: [port(1)] },
-    { id: 2, api_url: null, serving: true, endpoints: [port(2, "solo"), port(3)] },
+    { id: 1, api_url: null, rank: 1, endpoints: [port(1)] },
+    { id: 2, api_url: null, rank: 0, endpoints: [port(2, "solo"), port(3)] },
   ];
   await open({}, {}, { "/api/v1/connect": { nodes, links: {} } });
   const address = within(await screen.findByRole("region", { name: home.connect.title }));

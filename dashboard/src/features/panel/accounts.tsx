@@ -105,10 +105,10 @@ function Account({ name }: { name: string }) {
                 <DetailItem name={messages.created}>
                   <When at_ms={user.created_at_ms} />
                 </DetailItem>
-                {user.referrals?.[0] && (
+                {user.referrals[0] && (
                   <DetailItem name={messages.referralCode}>{user.referrals[0].code}</DetailItem>
                 )}
-                {user.referrals?.map(({ coin, referred, earned }) => (
+                {user.referrals.map(({ coin, referred, earned }) => (
                   <DetailItem key={coin} name={messages.referrals(coin)}>
                     {messages.commissions(referred, earned)}
                   </DetailItem>
@@ -155,7 +155,7 @@ function Actions({ user }: { user: Detail }) {
   if (user.role && operator.role !== "owner")
     return <p className="text-sm text-muted">{messages.ownersOnly}</p>;
   const totals = user.referrals
-    ?.map((row) => messages.commissions(row.referred, row.earned))
+    .map((row) => messages.commissions(row.referred, row.earned))
     .join("; ");
   const approvals = (user.role === "cashier" || user.role === "owner") && messages.approvalsEnd;
   const withLoss = (text: string, loss: (totals: string) => string) =>

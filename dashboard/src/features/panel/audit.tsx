@@ -51,12 +51,7 @@ export function ChangeList({
       columns={[
         {
           name: messages.what,
-          cell: (row) => (
-            <b className="font-medium md:whitespace-nowrap">
-              {/* A node of an earlier release sends neither a title nor details. */}
-              {row.title ?? row.change.replaceAll("_", " ")}
-            </b>
-          ),
+          cell: (row) => <b className="font-medium md:whitespace-nowrap">{row.title}</b>,
         },
         { name: messages.about, cell: (row) => detailsOf(row, coinName) },
         {
@@ -79,7 +74,7 @@ export function ChangeList({
 }
 
 function detailsOf(row: Change, coinName: string) {
-  const { address, details = row.about ? [row.about] : [] } = row;
+  const { address, details } = row;
   if (!address && details.length === 0) return null;
   const lines = details.map((line) => <p key={line}>{unbroken(line)}</p>);
   // A change is sent to the page's own coin.

@@ -160,7 +160,7 @@ export function ShowButton({
 export const useOperator = () => useChangeControls().operator;
 export const useMay = (path: ChangePath) => useOperator().may_post.includes(ADMIN + path);
 const useIsBlocked = (path: ChangePath) =>
-  useOperator().blocked_by_second_factor?.includes(ADMIN + path);
+  useOperator().blocked_by_second_factor.includes(ADMIN + path);
 
 function useExpiringText(lifetime_ms: number) {
   const [text, setText] = useState("");
@@ -201,8 +201,7 @@ function ChangeForm<P extends ChangePath>(props: Props<P>) {
     refresh: PANEL_KEY,
     onDone: (response) => {
       const changed = response as Omit<Schemas["Changed"], "index" | "payout_id">;
-      // A node of an earlier release sends no title.
-      const title = changed.title ?? messages.done;
+      const { title } = changed;
       notify(title);
       if (changed.starts_cumulative_period) warn(messages.cumulativePeriod);
       props.onDone?.();

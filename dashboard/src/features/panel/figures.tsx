@@ -57,12 +57,11 @@ export function Figures({ of }: { of: Coin }) {
   );
 }
 
-/** The figures of `raftpool status`. A node of an earlier release sends none of them. */
+/** The figures of `raftpool status`. */
 function Progress({ of, overview }: Props) {
   const { last_block_found_at_ms, recent_blocks: recent, payouts } = overview;
   const isDelayed = useRead("/health", { coinName: of.name }).data?.are_payouts_delayed ?? false;
   const now_ms = useNow();
-  if (!payouts) return null;
   const expected = (recent?.expected_milli ?? 0) / 1_000;
   return (
     <>

@@ -46,14 +46,14 @@ type Status = Read<"/gateways">;
 const needsDecision = (sale: Sale) => sale.awaits_approval || sale.status === "unknown";
 
 /** False in a pool that has never offered a gateway. */
-export function hasGateways({ gateways, open_sales, refunded_sales = [], budget }: Status) {
+export function hasGateways({ gateways, open_sales, refunded_sales, budget }: Status) {
   const rows = gateways.length + open_sales.length + refunded_sales.length;
   return rows > 0 || budget.bought_atomic !== "0";
 }
 
 /** The payments that wait for an operator. */
 export function PaymentDecisions({ status }: { status: Status }) {
-  const { open_sales, refunded_sales = [] } = status;
+  const { open_sales, refunded_sales } = status;
   return (
     <>
       <OpenSales title={messages.waiting} sales={open_sales.filter(needsDecision)} />
@@ -93,7 +93,7 @@ export function ApprovedSales({ approved }: { approved: Schemas["ApprovedSale"][
 }
 
 export function Gateways({ status }: { status: Status }) {
-  const { open_sales, approved_sales = [] } = status;
+  const { open_sales, approved_sales } = status;
   const isApproved = ({ id }: Sale) => approved_sales.some(({ sale }) => sale.id === id);
   return (
     <>

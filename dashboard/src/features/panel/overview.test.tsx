@@ -8,8 +8,14 @@ import { Overview } from "./overview";
 import { findingTasks, setupTasks } from "./tasks";
 
 const GATEWAYS = recorded("/admin/v1/gateways");
+const HEALTH = {
+  findings: [],
+  delayed_methods: [],
+  public_name_problems: [],
+  cluster: { nodes: [] },
+};
 const QUIET = {
-  "/admin/v1/health": { findings: [], cluster: { nodes: [] } },
+  "/admin/v1/health": HEALTH,
   "/admin/v1/status": { open_payouts: [] },
   "/admin/v1/gateways": { ...GATEWAYS, open_sales: [] },
   "/admin/v1/users": { items: [] },
@@ -53,12 +59,18 @@ test("what awaits approval in any coin is listed once, with its amount and a lin
   ];
   const finding = { key: "a", severity: "warning", summary: "#2", runbook: "SaleApprovalWanted" };
   const dozen = { name: "dozen", display_name: "Dozen", symbol: "DZN", decimals: 12 };
-  const payout = { id: 7, awaits_approval: true, payees: 2, transfer_atomic: "1000000000001" };
+  const payout = {
+    id: 7,
+    awaits_approval: true,
+    payees: 2,
+    moved: [],
+    transfer_atomic: "1000000000001",
+  };
   renderPanel(
     <Overview />,
     {
       ...QUIET,
-      "/admin/v1/health": { findings: [finding], cluster: { nodes: [] } },
+      "/admin/v1/health": { ...HEALTH, findings: [finding] },
       "/admin/v1/gateways": { ...GATEWAYS, open_sales },
       "/admin/v1/users": { items: [{ name: "new" }], next_after: null },
       "/admin/v1/coins": { coins: [...recorded("/api/v1/coins").coins, dozen] },
@@ -83,7 +95,7 @@ test("what awaits approval in any coin is listed once, with its amount and a lin
 
 test("alarms that reach nobody are a task that says where to add a channel", async () => {
   const findings = [{ key: "no_channel", severity: "info", node_id: null, summary: "none" }];
-  renderPanel(<Overview />, { ...QUIET, "/admin/v1/health": { findings, cluster: { nodes: [] } } });
+  renderPanel(<Overview />, { ...QUIET, "/admin/v1/health": { ...HEALTH, findings } });
   (await task(todo.noChannel.title)).getByText(/Account > Alerts/);
 });
 
@@ -115,27 +127,20 @@ test.each([
   [[{}], []],
 ])("nodes whose backups are %j give the tasks %j", (all, keys) => {
   const cluster = { nodes: all.map((gauges) => ({ vitals: gauges && { gauges } })) };
-  expect(setupTasks({ cluster } as never).map(({ key }) => key)).toEqual(keys);
+  expect(setupTasks({ ...HEALTH, cluster } as never).map(({ key }) => key)).toEqual(keys);
 });
 
-test.each([
-  ["degraded", "Node 1 is offline. Mining continues."],
-  ["no_quorum", "Node 1 is offline."],
-])(
-  "an offline node of a %s cluster is one sentence, with its cause folded",
-  async (health, text) => {
-    const summary = "connection refused (os error 111)";
-    const findings = [
-      { key: "1/a", severity: "warning", node_id: 1, summary, runbook: "NodeDown" },
-    ];
-    const nodes = [{ id: 2, role: "follower", serving: true }];
-    renderPanel(<Overview />, {
-      ...QUIET,
-      "/admin/v1/health": { findings, cluster: { health, nodes } },
-    });
-    expect((await task(text)).getByText(/os error 111/).closest("details")?.open).toBe(false);
-  },
-);
+test("an offline node is one sentence, with its cause folded", async () => {
+  const summary = "connection refused (os error 111)";
+  const findings = [{ key: "1/a", severity: "warning", node_id: 1, summary, runbook: "NodeDown" }];
+  const nodes = [{ id: 2, role: "follower", serving: true }];
+  renderPanel(<Overview />, {
+    ...QUIET,
+    "/admin/v1/health": { ...HEALTH, findings, cluster: { nodes } },
+  });
+  const row = await task("Node 1 is offline. Mining continues.");
+  expect(row.getByText(/os error 111/).closest("details")?.open).toBe(false);
+});
 
 test.each([
   [false, false, []],
@@ -151,7 +156,13 @@ test.each([
     ];
     renderPanel(<Overview />, {
       ...QUIET,
-      "/admin/v1/health": { is_mining_stopped, are_payouts_delayed, findings, cluster: { nodes } },
+      "/admin/v1/health": {
+        ...HEALTH,
+        is_mining_stopped,
+        are_payouts_delayed,
+        findings,
+        cluster: { nodes },
+      },
     });
     await screen.findByText(`Node 1 is offline.${is_mining_stopped ? "" : " Mining continues."}`);
     screen.getByText("Under maintenance");
@@ -164,7 +175,7 @@ test("a delayed provider is named", async () => {
   const verdict = { are_payouts_delayed: true, delayed_methods: ["stripe"] };
   renderPanel(<Overview />, {
     ...QUIET,
-    "/admin/v1/health": { ...verdict, findings: [], cluster: { nodes: [] } },
+    "/admin/v1/health": { ...HEALTH, ...verdict },
   });
   await screen.findByText("XELIS payouts through Stripe are delayed.");
 });
@@ -182,7 +193,7 @@ test("the figures are those of the day, the month and the newest wallet balance"
   const span = { ...overview.series.items.at(-1), shares: 95, rejects: { stale: 3, duplicate: 2 } };
   renderPanel(<Overview />, {
     ...QUIET,
-    "/admin/v1/health": { findings: [], cluster: { nodes } },
+    "/admin/v1/health": { ...HEALTH, cluster: { nodes } },
     "/admin/v1/overview": {
       ...overview,
       series: { ...overview.series, items: [span] },

@@ -2,7 +2,6 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { panelCoinsQuery, useRead } from "@/api/panel";
-import { delayedMethods } from "@/api/verdict";
 import { type Coin, coin } from "@/lib/coin";
 import { overview as messages } from "@/lib/messages/panel-overview";
 import { onlyDelayedProviders } from "@/lib/sale";
@@ -43,7 +42,7 @@ function Outage({ of }: { of: Coin }) {
       )}
       {health.are_payouts_delayed && (
         <p className="font-semibold">
-          {messages.delayed(of.display_name, onlyDelayedProviders(delayedMethods(health)))}
+          {messages.delayed(of.display_name, onlyDelayedProviders(health.delayed_methods))}
         </p>
       )}
     </Banner>

@@ -14,12 +14,12 @@ function show(debit_atomic = "100000000", more = {}) {
     transfer_atomic: "100000000",
     transfers: [],
     variants: [],
+    approvals: [],
+    approvals_needed: 1,
     ...more,
   };
   const status = {
-    open_payout: payout,
-    approvals: [],
-    approvals_needed: 1,
+    open_payouts: [payout],
     payouts_paused_reason: null,
   };
   const responses = {

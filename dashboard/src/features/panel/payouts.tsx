@@ -19,7 +19,6 @@ import { Payees, PayoutState } from "./payees";
 import { SectionTabs } from "./section-tabs";
 import { NextPayout } from "./simulation";
 import { List } from "./table";
-import { openPayoutsOf } from "./tasks";
 import { inWords, unbroken } from "./wording";
 
 type Status = Read<"/status">;
@@ -27,7 +26,7 @@ type Status = Read<"/status">;
 export function Payouts() {
   const query = useRead("/status");
   const gateways = useRead("/gateways").data;
-  const open = query.data ? openPayoutsOf(query.data) : [];
+  const open = query.data?.open_payouts ?? [];
   const cards = (awaitsApproval: boolean) =>
     open
       .filter((payout) => payout.awaits_approval === awaitsApproval)

@@ -26,8 +26,7 @@ export function secondFactorAdvice(operator: Operator): Advice | null {
   const link = site_url
     ? { href: `${site_url}/account/settings`, label: messages.setUp }
     : undefined;
-  // Behind a load balancer, a node of an earlier release can respond. It has no list.
-  return operator.blocked_by_second_factor?.length
+  return operator.blocked_by_second_factor.length > 0
     ? { problem: messages.required, remedy: `${messages.where} ${messages.delay}`, link }
     : { problem: messages.optional, remedy: messages.where, link };
 }

@@ -50,13 +50,7 @@ const TARGETS: Record<string, Target> = {
   WalletLimitReached: PAYOUTS,
 };
 
-export function findingTasks({
-  findings,
-  cluster,
-  is_mining_stopped,
-  is_cut_off,
-}: Read<"/health">): Task[] {
-  const isMining = !is_mining_stopped && cluster.health !== "no_quorum";
+export function findingTasks({ findings, is_mining_stopped, is_cut_off }: Read<"/health">): Task[] {
   return findings
     .filter(({ runbook }) => !READ_FROM_LEDGER.includes(runbook ?? ""))
     .map(({ key, severity, node_id, summary, runbook, coin }) => {
@@ -65,23 +59,17 @@ export function findingTasks({
       const text = node_id === null ? summary : `${nodes.node(node_id)}: ${summary}`;
       const plain =
         runbook === "NodeDown" && node_id !== null && !is_cut_off
-          ? messages.offline(node_id, isMining)
+          ? messages.offline(node_id, !is_mining_stopped)
           : messages.findings[runbook ?? ""];
       const texts = plain ? { title: plain, detail: text } : { title: text.replace(/\.?$/, ".") };
       return { key, severity, ...texts, runbook, coinName: coin, target: TARGETS[runbook ?? ""] };
     });
 }
 
-/** Behind a load balancer, a node of an earlier release can respond. It has no list. */
-export function openPayoutsOf(status: Read<"/status">): Schemas["OpenPayout"][] {
-  const { open_payouts, open_payout, approvals, approvals_needed } = status;
-  return open_payouts ?? (open_payout ? [{ ...open_payout, approvals, approvals_needed }] : []);
-}
-
 export function payoutTasks(of: Coin, status: Read<"/status">): Task[] {
-  return openPayoutsOf(status)
+  return status.open_payouts
     .filter((payout) => payout.awaits_approval)
-    .map(({ id, transfer_atomic, payees, moved = [] }) => {
+    .map(({ id, transfer_atomic, payees, moved }) => {
       const sum = payouts.sum(formatAmount(transfer_atomic, { of }), payees, of.symbol);
       return approval(of, "ApprovalWanted", id, messages.payout(id, sum), moved);
     });
@@ -98,7 +86,7 @@ export function paymentTasks(of: Coin, { open_sales }: Read<"/gateways">): Task[
     const minor = group.reduce((sum, { net }) => sum + BigInt(net.replace(".", "")), 0n);
     const sum = formatMoney(fixed(minor, sale.net.split(".")[1]?.length ?? 0), currency);
     const title = messages.payments(group.length, PROVIDERS[provider], sum);
-    const moves = group.flatMap((it) => it.moved ?? []);
+    const moves = group.flatMap((it) => it.moved);
     return [approval(of, "SaleApprovalWanted", id, title, moves)];
   });
 }
@@ -124,8 +112,7 @@ export function operatorTasks(operator: Read<"/operator">): Task[] {
     const { problem: title, link: target, ...rest } = advice;
     tasks.push({ key: "second factor", severity: "warning", title, target, ...rest });
   }
-  // A node of an earlier release does not say.
-  if (operator.has_contact === false) {
+  if (!operator.has_contact) {
     const target = { section: "branding", label: messages.addContact };
     tasks.push({ key: "contact", severity: "info", title: messages.contact, target });
   }
@@ -133,7 +120,7 @@ export function operatorTasks(operator: Read<"/operator">): Task[] {
 }
 
 /** What the nodes' configuration files lack, although nothing has failed yet. */
-export function setupTasks({ cluster, public_name_problems = [] }: Read<"/health">): Task[] {
+export function setupTasks({ cluster, public_name_problems }: Read<"/health">): Task[] {
   const tasks: Task[] = [];
   if (public_name_problems.length > 0) {
     tasks.push({

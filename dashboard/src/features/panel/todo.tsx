@@ -57,7 +57,7 @@ export function Todo({ coins }: { coins: readonly Coin[] }) {
     ...setup,
   ];
   // An operator who cannot make changes must fix that first.
-  const isBlocked = Boolean(operator.blocked_by_second_factor?.length);
+  const isBlocked = operator.blocked_by_second_factor.length > 0;
   const isAdvice = (task: Task) =>
     setup.includes(task) ||
     SETUP_FINDINGS.includes(task.key) ||

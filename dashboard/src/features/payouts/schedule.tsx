@@ -16,8 +16,7 @@ export function Schedule({ pool, isDelayed }: { pool: Pool | undefined; isDelaye
   const now = pool?.payouts.queue.miners === 0 ? "–" : schedule.now;
   const due = isDue ? now : <When at_ms={next} />;
   const isStopped = isDelayed || Boolean(pool?.payouts.paused_reason);
-  // An older node reports only the oldest open payout.
-  const open = pool?.payouts.open_payouts ?? (pool?.payouts.open ? [pool.payouts.open] : []);
+  const open = pool?.payouts.open_payouts ?? [];
   const sending = open.reduce((sum, payout) => sum + BigInt(payout.transfer_atomic), 0n);
   return (
     <StatSheet

@@ -1,5 +1,4 @@
 import { getRouteApi } from "@tanstack/react-router";
-import { useIncentives } from "@/api/incentives";
 import { clearInvitation, useInvitation } from "@/api/invitation";
 import { useReferral } from "@/api/referral";
 import { shortAddress } from "@/lib/address";
@@ -30,8 +29,7 @@ function Start({ linked }: { linked: string | undefined }) {
   const setup = useSetup(linked);
   const code = useInvitation();
   const { referral, isLoading: isChecking } = useReferral();
-  const terms = useIncentives().incentives?.referral;
-  const login = { ...setup.login, referral: referral?.appliesAtLogin ? referral.code : null };
+  const login = { ...setup.login, referral };
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <PageTitle title={start.title} intro={start.intro}>
@@ -51,10 +49,8 @@ function Start({ linked }: { linked: string | undefined }) {
         ) : (
           <div className="flex min-w-0 flex-col gap-5 max-sm:gap-4">
             {referral && (
-              <InvitationNote code={referral.code} onDecline={clearInvitation}>
-                {referral.appliesAtLogin
-                  ? messages.inCommand
-                  : terms && messages.afterShare(terms.bind_within_days)}
+              <InvitationNote code={referral} onDecline={clearInvitation}>
+                {messages.inCommand}
               </InvitationNote>
             )}
             {setup.address.isFromLink && login.address && (

@@ -14,7 +14,7 @@ const DELAYED = "Payouts are delayed";
 
 /** Returns the titles of the notices, and whether the first is red. */
 async function open(change: object, responses: MockResponses = {}) {
-  const nodes = { ...NODES, delayed_methods: undefined, items: [SERVING], ...change };
+  const nodes = { ...NODES, items: [SERVING], ...change };
   serve({ ...recordedResponses(), "/api/v1/nodes": nodes, ...responses });
   const { container } = renderPage(<StatusPage />);
   await screen.findByRole("table");
@@ -25,30 +25,34 @@ async function open(change: object, responses: MockResponses = {}) {
 
 test.each([
   ["a working pool", {}, ["All systems operational"], false],
-  ["delayed payouts", { are_payouts_delayed: true }, [DELAYED], false],
+  ["delayed payouts", { delayed_methods: ["wallet"] }, [DELAYED], false],
   [
     "a fault beside them",
-    { health: "degraded", are_payouts_delayed: true },
+    { health: "degraded", delayed_methods: ["wallet"] },
     ["Degraded", DELAYED],
     false,
   ],
   [
     "a delayed provider",
-    { are_payouts_delayed: true, delayed_methods: ["paypal"] },
+    { delayed_methods: ["paypal"] },
     ["Payouts through PayPal are delayed"],
     false,
   ],
   ["a drained node", { items: [SERVING, DRAINED] }, ["Under maintenance"], false],
   ["the only node drained", { ...STOPPED, items: [DRAINED] }, [OFFLINE], true],
-  ["no daemon", { ...STOPPED, are_payouts_delayed: true, items: [IDLE] }, [OFFLINE, DELAYED], true],
-  ["an earlier release without a quorum", { health: "no_quorum" }, [OFFLINE, DELAYED], true],
+  [
+    "no daemon",
+    { ...STOPPED, delayed_methods: ["wallet"], items: [IDLE] },
+    [OFFLINE, DELAYED],
+    true,
+  ],
 ])("the page reports %s", async (_, change, titles, isRed) => {
   expect(await open(change)).toEqual({ titles, isRed });
   if (isRed) expect(screen.queryByText(/Mining continues/)).toBeNull();
 });
 
-test("a drained node is under maintenance, even if an earlier release calls it serving", async () => {
-  await open({ items: [SERVING, { ...DRAINED, serving: true }] });
+test("a drained node is under maintenance", async () => {
+  await open({ items: [SERVING, DRAINED] });
   const rows = screen.getAllByRole("row").slice(1);
   expect(rows.map((row) => row.children[1]?.textContent)).toEqual([
     "Serving miners",

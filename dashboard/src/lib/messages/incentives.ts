@@ -114,8 +114,6 @@ export const referral = {
   text: "Your referrer earns a portion of the pool fee at no cost to you. Neither of you can see who the other is.",
   invited: "You were referred with the code",
   costsNothing: "Using it is free.",
-  afterShare: (count: number) =>
-    `Within ${days(count)} of your first share, open the Settings tab of your miner page, prove ownership of your address and apply the code.`,
   inCommand:
     "The command below includes it, and it applies at the first share of an address that is new to this pool.",
   maybeApplied: "If this address’s first share included the code, it is already applied.",

@@ -87,8 +87,7 @@ export const price = {
   inUse: "In use",
   expires: "expires",
   expired: "expired",
-  restricted:
-    "While two approvals are required or an upgrade is not finalized, change it with “raftpool price” on a node.",
+  restricted: "While two approvals are required, change it with “raftpool price” on a node.",
   set: {
     label: "Set price",
     text: "A manual price takes precedence over the feed until it expires.",

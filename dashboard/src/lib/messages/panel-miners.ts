@@ -14,7 +14,7 @@ export const bans = {
   lastMessage: "Last message",
   times: "Times",
   unavailable: (ids: readonly number[]) =>
-    `Rejections and local bans are missing for ${ids.map((id) => `node ${id}`).join(", ")} (unreachable, or an older version).`,
+    `Rejections and local bans are missing for ${ids.map((id) => `node ${id}`).join(", ")} (unreachable).`,
   who: "Address or IP",
   allWorkers: "All workers",
   lift: "Lift ban",
@@ -48,8 +48,8 @@ export const workers = {
     connections === 1 ? `Node ${id}` : `Node ${id}, ${connections} connections`,
   unavailable: (ids: readonly number[]) =>
     ids.length === 1
-      ? `Connections to node ${ids[0]} are not shown: it is unreachable or runs an older version.`
-      : `Connections to nodes ${ids.join(", ")} are not shown: they are unreachable or run an older version.`,
+      ? `Connections to node ${ids[0]} are not shown: it is unreachable.`
+      : `Connections to nodes ${ids.join(", ")} are not shown: they are unreachable.`,
 };
 
 export const tokens = {

@@ -23,7 +23,6 @@ export const frame = {
     "For the next 24 hours, payouts count together towards the approval limit, so ordinary ones may need approval.",
   nothingYet: "No results so far.",
   more: "Show more",
-  done: "Done",
 };
 
 export const search = {

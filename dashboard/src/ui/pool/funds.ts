@@ -3,11 +3,11 @@
 import type { Miner } from "@/api/types";
 
 type Field = "balance_atomic" | "immature_atomic" | "in_flight_atomic" | "paid_atomic";
-type Funds = Pick<Miner, Field> & Partial<Pick<Miner, "selling_atomic" | "sold_atomic">>;
+type Funds = Pick<Miner, Field | "selling_atomic" | "sold_atomic">;
 
 /** A sale is a payout in another currency. */
 function amountOf(funds: Funds, field: Field): bigint {
-  const sales: Partial<Record<Field, string | undefined>> = {
+  const sales: Partial<Record<Field, string>> = {
     in_flight_atomic: funds.selling_atomic,
     paid_atomic: funds.sold_atomic,
   };

@@ -11,10 +11,10 @@ export default function Invited() {
   const { referral } = useReferral();
   const { data } = useQuery({ ...accountIncentivesQuery, enabled: referral !== null });
   // Referrers may open their own link.
-  if (!referral || !data || referral.code === data.referrer?.code) return null;
-  if (data.addresses.length === 0 && referral.appliesAtLogin) {
+  if (!referral || !data || referral === data.referrer?.code) return null;
+  if (data.addresses.length === 0) {
     return (
-      <InvitationNote code={referral.code} onDecline={clearInvitation}>
+      <InvitationNote code={referral} onDecline={clearInvitation}>
         <Link to="/start" className="link">
           {messages.toStart}
         </Link>{" "}
@@ -23,15 +23,14 @@ export default function Invited() {
     );
   }
   const canBind = data.addresses.some((owned) => owned.referral.can_bind_until_ms !== null);
-  const obstacle = data.addresses.length === 0 ? messages.proveFirst : messages.noneToBind;
   return (
-    <InvitationNote code={referral.code} onDecline={clearInvitation}>
+    <InvitationNote code={referral} onDecline={clearInvitation}>
       {canBind ? (
         <Link to="/account/payouts" search={{ view: "fees" }} className="link">
           {messages.toBind}
         </Link>
       ) : (
-        obstacle
+        messages.noneToBind
       )}
     </InvitationNote>
   );

@@ -48,7 +48,6 @@ export function ReferrerPanel({ referrer }: { referrer: Referrer | null }) {
   const note = terms
     ? messages.terms(formatBasisPoints(terms.commission_bps), terms.lasts_days)
     : messages.off;
-  // A node of an earlier version omits the list.
   const unsigned = referrer?.unsigned_payees ?? [];
   const isAwaited = unsigned.some(({ payee }) => payee === referrer?.next_payee);
   return (

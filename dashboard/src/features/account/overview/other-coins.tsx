@@ -7,7 +7,7 @@ import { overview as messages } from "@/lib/messages/overview";
 /** The figures of different coins are never added, so each has an overview of its own. */
 export function OtherCoins() {
   const coins = useCoins();
-  const names = useQuery(accountQuery).data?.coins?.filter((name) => name !== coin.name) ?? [];
+  const names = useQuery(accountQuery).data?.coins.filter((name) => name !== coin.name) ?? [];
   if (names.length === 0) return null;
   return (
     <p className="flex flex-wrap gap-x-3 text-muted">

@@ -32,7 +32,7 @@ function open(miners: object[], responses: MockResponses = {}) {
     miner: { ...one, address: `xet:${place}` },
   }));
   const requests = serve({
-    [API]: { addresses: items },
+    [API]: { coins: [], addresses: items },
     [`${API}/addresses`]: { items },
     [`${API}/workers`]: { items: [] },
     [`${API}/series`]: { items: [], step_ms: 600_000 },

@@ -58,7 +58,7 @@ function detailsOf(sale: Sale, pool: string): DetailItem[] {
     [messages.net, <b key="net">{formatMoney(sale.net, currency)}</b>],
     [messages.provider, PROVIDERS[sale.provider]],
     [messages.receipt.reference, verbatim(provider_id)],
-    [messages.receipt.refunds, sale.refunds?.length > 0 && <Refunds key="refunds" sale={sale} />],
+    [messages.receipt.refunds, sale.refunds.length > 0 && <Refunds key="refunds" sale={sale} />],
   ];
 }
 

@@ -19,7 +19,7 @@ export function PayoutSettings({ address }: { address: string }) {
   const minimum = useMinimumPayout(address);
   return (
     <Loaded query={methods} skeleton={<span className="skeleton h-64 w-full" />}>
-      {({ terms = null, items }) => {
+      {({ terms, items }) => {
         const method = items.find((item) => item.address === address);
         const hasChoice = Boolean(terms?.providers.length || method?.provider);
         return (

@@ -6,7 +6,7 @@ import { SecureSection } from "./securing";
 const PASSWORD = "kettle marble orbit seventeen";
 
 test.each([
-  [[], {}],
+  [[], { remove: [] }],
   [["a@b.org"], { remove: ["c1"] }],
   [["a@b.org", "xet:alice", "a@b.org"], { remove: ["xet:alice"] }],
 ])("securing after toggling %j sends %j", async (toggled, removal) => {

@@ -9,8 +9,8 @@ export function Invited() {
   if (!referral) return null;
   return (
     <div className="px-5 pt-5 max-sm:px-4">
-      <InvitationNote code={referral.code} onDecline={clearInvitation}>
-        {referral.appliesAtLogin && messages.maybeApplied} {messages.proveFirst}
+      <InvitationNote code={referral} onDecline={clearInvitation}>
+        {messages.maybeApplied} {messages.proveFirst}
       </InvitationNote>
     </div>
   );

@@ -64,9 +64,8 @@ function Steps({ address, challenge }: { address: string; challenge: Challenge }
   const [isAlone, setAlone] = useState(false);
   const { text } = challenge;
   const { mutate, isPending, error, reset } = useMutation({
-    // Nodes of an older release do not know this option, so it is sent only when set.
     mutationFn: (signature: string) =>
-      proveAddress(address, { text, signature, ...(isAlone && { end_others: true }) }),
+      proveAddress(address, { text, signature, end_others: isAlone }),
   });
   const { proof } = messages;
   const problem = error && isOutcomeUnknown(error) ? proof.lost : error?.message;

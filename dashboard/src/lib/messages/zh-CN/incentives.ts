@@ -105,8 +105,6 @@ export const referral = {
   text: "您的推荐人可获得部分矿池费用，您无需额外付费。双方都看不到对方的身份。",
   invited: "您收到的推荐码是",
   costsNothing: "使用推荐码不收费。",
-  afterShare: (count) =>
-    `请在首个份额后的 ${count} 天内打开矿工页面的“设置”页，验证地址所有权并使用推荐码。`,
   inCommand: "下方命令已包含推荐码，新地址在本矿池提交首个份额时即生效。",
   maybeApplied: "如果此地址的首个份额带有推荐码，则推荐码已生效。",
   toStart: "使用推荐码开始挖矿。",
