@@ -141,7 +141,7 @@ impl RaftNode {
     ) -> Result<(), ChangeError> {
         let finalized = self.finalized_version();
         let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
-        let known = effective_version(status.command_version);
+        let known = status.command_version;
         if known >= finalized.version {
             return Ok(());
         }
@@ -158,11 +158,6 @@ impl RaftNode {
         }
         Err(RaftNodeError::NewerCommands { finalized: finalized.version, known })
     }
-}
-
-/// Returns the command version that a node supports. Binaries that predate versioning report 0.
-pub(crate) fn effective_version(command_version: u32) -> u32 {
-    command_version.max(FIRST_COMMAND_VERSION)
 }
 
 fn too_old(node_id: u64, known: u32, wanted: u32) -> String {
@@ -230,11 +225,5 @@ mod tests {
         assert!(unreachable.contains("node 3 is unreachable"), "{unreachable}");
         let ahead = find_blocker(&survey(status(2)), 3).unwrap();
         assert!(ahead.contains("node 1 supports command versions up to 2"), "{ahead}");
-    }
-
-    #[test]
-    fn missing_version_defaults_to_the_first_version() {
-        assert_eq!(effective_version(0), 1);
-        assert_eq!(effective_version(2), 2);
     }
 }

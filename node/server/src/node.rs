@@ -18,6 +18,7 @@ mod disk_watch;
 pub(crate) mod drain;
 mod endpoints;
 mod epoch;
+mod floor;
 mod gateways;
 pub(crate) mod gauges;
 mod health_watch;
@@ -49,6 +50,7 @@ use raftpool_api::{
     AdminCoinDeps, AdminDeps, AdminServer, ApiDeps, ApiServer, ApiTls, CoinDeps, HealthCoinDeps,
     HealthDeps, HealthServer,
 };
+use raftpool_ledger::COMMAND_VERSION_MIN;
 use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
 use raftpool_store::OnFatal;
 use tokio::runtime::Handle;
@@ -211,7 +213,9 @@ impl Node {
     /// Fails if the default coin cannot start, or its configuration contradicts the cluster's
     /// settings.
     pub async fn serve(&self) -> anyhow::Result<()> {
-        bootstrap::wait_for_settings(&self.raft, &self.config, now_ms).await?;
+        let on_wait =
+            |reason: &str| self.coins.iter().for_each(|coin| coin.record_waiting(reason.into()));
+        bootstrap::wait_for_settings(&self.raft, &self.config, now_ms, on_wait).await?;
         let mut starting = self.starting.lock().await;
         for coin in &self.coins[1..] {
             starting.spawn(self.launcher.clone().start_other(coin.clone()));
@@ -443,6 +447,7 @@ async fn start_raft(
     });
     bootstrap::check_empty_directory(config).await?;
     let mut raft = raft_config(config, on_fatal)?;
+    raft.version_floor = COMMAND_VERSION_MIN;
     raft.fault = hooks.fault.clone();
     let started = consensus.spawn(RaftNode::start(raft)).await.context("cannot start consensus")?;
     started.with_context(|| format!("cannot open the ledger in {}", directory.display()))

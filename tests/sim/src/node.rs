@@ -256,7 +256,7 @@ impl Machine {
     }
 
     async fn serve(&self, process: &Process) -> anyhow::Result<()> {
-        simulation::wait_for_settings(&process.raft, &self.config, now_ms).await?;
+        simulation::wait_for_settings(&process.raft, &self.config, now_ms, |_| {}).await?;
         let services = self.start_services(process).await?;
         *process.services.lock() = Some(services);
         let mut listener = self.world.network.listen(self.id, MINING_PORT);

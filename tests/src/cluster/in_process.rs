@@ -4,14 +4,52 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_ledger::Cluster;
+use raftpool_ledger::testing::change_settings;
+use raftpool_ledger::{Cluster, compose};
 use raftpool_raft::{PeerSettings, RaftNode, RaftNodeConfig};
 use raftpool_server::config::Config;
 use raftpool_store::stored_identity;
 
-use super::Member;
+use super::{ClusterPool, Member};
 use crate::processes::DEADLINE;
 use crate::wait;
+
+impl ClusterPool {
+    /// Stops all members of a cluster without proxies, and leaves them an empty pool that has
+    /// finalized only `version`.
+    pub async fn replace_ledger(&self, version: u32) -> Result<()> {
+        let members = self.members();
+        // A running member would tell the empty ones that their IDs are used.
+        for member in &members {
+            member.process.kill().await;
+        }
+        let mut nodes = Vec::new();
+        for member in &members {
+            nodes.push(member.start_raft_node(true).await?);
+        }
+        let first = &nodes[0];
+        first.bootstrap_cluster().await?;
+        for member in &members[1..] {
+            let address = member.address().to_string();
+            let add = || async { Ok(first.add_learner(member.id, &address).await?) };
+            wait::until_ok("the node is added", add).await?;
+        }
+        let ids = Vec::from_iter(members.iter().map(|member| member.id));
+        wait::until_ok("all are voters", || async { Ok(first.promote(&ids, false).await?) })
+            .await?;
+        first.finalize(version, "test", "an old ledger").await?;
+        let settings =
+            Config::load(&members[0].process.config_file(), [])?.raw.ledger_settings()?;
+        first.propose(compose("test", 0, change_settings(settings))).await?;
+        for node in &nodes {
+            node.linearize().await?;
+        }
+        for node in nodes {
+            node.shutdown().await;
+        }
+        Ok(())
+    }
+}
 
 impl Member {
     /// Stops a member of a cluster without proxies, runs its Raft node in this process for the
@@ -32,12 +70,8 @@ impl Member {
         self.run_raft_node(true, work).await
     }
 
-    async fn run_raft_node(
-        &self,
-        is_new_ledger: bool,
-        work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
-    ) -> Result<()> {
-        ensure!(self.process.stop().await, "node {} did not stop cleanly", self.id);
+    /// Starts the Raft node of the stopped member in this process.
+    async fn start_raft_node(&self, is_new_ledger: bool) -> Result<Arc<RaftNode>> {
         let file = Config::load(&self.process.config_file(), [])?;
         let section = file.raw.cluster.context("it runs alone")?;
         let directory = self.data_directory();
@@ -60,6 +94,16 @@ impl Member {
             ..RaftNodeConfig::new(directory, identity, on_fatal)
         })
         .await?;
+        Ok(node)
+    }
+
+    async fn run_raft_node(
+        &self,
+        is_new_ledger: bool,
+        work: impl AsyncFnOnce(Arc<dyn Cluster>) -> Result<()>,
+    ) -> Result<()> {
+        ensure!(self.process.stop().await, "node {} did not stop cleanly", self.id);
+        let node = self.start_raft_node(is_new_ledger).await?;
         if is_new_ledger {
             node.bootstrap_cluster().await?;
         }

@@ -3,6 +3,7 @@
 
 mod cli;
 mod defaults;
+mod floor;
 mod region;
 mod repair;
 mod script;

@@ -29,6 +29,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
+use super::floor;
 use super::sampler::Observations;
 use crate::config::Config;
 use crate::ledger_verifier::NodeVerifier;
@@ -108,6 +109,9 @@ impl NodeArchive {
     /// Runs until `stop` is cancelled. Also archives coins that this binary cannot mine, because
     /// their history is in the same ledger.
     pub(super) async fn run(self: Arc<Self>, raft: Arc<RaftNode>, stop: CancellationToken) {
+        if stop.run_until_cancelled(floor::until_reached(&*raft)).await.is_none() {
+            return;
+        }
         let (mut archivers, mut started) = (JoinSet::new(), BTreeSet::new());
         loop {
             // An unreadable ledger has its own alert.

@@ -16,7 +16,7 @@ use raftpool_store::{Identity, stored_identity};
 use raftpool_stratum::NodeIdentity;
 use tokio::time::sleep;
 
-use super::epoch;
+use super::{epoch, floor};
 use crate::backup::{LostLedger, wait_for_lost_ledger_check};
 use crate::config::{CoinConfig, Config, NodeSection};
 use crate::new_pool::{self, Blocker};
@@ -127,11 +127,12 @@ pub(super) fn data_identity(config: &Config) -> anyhow::Result<Identity> {
 
 /// Waits until this node is a member of a cluster that has settings, then checks them against the
 /// configuration. If it leads a cluster without settings, it proposes the configured ones once a new
-/// pool is permitted.
+/// pool is permitted. An old ledger is finalized first, and `on_wait` learns what delays that.
 pub async fn wait_for_settings(
     raft: &RaftNode,
     config: &Config,
     now_ms: fn() -> u64,
+    on_wait: impl Fn(&str),
 ) -> anyhow::Result<()> {
     let mut events = raft.watch();
     let has_settings = || read(raft, |state| Ok(LedgerView::new(state).settings()?.is_some()));
@@ -143,8 +144,14 @@ pub async fn wait_for_settings(
             }
             // Another leader may have created the pool during that wait.
             if confirm_leadership(raft).await && !has_settings()? {
-                finalize_latest_version(raft).await;
-                propose_initial_settings(raft, config, now_ms()).await?;
+                match finalize_new_ledger(raft).await {
+                    Ok(()) => propose_initial_settings(raft, config, now_ms()).await?,
+                    Err(reason) => {
+                        tracing::warn!(reason, "cannot create the pool yet");
+                        on_wait(&format!("cannot create the pool yet: {reason}"));
+                        sleep(floor::RETRY_INTERVAL).await;
+                    }
+                }
             }
             continue;
         }
@@ -153,6 +160,7 @@ pub async fn wait_for_settings(
         }
     }
     new_pool::end_permit(&config.raw.node.data_directory)?;
+    floor::reach(raft, on_wait).await?;
     catch_up(raft, &config.coin(None)?).await
 }
 
@@ -247,14 +255,15 @@ pub(super) fn compare_settings(config: &CoinConfig, stored: &Settings) -> anyhow
     Ok(())
 }
 
-/// Finalizes this binary's command version in a new cluster. If a member runs an older version,
-/// finalization is deferred as in any upgrade.
-async fn finalize_latest_version(raft: &RaftNode) {
+/// Finalizes this binary's command version in a new cluster, or only the floor if a member runs the
+/// previous release.
+async fn finalize_new_ledger(raft: &RaftNode) -> Result<(), String> {
     let author = format!("node {}", raft.identity().node_id);
-    let finalized = raft.finalize(COMMAND_VERSION, &author, "cluster bootstrap");
-    if let Err(error) = finalized.await {
-        tracing::warn!(%error, "cannot finalize the latest command version");
-    }
+    let Err(error) = raft.finalize(COMMAND_VERSION, &author, "cluster bootstrap").await else {
+        return Ok(());
+    };
+    tracing::warn!(%error, "cannot finalize the latest command version");
+    floor::try_finalize(raft).await
 }
 
 /// Proposes the configured default coin and settings as those of the new pool.

@@ -12,6 +12,7 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::coin::NodeCoins;
+use super::floor;
 use crate::config::RawConfig;
 use crate::system::SystemClock;
 
@@ -43,6 +44,7 @@ pub(super) fn start(
             tasks.spawn(async move {
                 let driving = async {
                     coin.until_added().await;
+                    floor::until_reached(&*coin.cluster).await;
                     if coin.disabled_gateways().contains(&id) {
                         deps.provider = Err(SANDBOX_ON_MAINNET.to_owned());
                     }

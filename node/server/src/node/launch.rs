@@ -22,7 +22,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AddCoin, ChangeSettings, Settings};
 use raftpool_ledger::version::PUBLIC_MINERS_REASON;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Cluster, Outcome, version_needed};
+use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::BackedUp;
 use raftpool_raft::RaftNode;
 use raftpool_stratum::Availability;
@@ -178,11 +178,6 @@ impl Launcher {
             settings: Some(Box::new(config.ledger_settings()?)),
             reason: format!("[coins.{}] was configured", coin.name()),
         });
-        let needed = version_needed(&body);
-        if self.raft.finalized_version()?.version < needed {
-            coin.record_waiting(format!("waiting for command version {needed} to be finalized"));
-            return Ok(None);
-        }
         // A node without a wallet waits here until one with a wallet has added the coin.
         coins::confirm_identity(config).await?;
         let command = node_command(&*self.raft, now_ms(), body);

@@ -18,10 +18,11 @@ use raftpool_ledger::price::{
     JUMP_PERCENT_MAX, Prices, format_nano, format_price, is_jump, jump_origin_nano,
 };
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, Rule, StateError};
+use raftpool_ledger::{Clock, Cluster, StateError};
 use tokio::time::Instant;
 
 use super::coin::NodeCoin;
+use super::floor;
 use crate::config::PriceSection;
 
 pub use poller::Poller;
@@ -43,7 +44,6 @@ pub(super) struct PriceFeed {
 
 /// A snapshot of the ledger's price state.
 struct Snapshot {
-    is_supported: bool,
     current: Option<Price>,
     /// The reference for checking a manual price, in the current price's currency.
     reference: Option<Price>,
@@ -58,7 +58,7 @@ impl ControlLoop for PriceFeed {
     /// Polls if this node is the leader and a poll is due. Returns the active alarms.
     async fn step(&mut self) -> Vec<Alarm> {
         // An unreadable ledger has its own alert.
-        let Some(before) = self.snapshot().filter(|it| it.is_supported) else {
+        let Some(before) = self.snapshot() else {
             self.available_at = Instant::now();
             return Vec::new();
         };
@@ -104,6 +104,7 @@ impl PriceFeed {
     /// Never returns.
     pub(super) async fn run(mut self, coin: Arc<NodeCoin>) {
         coin.until_added().await;
+        floor::until_reached(&*coin.cluster).await;
         let finish = |alarms| {
             *coin.price_alarms.lock() = alarms;
             Next::After(TICK)
@@ -151,7 +152,6 @@ impl Snapshot {
             None => None,
         };
         Ok(Self {
-            is_supported: view.has_rule(Rule::Prices)?,
             current,
             reference,
             prices: view.prices()?,

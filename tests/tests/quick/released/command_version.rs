@@ -10,12 +10,14 @@ use anyhow::{Context, Result, ensure};
 use prost::Message;
 use prost::encoding::{WireType, encode_key, encode_varint};
 use raftpool_ledger::command::Command;
-use raftpool_ledger::{COMMAND_VERSION, Rule, version_needed};
+use raftpool_ledger::{COMMAND_VERSION, COMMAND_VERSION_MIN, Rule, version_needed};
 use raftpool_testkit::is_updating;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::files::read;
+use raftpool_tests::processes::MINERS;
 use raftpool_tests::upgrade::Release;
+use raftpool_tests::wait;
 use serde_json::json;
 
 use super::list::{Surface, add, released};
@@ -249,4 +251,45 @@ async fn new_cluster_starts_with_the_latest_command_version() -> Result<()> {
     ensure!(status["finalized_version"] == json!(COMMAND_VERSION), "{status}");
     let output = pool.member(3)?.process.run_cli(&["cluster", "finalize"], &[])?;
     ensure_contains(&output, &format!("version {COMMAND_VERSION} is finalized"))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn old_ledger_is_served_once_its_missing_member_is_removed() -> Result<()> {
+    let pool = ClusterPool::start(ClusterOptions::plain()).await?;
+    pool.replace_ledger(COMMAND_VERSION_MIN - 1).await?;
+    let (one, two) = (pool.member(1)?, pool.member(2)?);
+    let config = one.process.config_file().display().to_string();
+    let wait_for_advice = async |advice: &str| {
+        wait::until_ok("the status and the log give the next step", || async {
+            let status = pool.run(&["status", &config]).await?.stdout;
+            let words = Vec::from_iter(str::from_utf8(&status)?.split_whitespace());
+            ensure_contains(&words.join(" "), advice)?;
+            ensure_contains(&one.process.log(), advice)
+        })
+        .await
+    };
+    one.process.start(&[]).await?;
+    wait_for_advice("start node 3, which does not respond; if a majority is lost").await?;
+    two.process.start(&[]).await?;
+    wait_for_advice("or run `raftpool cluster remove 3 --force`").await?;
+
+    pool.leader().await?;
+    ensure!(one.process.stratum().is_none() && two.process.stratum().is_none());
+    ensure!(
+        (one.process.probe("/livez").await?, one.process.probe("/readyz").await?) == (200, 503)
+    );
+    let rejection = one.process.cli_error(&["payout", "pause"], &["--reason", "test"])?;
+    ensure_contains(&rejection, &format!("requires command version {COMMAND_VERSION_MIN}"))?;
+
+    one.process.run_cli(&["cluster", "remove"], &["3", "--force"])?;
+    for member in [&one, &two] {
+        member.process.wait_for_probe("/readyz", 200).await?;
+        member.process.wait_for_stratum().await?;
+        let mut miner = member.process.connect_miner(MINERS[0], "rig", "x").await?;
+        miner.submit_and_wait(1).await?;
+        ensure!(miner.accepted == 1, "{:?}", miner.rejected);
+    }
+    let status = pool.health().await?.status;
+    ensure!(status["finalized_version"] == COMMAND_VERSION_MIN, "{status}");
+    Ok(())
 }

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use raftpool_ledger::COMMAND_VERSION;
+use raftpool_ledger::{COMMAND_VERSION, COMMAND_VERSION_MIN};
 use raftpool_store::FORMAT_VERSION;
 use raftpool_testkit::is_updating;
 use raftpool_tests::account::{PASSWORD, TestBrowser};
@@ -255,7 +255,7 @@ async fn every_recorded_ledger_opens_and_accepts_new_shares() -> Result<()> {
         miner.submit_and_wait(3).await?;
         ensure!(miner.accepted == 3, "{:?}", miner.rejected);
         let status = wait_until_settled(&node, contents).await?;
-        let finalized = recording.finalized_version;
+        let finalized = recording.finalized_version.max(COMMAND_VERSION_MIN);
         ensure!(status["finalized_version"] == finalized, "{status}");
         let output = node.run_cli(&["cluster", "finalize"], &[])?;
         ensure_contains(&output, &format!("version {COMMAND_VERSION} is finalized"))?;

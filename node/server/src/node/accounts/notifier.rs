@@ -20,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use super::NodeAccounts;
 use super::keys::KeyStatus;
 use crate::host::files;
+use crate::node::floor;
 use crate::system::SystemClock;
 
 /// The file in the data directory that lists the contacts who know of the current loss of quorum.
@@ -45,6 +46,9 @@ impl Notifier {
         mut key_status: watch::Receiver<KeyStatus>,
         stop: CancellationToken,
     ) {
+        if stop.run_until_cancelled(floor::until_reached(&*self.cluster)).await.is_none() {
+            return;
+        }
         let notifier = Arc::new(self);
         while wait_for_may_send(&mut key_status, true, &stop).await {
             let pause = stop.child_token();

@@ -2,7 +2,6 @@
 
 use raftpool_api::MemberChangeStatus;
 use raftpool_api::cluster::types::PrivateKey;
-use raftpool_ledger::Rule;
 use raftpool_ledger::command::RecordTrustChange;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::record_trust_change::Kind;
@@ -64,17 +63,10 @@ impl ClusterAdmin {
         author: &str,
     ) -> Result<MemberChangeStatus, ChangeError> {
         self.require_quorum().await?;
-        let finalized = self.raft.finalized_version().map_err(rejected)?;
         self.raft.revoke(node_id).await?;
         let revoked = format!(
             "certificates of node {node_id} that are older than its current one are now rejected"
         );
-        if finalized.version < Rule::TrustAudit.version() {
-            return Ok(MemberChangeStatus::Done(format!(
-                "{revoked}\nA copy that was renewed since the current one was issued stays valid: \
-                 finalize the upgrade, and then issue and revoke again"
-            )));
-        }
         let kind = Kind::CertificatesRevoked;
         let audited = self.audit_certificates(author, kind, node_id, &[], "revocation").await;
         audited.map_err(|error| incomplete(&revoked, &error))?;

@@ -10,9 +10,9 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{
-    MemoryCluster, change_settings, finalize_at, sample_gateway, sample_price, sample_settings,
+    MemoryCluster, change_settings, finalize_version, sample_gateway, sample_price, sample_settings,
 };
-use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule, compose};
+use raftpool_ledger::{Outcome, Rule, compose};
 use raftpool_testkit::TestClock;
 use tokio::net::{TcpListener, TcpSocket};
 
@@ -49,9 +49,9 @@ fn moving() -> String {
     format!(r#"{{"p":{}e-9}}"#, NANO.fetch_add(10, Ordering::Relaxed))
 }
 
-fn cluster(version: u32) -> Arc<MemoryCluster> {
+fn cluster() -> Arc<MemoryCluster> {
     let cluster = Arc::new(MemoryCluster::new());
-    let finalize = finalize_at(version, 1);
+    let finalize = finalize_version(1);
     for body in [change_settings(sample_settings()), finalize] {
         cluster.propose_now(compose("test", 1, body)).unwrap();
     }
@@ -131,7 +131,7 @@ fn the_price_is_the_median_of_the_largest_group_that_agrees() {
 
 #[tokio::test]
 async fn two_sources_outvote_broken_ones_and_are_polled_once_per_interval() {
-    let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
+    let (base, cluster) = (sources().await, cluster());
     let paths = ["outlier", "a", "html", "b"];
     let mut feed = feed(&cluster, paths.map(|path| format!("{base}/{path}")));
     assert_eq!(feed.step().await, []);
@@ -143,7 +143,7 @@ async fn two_sources_outvote_broken_ones_and_are_polled_once_per_interval() {
 
 #[tokio::test]
 async fn only_a_failed_poll_is_repeated_within_a_minute() {
-    let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
+    let (base, cluster) = (sources().await, cluster());
     for (paths, is_repeated) in [(["a", "b"], false), (["a", "error"], true)] {
         let mut feed = feed(&cluster, paths.map(|path| format!("{base}/{path}")));
         feed.step().await;
@@ -154,7 +154,7 @@ async fn only_a_failed_poll_is_repeated_within_a_minute() {
 
 #[tokio::test]
 async fn single_source_yields_no_price_and_failures_are_listed() {
-    let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
+    let (base, cluster) = (sources().await, cluster());
     // Bound but not listening, so that connections are refused and the port stays reserved.
     let dead = TcpSocket::new_v4().unwrap();
     dead.bind("127.0.0.1:0".parse().unwrap()).unwrap();
@@ -172,7 +172,7 @@ async fn single_source_yields_no_price_and_failures_are_listed() {
 
 #[tokio::test]
 async fn a_source_that_never_responds_times_out() {
-    let (base, cluster) = (sources().await, cluster(COMMAND_VERSION));
+    let (base, cluster) = (sources().await, cluster());
     let mut feed = feed(&cluster, [format!("{base}/slow?key=secret")]);
     feed.poller.as_mut().unwrap().source_timeout = Duration::from_millis(100);
     let fault = fault(&mut feed, AlarmKind::NoPrice).await.unwrap();
@@ -182,21 +182,18 @@ async fn a_source_that_never_responds_times_out() {
 }
 
 #[tokio::test]
-async fn only_the_leader_of_a_finalized_cluster_reports() {
-    let base = sources().await;
-    let follower = cluster(COMMAND_VERSION);
+async fn only_the_leader_reports() {
+    let (base, follower) = (sources().await, cluster());
     follower.set_leadership(Leadership { node_id: 1, term: 2, leader_id: Some(2) });
-    for cluster in [follower, cluster(Rule::Prices.version() - 1)] {
-        let proposals = cluster.proposal_count();
-        let mut feed = feed(&cluster, ["a", "b"].map(|path| format!("{base}/{path}")));
-        assert_eq!(feed.step().await, []);
-        assert_eq!(cluster.proposal_count(), proposals);
-    }
+    let proposals = follower.proposal_count();
+    let mut feed = feed(&follower, ["a", "b"].map(|path| format!("{base}/{path}")));
+    assert_eq!(feed.step().await, []);
+    assert_eq!(follower.proposal_count(), proposals);
 }
 
 #[tokio::test]
 async fn faulty_source_is_reported_after_one_price_lifetime() {
-    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let (base, cluster, clock) = (sources().await, cluster(), clock());
     let urls = ["moving", "moving?2", "error", "outlier"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
     assert_eq!(poll_for(&mut feed, &clock, 20).await, []);
@@ -210,7 +207,7 @@ async fn faulty_source_is_reported_after_one_price_lifetime() {
 
 #[tokio::test]
 async fn frozen_sources_do_not_outvote_a_live_one() {
-    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let (base, cluster, clock) = (sources().await, cluster(), clock());
     let urls = ["a", "b", "dated"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
     let faults = poll_for(&mut feed, &clock, 50).await;
@@ -222,7 +219,7 @@ async fn frozen_sources_do_not_outvote_a_live_one() {
 
 #[tokio::test]
 async fn a_quiet_source_counts_while_a_live_one_confirms_it() {
-    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let (base, cluster, clock) = (sources().await, cluster(), clock());
     let urls = ["a", "moving", "dated"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
     let faults = poll_for(&mut feed, &clock, 300).await;
@@ -232,7 +229,7 @@ async fn a_quiet_source_counts_while_a_live_one_confirms_it() {
 
 #[tokio::test]
 async fn frozen_price_expires_despite_leader_changes() {
-    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let (base, cluster, clock) = (sources().await, cluster(), clock());
     let urls = ["a", "b"].map(|path| format!("{base}/{path}"));
     for hour in 1..=8 {
         let mut feed = feed_at(&cluster, urls.clone(), clock.clone());
@@ -244,7 +241,7 @@ async fn frozen_price_expires_despite_leader_changes() {
 
 #[tokio::test]
 async fn a_manual_price_that_the_feed_contradicts_is_reported() {
-    let (base, cluster, clock) = (sources().await, cluster(COMMAND_VERSION), clock());
+    let (base, cluster, clock) = (sources().await, cluster(), clock());
     let urls = ["a", "b"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
     let manual = |nano| sample_price("USD", nano, clock.now_ms());
@@ -257,7 +254,7 @@ async fn a_manual_price_that_the_feed_contradicts_is_reported() {
 
 #[tokio::test]
 async fn gateway_needs_a_price_in_its_currency_even_without_a_feed() {
-    let (cluster, clock) = (cluster(COMMAND_VERSION), clock());
+    let (cluster, clock) = (cluster(), clock());
     let mut feed = PriceFeed::new(None, cluster.clone(), clock.clone()).unwrap();
     feed.grace = Duration::ZERO;
     assert_eq!(feed.step().await, []);
