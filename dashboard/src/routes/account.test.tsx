@@ -77,7 +77,6 @@ const requestDeletion = (typed = "Farm ") => enter(ownData.typeName("farm"), typ
 test.each([
   [{ state: "off" }, frame.closed.off],
   [404, frame.closed.off],
-  [{ state: "not_finalized" }, frame.closed.not_finalized],
   [{ state: "tls_required" }, frame.closed.tls_required],
 ])("a pool that responds with %j shows no account features", async (service, messages) => {
   const { router } = open("/account/register", { [`${API}/service`]: service });

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use cargo_metadata::DependencyKind::Development;
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
+use raftpool_ledger::{COMMAND_VERSION_MIN, Rule};
 use raftpool_tests::files::{files_under, repository};
 
 /// Allowed dependencies of each crate. The node and the tests,
@@ -360,6 +361,26 @@ fn source_files_follow_conventions() {
         if reasons.any(|reason| !reason.starts_with(" = \"needs ")) {
             violations.push(format!("{name}: an ignored test does not say what it needs"));
         }
+    }
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
+}
+
+/// A node serves only a ledger that has these rules, so a check elsewhere would be dead code.
+#[test]
+fn only_the_ledger_names_rules_up_to_the_floor() {
+    let old = Rule::ALL.iter().filter(|rule| rule.applies_at(COMMAND_VERSION_MIN));
+    let old = BTreeSet::from_iter(old.map(|rule| format!("Rule::{rule:?}")));
+    let mut violations = Vec::new();
+    for file in source_files() {
+        let name = file.strip_prefix(repository()).expect("inside the root").display().to_string();
+        if name.starts_with("cluster/ledger/") || name.contains("tests") {
+            continue;
+        }
+        let text = std::fs::read_to_string(&file).expect("read a source file");
+        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+        let paths = code.split(|it: char| !it.is_alphanumeric() && it != '_' && it != ':');
+        let paths = paths.map(|path| path.trim_start_matches("raftpool_ledger::"));
+        violations.extend(paths.filter(|it| old.contains(*it)).map(|it| format!("{name}: {it}")));
     }
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }

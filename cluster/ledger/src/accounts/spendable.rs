@@ -99,13 +99,6 @@ impl LedgerView<'_> {
         Ok(fees_atomic.min(spendable_atomic))
     }
 
-    /// Returns whether a command that pays out the whole fund of `account` would spend a debt, as
-    /// it can until the upgrade is finalized.
-    pub fn would_spend_debt(&self, account: Account) -> ViewResult<bool> {
-        Ok(self.finalized_own_funds()?.spendable_atomic(account)
-            > self.own_funds()?.spendable_atomic(account))
-    }
-
     /// Returns what `commands` would take from each of the pool's own accounts, and leave uncovered
     /// in `reconciled`, in atomic units. Returns nothing if one of them would be rejected.
     pub fn preview_charges(&self, commands: &[Command]) -> ViewResult<Vec<(Account, u128)>> {

@@ -9,7 +9,7 @@ use raftpool_proto::ledger::{CreditHead, CreditPhase, EntryKind};
 use super::period::{Period, day_of};
 use super::tier_metrics::LOYALTY_DAYS;
 use super::{bonus, fees, rebates, referrals};
-use crate::command::{Account, CreditMiners, Settings};
+use crate::command::{CreditMiners, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::journal::Subject;
@@ -115,14 +115,6 @@ fn process_next_miners(
 }
 
 impl LedgerView<'_> {
-    /// Returns whether the next `CreditMiners` would start a bonus that [spends a
-    /// debt](Self::would_spend_debt).
-    pub fn would_bonus_spend_debt(&self) -> ViewResult<bool> {
-        let run = self.credit_run()?;
-        let is_starting = run.phase == CreditPhase::Bonus && run.last_miner == 0;
-        Ok(is_starting && self.would_spend_debt(Account::Bonus)?)
-    }
-
     /// Returns whether a `CreditMiners` proposed at `now_ms` would have any effect.
     pub fn is_credit_due(&self, now_ms: u64) -> ViewResult<bool> {
         let run = self.load(key::credit_head())?.unwrap_or_default();

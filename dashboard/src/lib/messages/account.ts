@@ -16,7 +16,6 @@ export const frame = {
   closed: {
     title: "Accounts are unavailable",
     off: "This pool does not offer accounts. You do not need one to mine or receive payouts.",
-    not_finalized: "Accounts will be available once the pool operator finishes an upgrade.",
     tls_required: "Logging in requires an encrypted connection. Open this page using https://.",
   },
   shared: {

@@ -35,7 +35,6 @@ export const errors = {
     node_stopped: unavailable,
     accounts_off: "This pool does not offer accounts.",
     main_site_required: "Accounts and settings are on the pool’s main site.",
-    not_finalized: "This will be available once the pool operator finishes an upgrade.",
     key_missing: unavailable,
     tls_required:
       "Open this page using https:// to continue. If that does not work, ask the pool operator to enable HTTPS.",

@@ -32,7 +32,7 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::owners::{SESSION_PREFIX, session_hash};
 use raftpool_ledger::users::followed;
-use raftpool_ledger::{Rejection, Rule, UserRejection, compose};
+use raftpool_ledger::{Rejection, UserRejection, compose};
 
 use crate::accounts::Caller;
 use crate::http::app::App;
@@ -240,7 +240,7 @@ pub(crate) async fn close(app: &App, session: &Session) -> Result<u64, Problem> 
 
 /// Closes all sessions of an address.
 ///
-/// There are few sessions, so they are closed one at a time, which every command version supports.
+/// There are few sessions, so they are closed one at a time.
 pub(crate) async fn close_all(app: &App, miner: &str) -> Result<u64, Problem> {
     let wanted = miner.to_owned();
     let now_ms = app.clock.now_ms();
@@ -394,7 +394,7 @@ async fn check_signer(
     let wanted = miner.to_owned();
     let found = app.private.read(None, move |view| {
         let is_known = view.miner(&wanted)?.is_some();
-        let is_allowed = is_known || (is_for_account && view.has_rule(Rule::Promoters)?);
+        let is_allowed = is_known || is_for_account;
         Ok((is_allowed && view.settings()?.is_some()).then_some(()))
     });
     found.await?.or_not_found(|| unknown_miner(miner))

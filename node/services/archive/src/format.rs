@@ -11,8 +11,8 @@
 //! Parquet has no 128-bit integer, and DuckDB reads a decimal of more than 38 digits as a float. A
 //! larger value is therefore an error, never rounded; it would take 5 * 10^18 blocks' worth of work.
 //!
-//! Both [`Layout`]s store the same columns and rows, so a query or a content hash does not depend on
-//! the layout. The encodings are limited to those that DuckDB reads.
+//! A query or a content hash does not depend on how a file's rows are grouped and encoded.
+//! The encodings are limited to those that DuckDB reads.
 
 mod read;
 mod write;
@@ -25,7 +25,7 @@ use parquet::schema::types::{Type, TypePtr};
 use raftpool_ledger::archive::{Column, ColumnKind, Row, Table, Value};
 
 pub(crate) use read::Footer;
-pub(crate) use write::{Layout, TableWriter};
+pub(crate) use write::TableWriter;
 
 /// Decimal digits of work, scores and weights. A month with a larger value cannot be archived.
 const WIDE_DIGITS: u32 = 38;

@@ -3,16 +3,16 @@
 
 use std::fs::File;
 
+use raftpool_ledger::Cluster;
 use raftpool_ledger::archive::{ContentHash, Row, Segment, Table, month_name};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::{ArchiveFile, SegmentRange};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Cluster, Rule};
 
 use crate::checked::Digest;
 use crate::directory::{ArchiveDirectory, has_content};
 use crate::error::ArchiverError;
-use crate::format::{Layout, TableWriter};
+use crate::format::TableWriter;
 
 /// Rows per read. Keeps each read's state snapshot short-lived.
 const PAGE_ROWS: usize = 4_096;
@@ -33,20 +33,17 @@ pub(crate) fn write_table(
 ) -> Result<ArchiveFile, ArchiverError> {
     let (number, month) = (range.number, month_name(range));
     let stem = format!("{coin_name}/{}/{number:04}-{month}", table.name());
-    let is_paged = read(cluster, |state| LedgerView::new(state).has_rule(Rule::PagedArchive))?;
-    let layout = if is_paged { Layout::Paged } else { Layout::Grouped };
-    write_rows(directory, &stem, (table, layout), |sink| each_row(cluster, range, table, sink))
+    write_rows(directory, &stem, table, |sink| each_row(cluster, range, table, sink))
 }
 
 pub(crate) fn write_rows(
     directory: &ArchiveDirectory,
     stem: &str,
-    (table, layout): (Table, Layout),
+    table: Table,
     produce: impl FnOnce(RowSink<'_>) -> Result<(), ArchiverError>,
 ) -> Result<ArchiveFile, ArchiverError> {
     let (out, partial) = directory.create_partial(stem)?;
-    let (mut writer, mut content) =
-        (TableWriter::new(table, layout, out)?, ContentHash::new(table));
+    let (mut writer, mut content) = (TableWriter::new(table, out)?, ContentHash::new(table));
     produce(&mut |row: Row| {
         content.add(&row);
         Ok(writer.add(row)?)

@@ -10,7 +10,7 @@ mod reconcile;
 mod reserve;
 mod send;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{PauseGateway, Provider as ProviderId};
 use raftpool_ledger::sales::{Gateway, Sale, provider_name};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, Outcome, Rule, StateError, command_name};
+use raftpool_ledger::{Clock, Cluster, Outcome, StateError, command_name};
 use raftpool_secrets::Keyring;
 
 use crate::{Metrics, Provider, ProviderError};
@@ -79,8 +79,6 @@ struct LeaderState {
     reconciliation_failure: Option<String>,
     /// Cached transaction IDs of recent sales, keyed by the provider's payment ID.
     transaction_ids: BTreeMap<String, String>,
-    /// Sales whose refund the ledger cannot record until the upgrade is finalized.
-    unrecorded_refunds: BTreeSet<u64>,
 }
 
 /// The ledger's records for this provider.
@@ -247,11 +245,6 @@ impl Driver {
                 open,
             })
         })
-    }
-
-    /// Returns whether the finalized version supports refunds and retries.
-    fn has_refunds(&self) -> Step<bool> {
-        self.view(|view| view.has_rule(Rule::Refunds))
     }
 
     fn view<T: Send>(

@@ -17,8 +17,8 @@
 //! - A payment request is sent only after its attempt is committed, always with the sale's own key,
 //!   and only while the provider still retains that key.
 //! - Without an operator, coins return to a balance only if a sale's only effective attempt is
-//!   rejected, or the provider's own record shows that the payment failed or was returned. From
-//!   command version 12, a refund moves no coins until an operator settles it.
+//!   rejected, or the provider's own record shows that the payment failed or was returned. A
+//!   refund moves no coins until an operator settles it.
 //! - Decisions depend on status codes and structured fields. A provider's message about a payment
 //!   is never stored or logged.
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_leader::{ControlLoop, leading_term};
-use raftpool_ledger::command::{Account, CreditMiners, PayFeeRecipients, command::Body};
+use raftpool_ledger::command::{CreditMiners, PayFeeRecipients, command::Body};
 use tokio::time::Instant;
 
 use crate::CrashPoint;
@@ -28,8 +28,6 @@ pub(crate) enum CreditStep {
     NotLeading,
     NotDue,
     Waiting(WaitReason),
-    /// The finalized version would pay out what miners owe the pool (guarantee P4).
-    AwaitingFinalization,
     Taken,
 }
 
@@ -79,9 +77,6 @@ impl CreditRunner {
         }
         let began = Instant::now();
         self.due_since.get_or_insert(began);
-        if self.ctx.read(|view| view.would_bonus_spend_debt())? {
-            return Ok(CreditStep::AwaitingFinalization);
-        }
         let proposal = Proposal {
             step: "credit_miners",
             before: CrashPoint::BeforeCredit,
@@ -99,9 +94,6 @@ impl CreditRunner {
     async fn pay_fee_recipients(&self, now_ms: u64) -> Result<CreditStep, WaitReason> {
         if !self.ctx.read(|view| view.are_fee_recipients_due(now_ms))? {
             return Ok(CreditStep::NotDue);
-        }
-        if self.ctx.read(|view| view.would_spend_debt(Account::FeesPplns))? {
-            return Ok(CreditStep::AwaitingFinalization);
         }
         let proposal = Proposal {
             step: "pay_fee_recipients",
@@ -130,9 +122,6 @@ impl fmt::Display for CreditStep {
             Self::NotLeading => write!(f, "another node is the leader"),
             Self::NotDue => write!(f, "no daily incentive run is due"),
             Self::Waiting(reason) => write!(f, "waiting: {reason}"),
-            Self::AwaitingFinalization => {
-                write!(f, "waiting for `raftpool cluster finalize`, because a miner is in debt")
-            }
             Self::Taken => write!(f, "the run is in progress"),
         }
     }

@@ -20,7 +20,6 @@ pub(crate) mod simulation;
 use std::mem::take;
 
 use raftpool_coin_traits::payout::{Allowance, Input, InputRequest, Selection, WalletErrorKind};
-use raftpool_ledger::Rule;
 use raftpool_ledger::coin::{CoinParams, Currency};
 use raftpool_ledger::command::{Payee, Settings};
 use raftpool_ledger::settings::pool_pays_network_fee;
@@ -208,8 +207,7 @@ impl Planner<'_> {
                 continue;
             }
             if !self.ctx.chain.has_outputs() {
-                let has_rounds = self.ctx.read(|view| view.has_rule(Rule::OutputPayouts))?;
-                return Ok(PayoutPlan { continues_round: has_rounds && choice.is_full, ..planned });
+                return Ok(PayoutPlan { continues_round: choice.is_full, ..planned });
             }
             let request =
                 InputRequest { amount_atomic, anchor: claims.anchor, taken: &claims.inputs };

@@ -44,9 +44,6 @@ pub struct Reconciliation {
     /// Errors and omissions in the operator's statements. Nothing may be recorded unless this is
     /// empty.
     pub payee_problems: Vec<String>,
-    /// Descriptions of transactions that used a nonce without making a payment, while the ledger's
-    /// version cannot record them.
-    pub non_payments: Vec<String>,
     /// The first nonce that the ledger does not record as used.
     pub ledger_nonce: u64,
     /// The account's next nonce at the stable topoheight.
@@ -118,7 +115,7 @@ impl Reconciliation {
             return Ok(());
         }
         let history = evidence.history?;
-        let transfers = self.plan_spends(history.spends, snapshot.has_repairs, chain.currency);
+        let transfers = self.plan_spends(history.spends);
         ctx.read(|view| self.assign_payees(view, &*chain.coin, &transfers, statements))?;
         if !history.gaps.is_empty() {
             self.problems.extend(history.gaps.iter().map(ToString::to_string));

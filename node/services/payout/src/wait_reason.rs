@@ -70,11 +70,6 @@ pub(crate) enum WaitReason {
     AwaitApproval { payout_id: u64 },
     #[error("payout {payout_id} is signed, and is sent once it is in a backup")]
     AwaitBackup { payout_id: u64 },
-    #[error(
-        "transaction {tx} of abandoned payout {payout_id} was executed and cannot be charged to \
-         its payees until the upgrade is finalized: run `raftpool cluster finalize`"
-    )]
-    AbandonedExecuted { payout_id: u64, tx: String },
     #[error("this node has no wallet")]
     NoWallet,
     #[error("cannot read the ledger: {0}")]

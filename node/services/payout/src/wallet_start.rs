@@ -1,17 +1,16 @@
 //! Determines where the pool's own history begins in its wallet.
 //!
 //! Earlier spends belong to the wallet's previous user, and the ledger must account for every later
-//! one (guarantee P3). The start is stored once. Until then, as in an old backup or during an
-//! upgrade, it is derived. The current tip is used only for a ledger that cannot have lost a
-//! payout.
+//! one (guarantee P3). The start is stored once. Until then, as in an old backup, it is derived.
+//! The current tip is used only for a ledger that cannot have lost a payout.
 
 use std::collections::BTreeMap;
 
 use raftpool_coin_traits::payout::{ChainBlock, Slots};
+use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::{RecordWalletHistory, command::Body};
 use raftpool_ledger::view::{LedgerView, WalletFunding, WalletHistory, WalletStart};
-use raftpool_ledger::{Rule, StateError};
 
 use crate::chain::pruning::is_genesis;
 use crate::chain::slots::Nonces;
@@ -37,7 +36,6 @@ struct StartEvidence {
     /// wallet.
     lost_since_ms: Option<u64>,
     must_reconcile: bool,
-    is_finalized: bool,
 }
 
 impl StartEvidence {
@@ -58,7 +56,6 @@ impl StartEvidence {
                 .map(|restore| restore.kept_until_ms.min(since_ms))
                 .or(must_reconcile.then_some(since_ms)),
             must_reconcile,
-            is_finalized: view.has_rule(Rule::WalletHistory)?,
         })
     }
 
@@ -84,14 +81,10 @@ pub(crate) async fn find(ctx: &Context) -> Result<WalletStart, WaitReason> {
     }
 }
 
-/// Stores the start and the funding if the ledger lacks them and the finalized version allows it.
+/// Stores the start and the funding if the ledger lacks them.
 pub(crate) async fn record_missing(ctx: &Context) -> Result<(), WaitReason> {
     let evidence = ctx.read(StartEvidence::read)?;
-    if evidence.is_finalized && !evidence.is_complete(&ctx.chain) {
-        record(ctx).await
-    } else {
-        Ok(())
-    }
+    if evidence.is_complete(&ctx.chain) { Ok(()) } else { record(ctx).await }
 }
 
 /// Like [`record_missing`], but also corrects the funding until the first payout. A reorganization
@@ -99,11 +92,7 @@ pub(crate) async fn record_missing(ctx: &Context) -> Result<(), WaitReason> {
 pub(crate) async fn refresh(ctx: &Context) -> Result<(), WaitReason> {
     let evidence = ctx.read(StartEvidence::read)?;
     let may_change = evidence.first_payout.is_none() && ctx.chain.has_outputs();
-    if evidence.is_finalized && (may_change || !evidence.is_complete(&ctx.chain)) {
-        record(ctx).await
-    } else {
-        Ok(())
-    }
+    if may_change || !evidence.is_complete(&ctx.chain) { record(ctx).await } else { Ok(()) }
 }
 
 async fn record(ctx: &Context) -> Result<(), WaitReason> {

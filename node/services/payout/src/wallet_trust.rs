@@ -16,8 +16,8 @@ use parking_lot::Mutex;
 use raftpool_coin_traits::payout::{
     ChainBlock, EntryKind, HistoryEntry, NonceSource, Slots, Wallet, WalletError, WalletErrorKind,
 };
+use raftpool_ledger::StateError;
 use raftpool_ledger::view::{Block, BlockStatus, LedgerView, PayoutStatus};
-use raftpool_ledger::{Rule, StateError};
 use tokio::time::{Instant, sleep};
 
 use crate::context::Context;
@@ -74,20 +74,9 @@ pub(crate) struct HistoryGap {
 /// Returns [`WaitReason::WalletHistory`] if it disagrees with the ledger or the chain, and
 /// [`WaitReason::WalletRescanning`] during a rescan.
 pub(crate) async fn check(ctx: &Context, wallet: &dyn Wallet) -> Result<(), WaitReason> {
-    let checked = match ctx.chain.coin.slots() {
+    match ctx.chain.coin.slots() {
         Slots::Nonces(account) => check_balance(ctx, wallet, account).await,
         Slots::Outputs(_) => check_history(ctx, wallet).await,
-    };
-    let own_name = ctx.chain.wallet.as_ref().map(|own| own.name());
-    match checked {
-        // Until the upgrade is finalized, a peer may run a release without these requests.
-        Err(WaitReason::Wallet { .. })
-            if own_name != Some(wallet.name())
-                && !ctx.read(|view| view.has_rule(Rule::PeerWallets))? =>
-        {
-            Ok(())
-        }
-        checked => checked,
     }
 }
 

@@ -23,7 +23,7 @@ use raftpool_ledger::testing::{
     reverse_move,
 };
 use raftpool_ledger::view::{PayoutStatus, Undone};
-use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule, compose};
+use raftpool_ledger::{Outcome, compose};
 use raftpool_payout::{AlarmKind, CrashPoint, StepHook};
 use raftpool_payout_testkit::nonces::harness::Nonces;
 use raftpool_payout_testkit::outputs::fixture::Outputs;
@@ -104,25 +104,6 @@ async fn no_more_leaves_a_chain_with_outputs_than_was_declared_too_late() {
     check_every_case::<Outputs>().await;
 }
 
-#[tokio::test]
-async fn the_earlier_rules_pay_what_was_reversed_or_rejected() {
-    let version = Rule::UndonePayments.version() - 1;
-    for (is_sale, stage, action) in [
-        (false, Stage::Unapproved, Action::ReverseCredit),
-        (false, Stage::Built, Action::ReverseWithdrawal),
-        (true, Stage::Unapproved, Action::DebitWithDebt),
-        (true, Stage::Unfunded, Action::Reject),
-        (true, Stage::Expired, Action::Reject),
-    ] {
-        let case = Case { is_sale, stage, action };
-        for verdict in
-            [run::<Nonces>(version, case, 1).await, run::<Outputs>(version, case, 1).await]
-        {
-            assert!(verdict.as_ref().is_err_and(|it| it.contains("left")), "{case:?}: {verdict:?}");
-        }
-    }
-}
-
 async fn check_every_case<N: Chain>() {
     let mut random = Random::new(seed(1));
     for _ in 0..cases(2) {
@@ -130,11 +111,7 @@ async fn check_every_case<N: Chain>() {
             for (&stage, action) in stages.iter().flat_map(|it| ACTIONS.map(|action| (it, action)))
             {
                 let case = Case { is_sale, stage, action };
-                assert_eq!(
-                    run::<N>(COMMAND_VERSION, case, random.next_u64()).await,
-                    Ok(()),
-                    "{case:?}"
-                );
+                assert_eq!(run::<N>(case, random.next_u64()).await, Ok(()), "{case:?}");
             }
         }
     }
@@ -151,8 +128,8 @@ struct Mistake<N> {
     index: u64,
 }
 
-async fn run<N: Chain>(version: u32, case: Case, seed: u64) -> Result<(), String> {
-    let mut mistake = Mistake::<N>::make(version, case, seed).await;
+async fn run<N: Chain>(case: Case, seed: u64) -> Result<(), String> {
+    let mut mistake = Mistake::<N>::make(case, seed).await;
     if case.is_sale {
         mistake.advance_sale().await;
     } else {
@@ -196,8 +173,8 @@ fn ensure(condition: bool, problem: &str) -> Result<(), String> {
 }
 
 impl<N: Chain> Mistake<N> {
-    async fn make(version: u32, case: Case, seed: u64) -> Self {
-        let mut world = World::<N>::start(version, Random::new(seed)).await;
+    async fn make(case: Case, seed: u64) -> Self {
+        let mut world = World::<N>::start(Random::new(seed)).await;
         let earned_atomic = UNIT / 2 + world.random.below(UNIT);
         let typo_atomic = 2 * UNIT + world.random.below(4 * UNIT);
         let (pool, miner, funder) = (&world.pool, N::address(1), N::address(3));

@@ -13,7 +13,7 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, AddressProof, Incentives, Scheme, SetReferrer};
 use raftpool_ledger::testing::*;
-use raftpool_ledger::{Clock, Outcome, Rule};
+use raftpool_ledger::{Clock, Outcome};
 use raftpool_testkit::{Random, seed, setting};
 use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_testkit::*;
@@ -47,7 +47,6 @@ enum Move {
 
 #[derive(Debug)]
 struct Strategy {
-    version: u32,
     protocol: Protocol,
     /// The address's scheme while the miner hashes.
     scheme: Scheme,
@@ -66,7 +65,6 @@ impl Strategy {
             Protocol::Xatum,
         ]);
         Self {
-            version: random.pick(&[Rule::JobTerms.version() - 1, Rule::JobTerms.version()]),
             protocol,
             scheme: random.pick(&SCHEMES),
             hashes_before_login: protocol == Protocol::Stratum && random.chance(400),
@@ -143,7 +141,7 @@ struct Game {
 impl Game {
     async fn start(strategy: &Strategy) -> Self {
         let cluster = GatedCluster::new();
-        cluster.command(1, finalize_at(strategy.version, 1));
+        cluster.command(1, finalize_version(1));
         cluster.change_settings(|settings| {
             settings.pps_offered = true;
             settings.fpps_offered = true;

@@ -4,9 +4,9 @@
 //! hashing is then simulated, and a real ledger credits their shares. Pay is compared with the
 //! hashes done, which this file counts.
 
+use raftpool_ledger::Outcome;
 use raftpool_ledger::command::{Account, Scheme, Share};
 use raftpool_ledger::testing::*;
-use raftpool_ledger::{Outcome, Rule};
 use raftpool_testkit::{Random, seed, setting};
 use raftpool_xelis_testkit::*;
 
@@ -86,7 +86,7 @@ async fn granted(pool: &Pool, protocol: Protocol, scheme: Scheme, difficulty: u6
 
 async fn start_pool(window_milli: u32, network_difficulty: u64) -> Pool {
     let cluster = GatedCluster::new();
-    cluster.command(1, finalize_at(Rule::JobTerms.version(), 1));
+    cluster.command(1, finalize_version(1));
     cluster.change_settings(|settings| {
         settings.pps_offered = true;
         settings.fpps_offered = true;

@@ -289,10 +289,6 @@ kinds! {
         ReserveLow "reserve_low" => ReserveLow;
         /// The reserve is exhausted: new PPS and FPPS work is credited under PPLNS or rejected.
         ReserveExhausted "reserve_exhausted" => ReserveExhausted;
-        /// A transaction of an abandoned payout was executed, and the cluster's command version
-        /// does not yet allow charging it.
-        AbandonedExecuted "abandoned_executed" => ForeignSpend
-            => "An abandoned payout was executed";
         /// The daily run of rebates, commissions and bonuses has been due for an hour.
         CreditsOverdue "credits_overdue" => CreditsOverdue;
     }

@@ -29,11 +29,10 @@ pub trait Payees: Send + Sync + 'static {
     fn canonical_payee(&self, text: &str) -> Result<String, String>;
 
     /// Checks that this pool can pay the address, by applying
-    /// [`Addresses::check_payee`](crate::Addresses::check_payee) and the rules of the finalized
-    /// command version.
+    /// [`Addresses::check_payee`](crate::Addresses::check_payee).
     ///
     /// The pool's plain address may mine for itself; its balance stays in the wallet.
-    fn check_payee(&self, address: &str, pool_address: &str, version: u32) -> Result<(), String>;
+    fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String>;
 }
 
 /// One coin's jobs and proof of work. Only [`Mining::new_hasher`] and [`Mining::hash`] may block.

@@ -36,7 +36,6 @@ pub(crate) const CASES: &[(&str, Experience, Trial)] = &[
     ("NoLeader", Stopped, ReportOnly),
     ("TemplateStale", Unmined, ReportOnly),
     ("jobs_stopped", Unmined, ReportOnly),
-    ("abandoned_executed", Delayed, ReportOnly),
     ("backlog", Delayed, ReportOnly),
     ("build_failing", Delayed, ReportOnly),
     ("chain_reorganized", Delayed, ReportOnly),

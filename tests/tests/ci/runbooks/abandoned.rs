@@ -49,13 +49,13 @@ impl PaidTwice {
         Ok(())
     }
 
-    /// Starts the current version on the data directory and follows the runbook.
+    /// Starts the current version on the data directory, and resumes the paused payouts.
     pub(crate) async fn repair(&self) -> Result<()> {
         let (network, new, directory) = (&self.network, &self.node()?, &self.directory);
         new.start(&[]).await?;
         let pool = PoolView { network, node: new };
-        alarm(pool, AlarmKind::AbandonedExecuted).await?;
-        follow_runbook(pool, "ForeignSpend", "An abandoned payout executed", &[]).await?;
+        new.wait_for_stratum().await?;
+        new.run_cli(&["payout", "resume"], &["--reason", "upgraded"])?;
         let miner = format!("/api/v1/miners/{}", MINERS[0]);
         let has_debt = |miner: &Value| atomic(&miner["debt_atomic"]).filter(|debt| *debt > 0);
         mine_until(pool, "the overpayment is a debt", &miner, has_debt).await?;

@@ -34,7 +34,6 @@ export const errors = {
     node_stopped: unavailable,
     accounts_off: "На этом пуле нет аккаунтов.",
     main_site_required: "Аккаунты и настройки — на основном сайте пула.",
-    not_finalized: "Это станет доступно, когда оператор завершит обновление пула.",
     key_missing: unavailable,
     tls_required:
       "Чтобы продолжить, откройте страницу через https://. Если не получается, попросите оператора пула включить HTTPS.",

@@ -16,7 +16,6 @@ export const frame = {
   closed: {
     title: "账户功能不可用",
     off: "本矿池不提供账户。挖矿和收款都不需要账户。",
-    not_finalized: "矿池运营方完成升级后即可使用账户。",
     tls_required: "登录需要加密连接，请使用 https:// 打开本页。",
   },
   shared: {

@@ -32,7 +32,6 @@ export const errors = {
     node_stopped: unavailable,
     accounts_off: "本矿池不提供账户。",
     main_site_required: "账户和设置请前往矿池主站。",
-    not_finalized: "矿池运营方完成升级后即可使用。",
     key_missing: unavailable,
     tls_required: "请通过 https:// 打开本页后继续。如果无法打开，请联系矿池运营方启用 HTTPS。",
     site_url_required: "矿池运营方配置本站网址后，才能使用钱包登录。请联系运营方。",

@@ -205,9 +205,6 @@ pub(super) fn print_findings(findings: &Reconciliation, coin: &PoolCoin) {
     if let Some(charges) = describe_charges(findings, coin) {
         println!("{charges}");
     }
-    for note in &findings.unbooked {
-        println!("nothing to record: {}", sanitize(note));
-    }
     for problem in &findings.problems {
         println!("blocked: {}", sanitize(problem));
     }

@@ -99,7 +99,7 @@ impl Payees for Monero {
         Ok(self.parse_payee(text)?.as_str().to_owned())
     }
 
-    fn check_payee(&self, address: &str, _: &str, _: u32) -> Result<(), String> {
+    fn check_payee(&self, address: &str, _: &str) -> Result<(), String> {
         let pool_address = self.templates.pool_address.as_str();
         if address == pool_address {
             return Ok(());

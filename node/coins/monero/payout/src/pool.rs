@@ -3,9 +3,9 @@
 use std::sync::{Arc, OnceLock};
 
 use raftpool_coin_traits::payout::{DaemonError, WalletError};
+use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Cluster, Rule};
 use raftpool_monero_chain::daemon::{FeeEstimate, KeyImageStatus};
 use raftpool_monero_chain::wallet::Priority;
 use raftpool_monero_chain::{Address, ChainError, Daemon, DaemonSet, KeyImage, Network, ViewKey};
@@ -50,70 +50,30 @@ impl Pool {
         cache.statuses(&self.daemons, Some(&*self.cluster), requested).await
     }
 
-    /// Returns whether every node lists the outputs of its wallet regardless of the mempool.
-    pub(crate) fn do_peers_ignore_mempool(&self) -> Result<bool, WalletError> {
-        let has_rule =
-            read(&*self.cluster, |state| LedgerView::new(state).has_rule(Rule::PeerOutputs));
-        has_rule.map_err(unavailable)
-    }
-
-    /// Returns the inputs of the signed payouts that are open, or abandoned but able to execute.
-    pub(crate) fn signed_inputs(&self) -> Result<Vec<KeyImage>, WalletError> {
-        let payouts = read(&*self.cluster, |state| {
-            let view = LedgerView::new(state);
-            let mut payouts = view.open_payouts()?;
-            for id in view.executable_abandoned_ids()? {
-                payouts.extend(view.stored_payout(id)?);
-            }
-            Ok(payouts)
-        });
-        let signed = payouts.map_err(unavailable)?.into_iter().filter(|it| !it.variants.is_empty());
-        Ok(signed.flat_map(|payout| payout.inputs).map(KeyImage).collect())
-    }
-
     pub(crate) fn demand(&self) -> Result<Demand, WalletError> {
         read(&*self.cluster, |state| Demand::read(&LedgerView::new(state))).map_err(unavailable)
     }
 
-    /// Returns a lower bound on the fee of a transaction that this wallet builds at the configured
+    /// Returns a lower bound on the fee of a transaction that is built at the configured
     /// priority.
     pub(crate) async fn estimate_fee_atomic(
         &self,
-        link: &WalletLink,
         inputs: usize,
         payees: usize,
     ) -> Result<u64, WalletError> {
-        let priority = self.wallet_priority(link)?;
+        let priority = self.fee_priority;
         let fees = self.fees().await?;
         rules::fee_atomic(&fees, priority, rules::weight_min(inputs, payees))
             .ok_or_else(|| unavailable(format!("the daemon has no fee for priority {priority:?}")))
     }
 
-    /// Returns the priority at which this wallet builds `order`.
-    pub(crate) async fn order_priority(
-        &self,
-        link: &WalletLink,
-        order: &BuildOrder,
-    ) -> Result<Priority, WalletError> {
-        let requested = self.wallet_priority(link)?;
+    /// Returns the priority at which `order` is built.
+    pub(crate) async fn order_priority(&self, order: &BuildOrder) -> Result<Priority, WalletError> {
+        let requested = self.fee_priority;
         if requested == Priority::Low {
             return Ok(requested);
         }
         Ok(rules::affordable_priority(&self.fees().await?, requested, order))
-    }
-
-    /// Returns the priority to assume for this wallet.
-    ///
-    /// Until the upgrade is finalized, a peer may ignore the priority and use the lowest. With a
-    /// higher estimate, all of its transactions would look underpriced and be replaced.
-    fn wallet_priority(&self, link: &WalletLink) -> Result<Priority, WalletError> {
-        let has_rule =
-            read(&*self.cluster, |state| LedgerView::new(state).has_rule(Rule::PeerWallets));
-        let is_finalized = has_rule.map_err(unavailable)?;
-        Ok(match link {
-            WalletLink::Peer(..) if !is_finalized => Priority::Low,
-            _ => self.fee_priority,
-        })
     }
 
     async fn fees(&self) -> Result<FeeEstimate, WalletError> {

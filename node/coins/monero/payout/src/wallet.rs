@@ -32,28 +32,6 @@ impl MoneroWallet {
         Ok((outputs, key_images))
     }
 
-    /// Like [`Self::outputs`], for conclusions from what is missing.
-    ///
-    /// Until the upgrade is finalized, a peer may pass on its wallet's own list. That list is
-    /// unusable if it lacks an unspent input of a payout that may have been in a mempool.
-    async fn complete_outputs(&self) -> Result<Vec<Output>, WalletError> {
-        let (outputs, key_images) = self.outputs().await?;
-        if matches!(self.link, WalletLink::Local(_)) || self.pool.do_peers_ignore_mempool()? {
-            return Ok(outputs);
-        }
-        let mut missing = self.pool.signed_inputs()?;
-        missing.retain(|input| !key_images.contains(input));
-        let statuses = self.pool.key_image_statuses(&missing).await.map_err(unavailable)?;
-        if statuses.iter().all(|status| *status == KeyImageStatus::SpentInChain) {
-            return Ok(outputs);
-        }
-        Err(unavailable(format!(
-            "{} omits an input of a signed payout: wait until a block spends it, or finalize the \
-             upgrade",
-            self.link.name()
-        )))
-    }
-
     /// Has `build` sign the payout, and checks the transaction's bytes against it.
     async fn build_verified<F: Future<Output = Result<BuiltTransaction, WalletError>>>(
         &self,
@@ -61,7 +39,7 @@ impl MoneroWallet {
         build: impl FnOnce(BuildOrder) -> F,
     ) -> Result<SignedTransaction, WalletError> {
         let mut order = BuildOrder::from_payout(payout, self.pool.fee_priority);
-        order.priority = self.pool.order_priority(&self.link, &order).await?;
+        order.priority = self.pool.order_priority(&order).await?;
         order.demand = self.pool.demand()?;
         let payees = order.payees(self.pool.network)?;
         let view_key = self.pool.view_key_from(&self.link).await?;
@@ -120,7 +98,7 @@ impl Wallet for MoneroWallet {
     /// Sums the outputs, because the wallet's own balance omits frozen ones.
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>> {
         Box::pin(async move {
-            let outputs = self.complete_outputs().await?;
+            let (outputs, _) = self.outputs().await?;
             let amounts = outputs.iter().map(|output| output.amount_atomic);
             Ok(amounts.fold(0, u64::saturating_add))
         })
@@ -184,7 +162,8 @@ impl Wallet for MoneroWallet {
 
     fn has_output(&self, output: Input) -> BoxFuture<'_, Result<bool, WalletError>> {
         Box::pin(async move {
-            Ok(self.complete_outputs().await?.iter().any(|it| it.key_image.0 == output))
+            let (_, key_images) = self.outputs().await?;
+            Ok(key_images.contains(&KeyImage(output)))
         })
     }
 
@@ -195,7 +174,7 @@ impl Wallet for MoneroWallet {
     ) -> BoxFuture<'a, Result<u64, WalletError>> {
         let inputs = inputs.len();
         let payees = transfers.len();
-        Box::pin(self.pool.estimate_fee_atomic(&self.link, inputs, payees))
+        Box::pin(self.pool.estimate_fee_atomic(inputs, payees))
     }
 
     /// The wallet chooses the fee.

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use raftpool_coin_traits::{Addresses, CountSubmission, FoundBlock, HashError, Mining, Payees};
-use raftpool_ledger::Rule;
 use raftpool_stratum::{
     Coin, Handler, NodeIdentity, Protocol, StratumConfig, StratumDeps, StratumError, StratumServer,
 };
@@ -90,19 +89,11 @@ impl Payees for Xelis {
         Ok(parse_payee(text, self.network)?.as_str().to_owned())
     }
 
-    fn check_payee(&self, address: &str, pool_address: &str, version: u32) -> Result<(), String> {
+    fn check_payee(&self, address: &str, pool_address: &str) -> Result<(), String> {
         if address == pool_address {
             return Ok(());
         }
-        XelisAddresses::new(self.network).check_payee(address, pool_address)?;
-        if !Rule::IntegratedAddresses.applies_at(version)
-            && parse_payee(address, self.network)?.is_integrated()
-        {
-            let problem =
-                "integrated addresses are accepted once the pool has finished its upgrade";
-            return Err(problem.to_owned());
-        }
-        Ok(())
+        XelisAddresses::new(self.network).check_payee(address, pool_address)
     }
 }
 

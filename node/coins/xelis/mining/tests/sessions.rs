@@ -309,13 +309,10 @@ fn integrated(plain: &str) -> String {
 }
 
 #[tokio::test]
-async fn integrated_address_has_own_balance_after_upgrade_is_finalized() {
+async fn integrated_address_has_own_balance() {
     let cluster = GatedCluster::new();
     let pool = Pool::over(config(), cluster.clone(), 1).await;
     let address = integrated(MINER);
-    let early = pool.connect().await.authorize(&address, "x").await;
-    assert_rejected(&early, 24, "finished its upgrade");
-
     cluster.command(0, finalize_version(1));
     let mut client = pool.miner(&format!("{address}.rig1"), "x").await;
     assert!(is_accepted(&client.share(1).await));

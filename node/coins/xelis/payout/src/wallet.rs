@@ -149,7 +149,6 @@ fn convert_spend(spend: raftpool_xelis_chain::WalletSpend) -> WalletSpend {
         amount_atomic,
         fee_atomic: spend.fee_atomic,
         transfers: transfers.collect(),
-        other_use: spend.other_use,
     }
 }
 

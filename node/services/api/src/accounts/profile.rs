@@ -39,7 +39,6 @@ pub(crate) async fn account_service(
     let state = match &request {
         Ok(_) => AccountServiceState::On,
         Err(why) if why.is(problem::ACCOUNTS_OFF) => AccountServiceState::Off,
-        Err(why) if why.is(problem::NOT_FINALIZED) => AccountServiceState::NotFinalized,
         Err(why) if why.is(problem::TLS_REQUIRED) => AccountServiceState::TlsRequired,
         Err(why) => return Err(why.clone()),
     };

@@ -30,7 +30,7 @@ pub(super) async fn check(
     factors: Factors,
     source_id: u64,
 ) -> Result<(User, Proof), Problem> {
-    let source = request.service.source(source_id).await?;
+    let source = Some(request.service.source(source_id));
     let has_password = factors.passkey.is_none();
     let user = match (has_password, factors.password) {
         (false, _) => user.ok_or_else(passkeys::unknown)?,

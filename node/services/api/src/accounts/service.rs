@@ -7,7 +7,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{CredentialKind, GuessSource};
 use raftpool_ledger::users::normalize_user_name;
 use raftpool_ledger::view::{LedgerView, User};
-use raftpool_ledger::{Clock, Cluster, Rejection, Rule, StateError, UserRejection, compose};
+use raftpool_ledger::{Clock, Cluster, Rejection, StateError, UserRejection, compose};
 use raftpool_net::limit::source_of;
 use raftpool_secrets::{Keyring, Purpose};
 use tokio::sync::Semaphore;
@@ -138,12 +138,9 @@ impl UserService {
         hash.to_vec()
     }
 
-    /// Returns the source under which a client's failed guesses are counted, or `None` until the
-    /// finalized version supports sources.
-    pub(super) async fn source(&self, id: u64) -> Result<Option<GuessSource>, Problem> {
-        let has_sources = self.lookup(|view, _| view.has_rule(Rule::LoginSources)).await?;
-        let is_panel = self.listener == ListenerKind::Panel;
-        Ok(has_sources.then_some(GuessSource { id, is_panel }))
+    /// Returns the source under which a client's failed guesses are counted.
+    pub(super) fn source(&self, id: u64) -> GuessSource {
+        GuessSource { id, is_panel: self.listener == ListenerKind::Panel }
     }
 
     /// Finds an account by name or by verified email address.
@@ -232,17 +229,11 @@ impl UserService {
         self.lookup(|_, now_ms| Ok(now_ms)).await
     }
 
-    /// Fails if some member may not support accounts, or if this node has the wrong key file,
-    /// because no other node could decrypt its values.
+    /// Fails if this node has the wrong key file, because no other node could decrypt its values.
     pub(super) async fn check_ready(&self) -> Result<(), Problem> {
         let accounts = self.accounts.clone();
-        let read = self.lookup(move |view, _| {
-            Ok((view.has_rule(Rule::Accounts)?, view.user_totals()?, accounts.may_seal(view)?))
-        });
-        let (has_accounts, totals, may_seal) = read.await?;
-        if !has_accounts {
-            return Err(rejection_problem(&Rejection::User(UserRejection::NotFinalized)));
-        }
+        let read = self.lookup(move |view, _| Ok((view.user_totals()?, accounts.may_seal(view)?)));
+        let (totals, may_seal) = read.await?;
         let (own, used) = (self.keys().ids(), totals.sealing_keys);
         if may_seal && (used.is_empty() || own.iter().any(|id| used.contains_key(id))) {
             Ok(())
@@ -263,7 +254,6 @@ pub(crate) fn rejection_problem(rejection: &Rejection) -> Problem {
     let kind = match rejection {
         Rejection::Invalid { field, problem } => return bad_field(field, problem),
         Rejection::User(why) => match why {
-            Why::NotFinalized => problem::NOT_FINALIZED,
             Why::SessionExpired => problem::LOGIN_REQUIRED,
             Why::StepUpNeeded => problem::STEP_UP_REQUIRED,
             Why::SecondFactorNeeded => problem::SECOND_FACTOR_REQUIRED,

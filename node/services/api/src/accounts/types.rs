@@ -40,8 +40,6 @@ pub enum AccountServiceState {
     On,
     /// The operator has not enabled accounts.
     Off,
-    /// The pool's upgrade is not finalized.
-    NotFinalized,
     /// Accounts are unavailable over plain HTTP.
     TlsRequired,
 }

@@ -110,7 +110,7 @@ impl Target {
                 }
             }
         };
-        // From the panel, the older command is audited too, and it needs no finalized upgrade.
+        // The ledger audits every command from the panel, so the plain one is enough.
         if is_panel && !ban.worker.is_empty() {
             let ImposeBan { miner, worker, reason, .. } = ban;
             let ban = BanWorker { miner, worker, reason, until_ms, is_password_name: false };

@@ -7,8 +7,6 @@ use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BrandLink, BrandLinks, SetBranding};
 use raftpool_ledger::text::sanitize;
-use raftpool_ledger::version::check_finalized;
-use raftpool_ledger::version_needed;
 
 use super::types::{BrandingRequest, BrandingSettings};
 use crate::admin::body::{AdminResult, Authored};
@@ -16,7 +14,7 @@ use crate::admin::changes::Admin;
 use crate::admin::types::Changed;
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::QueryParams;
-use crate::http::problem::{self, Problem};
+use crate::http::problem::Problem;
 use crate::http::reading::At;
 use crate::input::without_whitespace;
 
@@ -37,10 +35,6 @@ pub(crate) async fn change(
 ) -> AdminResult<Changed> {
     let body = Body::SetBranding(command_of(request, admin.coin_id)?);
     let _lock = admin.lock_changes().await?;
-    admin.catch_up().await?;
-    let finalized = admin.reader.read(None, |view| view.finalized_version());
-    check_finalized(version_needed(&body), finalized.await?.value.version)
-        .map_err(|error| Problem::new(problem::NOT_FINALIZED, error.to_string()))?;
     admin.propose(&author, ChangeKind::BrandingChanged, body).await
 }
 

@@ -248,9 +248,7 @@ const ERROR_RESPONSES: [ErrorResponse; 8] = [
     ErrorResponse {
         status: "409",
         name: "Refused",
-        description: "The ledger rejected the change for the reason given in `detail` (`refused`), \
-                      or accounts are unavailable until an upgrade is finalized \
-                      (`not_finalized`).",
+        description: "The ledger rejected the change for the reason given in `detail` (`refused`).",
     },
     ErrorResponse {
         status: "429",

@@ -1,7 +1,6 @@
 //! Public endpoints for fee tiers, referrals and bonuses.
 
 use axum::extract::State;
-use raftpool_ledger::Rule;
 use raftpool_ledger::incentives::{Bonus, BonusPart, Credit};
 
 use super::readers::IncentivesReader;
@@ -46,8 +45,7 @@ pub(crate) async fn referral_code_status(
     app.reader
         .read(query.min_index, move |view| {
             let is_valid = view.is_referral_code_valid(&code)?;
-            let is_upgraded = view.has_rule(Rule::LoginReferrals)?;
-            Ok(ReferralCodeStatus { is_valid, applies_at_login: is_valid && is_upgraded })
+            Ok(ReferralCodeStatus { is_valid, applies_at_login: is_valid })
         })
         .await
 }

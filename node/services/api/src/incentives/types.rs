@@ -408,7 +408,7 @@ pub struct ExportedIncentives {
 pub struct ReferralCodeStatus {
     /// Whether the pool offers referrals and the code belongs to an active account.
     pub is_valid: bool,
-    /// Whether `ref=CODE` in a miner's login applies the code to a new address. It is false for an
-    /// invalid code, and until the pool's upgrade is finalized.
+    /// Whether `ref=CODE` in a miner's login applies the code to a new address. It equals
+    /// `is_valid`.
     pub applies_at_login: bool,
 }

@@ -102,7 +102,6 @@ impl Reconciliation {
             stable_topoheight: report.stable_topoheight,
             wallet_atomic: report.wallet_atomic.into(),
             owed_atomic: report.owed_atomic.into(),
-            unbooked: report.non_payments,
             charges,
             spends: spends
                 .map(|spend| Spend::new(view, spend, &report.uncertain))

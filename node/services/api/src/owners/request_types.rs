@@ -1,7 +1,7 @@
 //! The terms on which the owner of an address can request a payout.
 
+use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, RequestBlocker};
-use raftpool_ledger::{Rule, StateError};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -48,11 +48,8 @@ impl PayoutRequest {
         view: &LedgerView<'_>,
         miner: &str,
         now_ms: u64,
-    ) -> Result<Option<Self>, StateError> {
+    ) -> Result<Self, StateError> {
         use PayoutRequestState as State;
-        if !view.has_rule(Rule::OwnerPayoutRequests)? {
-            return Ok(None);
-        }
         let terms = view.owner_request_terms(miner, now_ms)?;
         let (state, next_at_ms) = match terms.blocker {
             None => (State::Available, None),
@@ -62,13 +59,13 @@ impl PayoutRequest {
             Some(RequestBlocker::Held) => (State::Held, None),
             Some(RequestBlocker::Gateway) => (State::Gateway, None),
         };
-        Ok(Some(Self {
+        Ok(Self {
             state,
             balance_atomic: terms.balance_atomic.into(),
             minimum_atomic: terms.minimum_atomic.into(),
             fee_atomic: terms.fee_atomic.map(Decimal::from),
             fee_max_atomic: terms.fee_max_atomic.into(),
             next_at_ms,
-        }))
+        })
     }
 }

@@ -65,8 +65,8 @@ pub struct OwnerSettings {
     pub is_owned_by_account: bool,
     /// The PayPal or Stripe account that the owning account has chosen; null if there is none.
     pub destination: Option<PaymentDestination>,
-    /// The terms of a payout on request; null until the pool's upgrade is finalized.
-    pub payout_request: Option<PayoutRequest>,
+    /// The terms of a payout on request.
+    pub payout_request: PayoutRequest,
     /// The mining tokens of the address.
     pub tokens: Vec<OwnToken>,
     /// Worker labels. Workers without a label are omitted.

@@ -10,8 +10,8 @@ use raftpool_ledger::command::{
     RequestPayout, Scheme, SetMinerPreferences,
 };
 use raftpool_ledger::settings::REASON_BYTES_MAX;
-use raftpool_ledger::view::{self, LedgerView};
-use raftpool_ledger::{Rejection, Rule, StateError};
+use raftpool_ledger::view;
+use raftpool_ledger::{Rejection, Rule};
 
 use super::admin_types::{
     AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, MinerTerms,
@@ -121,9 +121,7 @@ pub(crate) async fn release(
     // Capture the term now, so that the ledger rejects the command if it is appended in another
     // term.
     let term = admin.cluster.leadership().term;
-    let is_audited = admin.reader.read(None, |view| view.has_rule(Rule::CompleteAuditLog)).await?;
-    let body =
-        Body::ReleasePayout(ReleasePayout { is_manual: is_audited.value, payout_id, reason, term });
+    let body = Body::ReleasePayout(ReleasePayout { is_manual: true, payout_id, reason, term });
     let released = admin.propose(&author, ChangeKind::PayoutReleased, body).await?;
     Ok(Changed { payout_id: Some(payout_id), ..released })
 }
@@ -331,7 +329,7 @@ pub(crate) async fn set_preferences(
         Some(name) => scheme("scheme", name)
             .map_err(|error| Problem::new(problem::BAD_BODY, error.to_string()))?,
     };
-    let mut command = SetMinerPreferences {
+    let command = SetMinerPreferences {
         miner,
         payout_threshold_atomic,
         scheme: wanted.into(),
@@ -340,27 +338,5 @@ pub(crate) async fn set_preferences(
         keeps_scheme: request.keeps_scheme || request.scheme.is_none(),
     };
     let _lock = admin.lock_changes().await?;
-    if command.keeps_threshold || command.keeps_scheme {
-        admin.catch_up().await?;
-        command = admin.reader.read(None, |view| in_finalized_form(view, command)).await?.value;
-    }
     admin.propose(&author, ChangeKind::PreferencesSet, Body::SetMinerPreferences(command)).await
-}
-
-/// Until the ledger can keep a value itself, fills in the current one.
-fn in_finalized_form(
-    view: &LedgerView<'_>,
-    mut command: SetMinerPreferences,
-) -> Result<SetMinerPreferences, StateError> {
-    if view.has_rule(Rule::StaffChanges)? {
-        return Ok(command);
-    }
-    let current = view.miner_settings(&command.miner)?;
-    if std::mem::take(&mut command.keeps_threshold) {
-        command.payout_threshold_atomic = current.own_threshold_atomic;
-    }
-    if std::mem::take(&mut command.keeps_scheme) {
-        command.set_scheme(current.own_scheme);
-    }
-    Ok(command)
 }

@@ -80,9 +80,6 @@ pub struct Reconciliation {
     pub owed_atomic: Decimal,
     /// Transactions missing from the ledger, in ascending order of nonce.
     pub spends: Vec<Spend>,
-    /// Descriptions of transactions that used a nonce but paid no one, and so need no ledger entry.
-    #[serde(default)]
-    pub unbooked: Vec<String>,
     /// What recording these findings takes from the pool, if unknown payees are written off.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub charges: Vec<Charge>,

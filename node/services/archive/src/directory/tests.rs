@@ -3,10 +3,8 @@
 use raftpool_ledger::archive::{Column, ColumnKind};
 
 use super::*;
-use crate::format::Layout;
 use crate::segment::write_rows;
 
-const LAYOUTS: [Layout; 2] = [Layout::Grouped, Layout::Paged];
 const WIDE_MAX: u128 = 10_u128.pow(38) - 1;
 
 /// Builds a test row. Each first-column value is shared by three rows, and the values cross
@@ -25,10 +23,10 @@ fn row(table: Table, number: u64) -> Row {
 
 fn write(
     archive: &ArchiveDirectory,
-    format: (Table, Layout),
+    table: Table,
     rows: &[Row],
 ) -> Result<ArchiveFile, ArchiverError> {
-    write_rows(archive, "coin/table/0001", format, |sink| rows.iter().cloned().try_for_each(sink))
+    write_rows(archive, "coin/table/0001", table, |sink| rows.iter().cloned().try_for_each(sink))
 }
 
 fn scan(
@@ -52,10 +50,9 @@ fn extreme_values_round_trip_in_every_table() {
     let root = tempfile::tempdir().unwrap();
     let archive = ArchiveDirectory::new(root.path().join("archive"));
     for table in Table::ALL {
-        for (count, layout) in [0, 35].into_iter().flat_map(|it| LAYOUTS.map(|layout| (it, layout)))
-        {
+        for count in [0, 35] {
             let rows = Vec::from_iter((0..count).map(|number| row(table, number)));
-            let file = write(&archive, (table, layout), &rows).unwrap();
+            let file = write(&archive, table, &rows).unwrap();
             archive.check_rows(&file, table).unwrap();
             assert_eq!(scan(&archive, (&file, table), &[]).unwrap(), rows);
         }
@@ -65,10 +62,11 @@ fn extreme_values_round_trip_in_every_table() {
 #[test]
 fn a_scan_starts_at_its_key_and_continues_across_slices() {
     let root = tempfile::tempdir().unwrap();
-    let (archive, table) = (ArchiveDirectory::new(root.path()), Table::Weights);
-    let rows = Vec::from_iter((0..17_000).map(|number| row(table, number)));
-    for layout in LAYOUTS {
-        let file = write(&archive, (table, layout), &rows).unwrap();
+    let archive = ArchiveDirectory::new(root.path());
+    // One large row group with a page index, and several small groups.
+    for table in [Table::Weights, Table::DailyWork] {
+        let rows = Vec::from_iter((0..17_000).map(|number| row(table, number)));
+        let file = write(&archive, table, &rows).unwrap();
         for first in [0, 8_190, 8_191, 8_192, 16_384, 16_999] {
             let found = scan(&archive, (&file, table), &rows[first][..2]).unwrap();
             assert_eq!(found, rows[first..rows.len().min(first + 40)], "{first}");
@@ -92,7 +90,7 @@ fn paged_file_stores_addresses_once_per_group_and_a_lookup_decodes_one_page() {
     };
     // More than one row group.
     let rows = Vec::from_iter((0..270 * MINERS).map(weight));
-    let file = write(&archive, (table, Layout::Paged), &rows).unwrap();
+    let file = write(&archive, table, &rows).unwrap();
     assert!(file.size_bytes < file.rows / 2, "{file:?}");
     archive.check_rows(&file, table).unwrap();
     for block in [100, 265] {
@@ -119,8 +117,7 @@ fn a_value_of_more_than_38_digits_is_an_error() {
     let root = tempfile::tempdir().unwrap();
     let mut row = row(Table::Weights, 0);
     *row.last_mut().unwrap() = Value::Wide(WIDE_MAX + 1);
-    let written =
-        write(&ArchiveDirectory::new(root.path()), (Table::Weights, Layout::Paged), &[row]);
+    let written = write(&ArchiveDirectory::new(root.path()), Table::Weights, &[row]);
     assert!(written.unwrap_err().describe().contains("column weight"));
 }
 
@@ -128,7 +125,7 @@ fn a_value_of_more_than_38_digits_is_an_error() {
 fn missing_or_damaged_file_is_reported_despite_cached_rows() {
     let root = tempfile::tempdir().unwrap();
     let (archive, table) = (ArchiveDirectory::new(root.path()), Table::Lines);
-    let file = write(&archive, (table, Layout::Paged), &[row(table, 1)]).unwrap();
+    let file = write(&archive, table, &[row(table, 1)]).unwrap();
     scan(&archive, (&file, table), &[]).unwrap();
     let path = root.path().join(&file.name);
     let mut bytes = std::fs::read(&path).unwrap();
@@ -157,7 +154,7 @@ fn bit_that_flips_after_the_file_was_hashed_is_never_served() {
         row
     };
     let rows = Vec::from_iter((0..20_000).map(weight));
-    let file = write(&ArchiveDirectory::new(root.path()), (table, Layout::Paged), &rows).unwrap();
+    let file = write(&ArchiveDirectory::new(root.path()), table, &rows).unwrap();
     let path = root.path().join(&file.name);
     let intact = std::fs::read(&path).unwrap();
     for offset in (1_000..intact.len()).step_by(50_000) {

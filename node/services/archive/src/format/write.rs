@@ -30,15 +30,6 @@ const DOUBLINGS_MAX: usize = 4;
 const GROUP_PAYLOAD_BYTES_MAX: usize = 16 << 20;
 const PAGED_ZSTD_LEVEL: i32 = 9;
 
-/// How the rows of a file are grouped and encoded.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Layout {
-    /// Small row groups. Release 0.3.0 needs them, because it decodes a whole group for a lookup.
-    Grouped,
-    /// The tables with a row for each miner in each block have large row groups with a page index.
-    Paged,
-}
-
 pub(crate) struct TableWriter<W: Write + Send> {
     table: Table,
     file: SerializedFileWriter<W>,
@@ -57,12 +48,13 @@ enum Buffer {
 }
 
 impl<W: Write + Send> TableWriter<W> {
-    pub(crate) fn new(table: Table, layout: Layout, out: W) -> Result<Self> {
-        let (group_rows, properties) = match (layout, table) {
-            (Layout::Paged, Table::Lines | Table::Statements | Table::Weights) => {
+    pub(crate) fn new(table: Table, out: W) -> Result<Self> {
+        let (group_rows, properties) = match table {
+            // These have a row for each miner in each block.
+            Table::Lines | Table::Statements | Table::Weights => {
                 (PAGED_GROUP_ROWS, paged_properties(table)?)
             }
-            (Layout::Paged, Table::Entries) => (ENTRY_GROUP_ROWS, grouped_properties()),
+            Table::Entries => (ENTRY_GROUP_ROWS, grouped_properties()),
             _ => (PAGE_ROWS, grouped_properties()),
         };
         Ok(Self {

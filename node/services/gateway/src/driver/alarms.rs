@@ -48,11 +48,9 @@ impl Driver {
             .filter(|_| snapshot.is_needed());
         let unknown = open.iter().filter(|sale| is_unresolved(sale));
         let refunded = snapshot.refunded.iter().map(|sale| sale.id);
-        let unrecorded = self.leader_state.unrecorded_refunds.iter();
         let unresolved = [
             describe_sales("without a known outcome", unknown.map(with_reason)),
             describe_sales("with an unsettled refund", refunded),
-            describe_sales("with a refund that waits for the upgrade to be finalized", unrecorded),
         ];
         let unresolved = unresolved.into_iter().flatten();
         let unresolved = unresolved.reduce(|all, more| format!("{all}; {more}"));

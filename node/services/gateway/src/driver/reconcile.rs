@@ -86,7 +86,6 @@ impl Driver {
         }
         let mut differences = unlisted(&sales, &by_key, from_ms, &comparison.period);
         differences.extend(keyless::differences(&listing.keyless, &sales, gateway, since_ms));
-        self.leader_state.unrecorded_refunds.clear();
         for payments in by_key.values() {
             let difference = self.compare(&comparison, payments).await?;
             differences.extend(difference);
@@ -214,10 +213,6 @@ impl Driver {
             return Ok(());
         };
         tracing::warn!(sale_id = sale.id, "a payment has come back");
-        if !self.has_refunds()? {
-            self.leader_state.unrecorded_refunds.insert(sale.id);
-            return Ok(());
-        }
         let note = RecordSaleResult {
             provider_id: missing_id(sale, payment),
             refunded_minor: total_minor,

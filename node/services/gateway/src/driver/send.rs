@@ -7,7 +7,6 @@
 
 use raftpool_base::backoff::doubled_ms;
 use raftpool_base::time::{HOUR_MS, MINUTE_MS};
-use raftpool_ledger::Rule;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AttemptSale, RecordSaleResult, SaleResult};
 use raftpool_ledger::sales::{Sale, SaleStep, UNCLAIMED_MS_MAX, fiat_decimals};
@@ -145,7 +144,7 @@ impl Driver {
             | ProviderError::InsufficientFunds => (SaleResult::Declined, false),
             ProviderError::KeyUsed => (SaleResult::Unknown, false),
         };
-        let lacks_funds = error == ProviderError::InsufficientFunds && self.can_await_funds()?;
+        let lacks_funds = error == ProviderError::InsufficientFunds;
         if !is_destination_at_fault && !lacks_funds {
             self.pause_for(sale, &reason).await?;
         }
@@ -157,17 +156,9 @@ impl Driver {
         self.note(note).await
     }
 
-    /// Returns whether the finalized version tries an empty account again. Otherwise it is paused.
-    fn can_await_funds(&self) -> Step<bool> {
-        self.view(|view| view.has_rule(Rule::SaleSchedule))
-    }
-
     /// Records the reason for a failed attempt, and the attempt's number if it certainly created no
     /// payment.
     async fn record_retry(&self, sale: &Sale, reason: &str, without_effect: Option<u32>) -> Step {
-        if !self.has_refunds()? {
-            return Ok(());
-        }
         let note = RecordSaleResult {
             attempt_without_effect: without_effect.unwrap_or(0),
             ..self.result(sale, SaleResult::Retrying, reason)
@@ -194,7 +185,6 @@ impl Driver {
 
     /// Updates an open sale from the provider's record of its accepted payment.
     pub(super) async fn apply_record(&self, sale: &Sale, record: &Record) -> Step {
-        let has_refunds = self.has_refunds()?;
         let mut lacks_funds = false;
         let (result, reason, needs_operator) = match (record.status, record.attribution) {
             _ if !self.matches_sale(sale, record) => {
@@ -203,18 +193,16 @@ impl Driver {
             }
             (Status::Pending | Status::Unclaimed, _) => {
                 let reason = with_cause("the provider has not completed the payment", record);
-                if !has_refunds || record.cause.is_empty() || reason == sale.reason {
+                if record.cause.is_empty() || reason == sale.reason {
                     return Ok(());
                 }
                 (SaleResult::Sent, reason, false)
             }
-            (Status::Reversed, _) if has_refunds => (SaleResult::Reversed, String::new(), false),
-            // An older ledger would return the coins of a reversal, so leave it to the
-            // reconciliation to report.
-            (Status::Paid | Status::Reversed, _) => (SaleResult::Paid, String::new(), false),
+            (Status::Reversed, _) => (SaleResult::Reversed, String::new(), false),
+            (Status::Paid, _) => (SaleResult::Paid, String::new(), false),
             (Status::Returned, Attribution::Funds) => {
-                lacks_funds = self.can_await_funds()?;
-                (SaleResult::Failed, ProviderError::InsufficientFunds.to_string(), !lacks_funds)
+                lacks_funds = true;
+                (SaleResult::Failed, ProviderError::InsufficientFunds.to_string(), false)
             }
             (Status::Returned, Attribution::Pool) => {
                 let reason = with_cause("the pool's account cannot make the payment", record);

@@ -20,9 +20,9 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::sales::{Gateway, Sale};
 use raftpool_ledger::state::MemoryState;
-use raftpool_ledger::testing::{self, MemoryCluster, finalize_at};
+use raftpool_ledger::testing::{self, MemoryCluster};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, Rule, StateError, compose};
+use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, StateError, compose};
 use raftpool_net::http::Client;
 use raftpool_secrets::{Keyring, Purpose};
 use raftpool_testkit::{ClusterHooks, TestClock};
@@ -111,15 +111,6 @@ impl GatewayFixture {
     }
 
     pub async fn with(id: ProviderId, gateway: GatewaySettings, price: u64) -> Self {
-        Self::with_version(id, gateway, price, COMMAND_VERSION).await
-    }
-
-    pub async fn with_version(
-        id: ProviderId,
-        gateway: GatewaySettings,
-        price: u64,
-        version: u32,
-    ) -> Self {
         let (clock, registry) = (new_clock(), Registry::new());
         let (fake, provider, destination) = connect(id, &clock).await;
         let keys = Arc::new(Keyring::parse(&Keyring::line(1, &[7; 32])).unwrap());
@@ -146,7 +137,7 @@ impl GatewayFixture {
             crashed: Arc::default(),
             earned_atomic: 0,
         };
-        fixture.set_up(gateway, version);
+        fixture.set_up(gateway);
         fixture.add_seller(1, MINER, &destination);
         fixture.earned_atomic = fixture.balance_atomic();
         fixture.elect();
@@ -159,9 +150,9 @@ impl GatewayFixture {
         fixture
     }
 
-    fn set_up(&self, gateway: GatewaySettings, version: u32) {
+    fn set_up(&self, gateway: GatewaySettings) {
         self.apply(testing::change_settings(testing::sample_settings()));
-        self.apply(finalize_at(version, 1));
+        self.apply(testing::finalize_version(1));
         self.apply(testing::change_settings(Settings {
             gateway: Some(Box::new(gateway)),
             ..testing::sample_settings()
@@ -196,9 +187,7 @@ impl GatewayFixture {
             destination_id: 1,
         };
         self.apply(testing::as_user(&session, Change::SetDestination(destination)));
-        if self.view(|view| view.has_rule(Rule::DestinationSignatures)) {
-            self.apply(testing::sign_destination(miner, 1));
-        }
+        self.apply(testing::sign_destination(miner, 1));
     }
 
     pub fn set_price(&self, price_nano: u64) {

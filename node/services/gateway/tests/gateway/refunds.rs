@@ -3,10 +3,9 @@
 use raftpool_alarms::AlarmKind;
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::Status;
-use raftpool_ledger::Rule;
 use raftpool_ledger::command::{Account, Provider, SaleState};
 use raftpool_ledger::sales::{PROVIDERS, unsettled_refund};
-use raftpool_ledger::testing::{finalize_version, sample_gateway, settle_refund};
+use raftpool_ledger::testing::settle_refund;
 
 use crate::fixture::GatewayFixture;
 
@@ -118,21 +117,4 @@ async fn refund_of_sale_lost_in_restore_returns_no_coins() {
         fixture.step_after(MINUTE_MS).await;
         assert_waiting(&fixture, fixture.sales()[0].net_minor);
     }
-}
-
-#[tokio::test]
-async fn before_the_upgrade_is_finalized_a_refund_is_only_reported() {
-    let mut fixture =
-        GatewayFixture::with_version(Provider::Paypal, sample_gateway(), 1, Rule::Sales.version())
-            .await;
-    fixture.fake.set_next_status(Status::Reversed);
-    for wait_ms in [0, DAY_MS] {
-        fixture.step_after(wait_ms).await;
-    }
-    assert_eq!(fixture.states(), [SaleState::Paid]);
-    assert_eq!(fixture.alarm_kinds(), [AlarmKind::SaleUnresolved]);
-    assert!(fixture.alarms[0].detail.ends_with("finalized: #1"));
-    fixture.apply(finalize_version(fixture.deps.cluster.leadership().term));
-    fixture.step_after(DAY_MS).await;
-    assert_waiting(&fixture, fixture.sales()[0].net_minor);
 }

@@ -5,7 +5,6 @@ use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_gateway::fake::Fault;
 use raftpool_gateway::{Driver, DriverDeps, Report, Status};
 use raftpool_leader::ControlLoop;
-use raftpool_ledger::Rule;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ApproveSale, GatewaySettings, Provider, SaleState};
@@ -99,24 +98,6 @@ async fn mismatched_payment_pauses_gateway_and_moves_no_coins() {
     fixture.step_after(MINUTE_MS).await;
     assert_eq!(fixture.states(), [SaleState::Unknown]);
     assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayPaused, AlarmKind::SaleUnresolved]);
-}
-
-#[tokio::test]
-async fn insufficient_funds_pause_the_gateway_until_the_upgrade_is_finalized() {
-    let version = Rule::SaleSchedule.version() - 1;
-    for provider in PROVIDERS {
-        let mut fixture =
-            GatewayFixture::with_version(provider, sample_gateway(), 1, version).await;
-        fixture.fake.fail_next(Fault::InsufficientFunds);
-        fixture.step_after(0).await;
-        fixture.step_after(2 * DAY_MS).await;
-        assert_eq!(fixture.states(), [SaleState::Returned]);
-        assert_eq!(fixture.alarm_kinds(), [AlarmKind::GatewayPaused]);
-        fixture.resume();
-        fixture.step_after(MINUTE_MS).await;
-        fixture.assert_paid_once();
-        assert_eq!(fixture.alarms, []);
-    }
 }
 
 #[tokio::test]

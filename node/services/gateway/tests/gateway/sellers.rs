@@ -6,7 +6,7 @@ use raftpool_ledger::command::{
     Account, GatewaySettings, NotificationEvent, NotificationKind, Provider, SetMinerPreferences,
 };
 use raftpool_ledger::sales::{Sale, awaits_approval};
-use raftpool_ledger::{COMMAND_VERSION, Clock, testing};
+use raftpool_ledger::{Clock, testing};
 
 use crate::fixture::GatewayFixture;
 
@@ -37,11 +37,7 @@ pub fn address(seller: u8) -> String {
 impl GatewayFixture {
     /// Starts at midnight, with one atomic unit in each seller's balance.
     pub async fn with_sellers(provider: Provider, terms: GatewaySettings) -> Self {
-        Self::with_sellers_in(COMMAND_VERSION, provider, terms).await
-    }
-
-    pub async fn with_sellers_in(version: u32, provider: Provider, terms: GatewaySettings) -> Self {
-        let fixture = Self::with_version(provider, terms, 1, version).await;
+        let fixture = Self::with(provider, terms, 1).await;
         for seller in SELLERS {
             fixture.credit(seller, 1);
             fixture.fake.onboard(&fixture.destination(seller));

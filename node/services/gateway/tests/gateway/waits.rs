@@ -1,19 +1,18 @@
-//! Shortages, high minimums and approvals that last for days (guarantees P9 and P17). Each scenario
-//! also runs on the command version before its rule.
+//! Shortages, high minimums and approvals that last for days (guarantees P9 and P17).
 
 use raftpool_alarms::AlarmKind::GatewayUnavailable;
 use raftpool_base::time::DAY_MS;
+use raftpool_ledger::Clock;
 use raftpool_ledger::command::GatewaySettings;
 use raftpool_ledger::command::Provider::Paypal;
-use raftpool_ledger::testing::{finalize_version, hold_address};
-use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Rule};
+use raftpool_ledger::testing::hold_address;
 
 use crate::fixture::{GatewayFixture, MINER};
 use crate::sellers::{COIN, address, established, terms};
 
 /// Returns a pool whose provider could not pay seller 2, whose balance now needs approval.
-async fn unfunded(version: u32) -> GatewayFixture {
-    let mut pool = GatewayFixture::with_sellers_in(version, Paypal, established()).await;
+async fn unfunded() -> GatewayFixture {
+    let mut pool = GatewayFixture::with_sellers(Paypal, established()).await;
     pool.fake.set_balance(100);
     pool.credit(2, 61 * COIN);
     pool.pass_hours(1).await;
@@ -38,12 +37,7 @@ async fn reported_hours(pool: &mut GatewayFixture, hours: u64) -> u64 {
 
 #[tokio::test]
 async fn a_shortage_lasts_while_the_due_sales_await_approval() {
-    let mut earlier = unfunded(Rule::LastingShortage.version() - 1).await;
-    assert_eq!(reported_hours(&mut earlier, 100).await, 47);
-    earlier.apply(finalize_version(earlier.cluster.leadership().term));
-    assert_eq!(reported_hours(&mut earlier, 1).await, 0, "the upgrade revives no alarm");
-
-    let mut pool = unfunded(COMMAND_VERSION).await;
+    let mut pool = unfunded().await;
     assert_eq!(reported_hours(&mut pool, 100).await, 100);
     assert!(pool.is_delayed);
     pool.fake.set_balance(100_000);
@@ -54,7 +48,7 @@ async fn a_shortage_lasts_while_the_due_sales_await_approval() {
 
 #[tokio::test]
 async fn a_shortage_ends_permanently_when_nobody_is_due() {
-    let mut pool = unfunded(COMMAND_VERSION).await;
+    let mut pool = unfunded().await;
     pool.pass_hours(60).await;
     pool.apply(hold_address(&address(2), true));
     assert_eq!(reported_hours(&mut pool, 25).await, 0);
@@ -64,7 +58,7 @@ async fn a_shortage_ends_permanently_when_nobody_is_due() {
 
 #[tokio::test]
 async fn any_payment_ends_a_shortage_whose_last_rejection_is_old() {
-    let mut pool = unfunded(COMMAND_VERSION).await;
+    let mut pool = unfunded().await;
     pool.pass_hours(60).await;
     pool.fake.set_balance(100_000);
     pool.credit(3, 25 * COIN);
@@ -73,13 +67,13 @@ async fn any_payment_ends_a_shortage_whose_last_rejection_is_old() {
 
 /// Returns how many payments each of two sellers with 49 USD a day has received after ten days
 /// beside a seller whose minimum is nearly the daily limit, and that seller's cents.
-async fn beside_a_high_minimum(version: u32, hour_of_day: u64) -> ([usize; 2], u64) {
+async fn beside_a_high_minimum(hour_of_day: u64) -> ([usize; 2], u64) {
     let terms = GatewaySettings {
         daily_limit_minor: 50_000,
         approval_above_minor: 50_000,
         ..established()
     };
-    let mut pool = GatewayFixture::with_sellers_in(version, Paypal, terms).await;
+    let mut pool = GatewayFixture::with_sellers(Paypal, terms).await;
     pool.set_minimum(2, 490 * COIN);
     pool.pass_hours(hour_of_day).await;
     for day in 0..10 {
@@ -97,30 +91,25 @@ async fn beside_a_high_minimum(version: u32, hour_of_day: u64) -> ([usize; 2], u
 
 #[tokio::test]
 async fn a_minimum_of_nearly_the_daily_limit_delays_no_other_seller() {
-    let (on_time, _) = beside_a_high_minimum(Rule::OrdinarySales.version() - 1, 0).await;
-    assert_ne!(on_time, [10, 10]);
     for hour_of_day in [0, 12, 23] {
-        let (on_time, large_cents) = beside_a_high_minimum(COMMAND_VERSION, hour_of_day).await;
+        let (on_time, large_cents) = beside_a_high_minimum(hour_of_day).await;
         assert_eq!((on_time, large_cents), ([10, 10], 9 * 25_000), "from hour {hour_of_day}");
     }
 }
 
 #[tokio::test]
 async fn an_approval_at_the_miners_minimum_survives_a_higher_price() {
-    let earlier = Rule::ApprovedMinimum.version() - 1;
-    for (version, expected) in [(earlier, &[][..]), (COMMAND_VERSION, &[14_896])] {
-        let mut pool = GatewayFixture::with_sellers_in(version, Paypal, established()).await;
-        pool.set_price(2_000_000_000);
-        pool.set_minimum(2, 75 * COIN);
-        pool.credit(2, 76 * COIN);
-        pool.pass_hours(1).await;
-        pool.set_price(2_100_000_000);
-        pool.approve_all();
-        pool.pass_hours(2).await;
-        assert_eq!(pool.received(2), expected);
-        let now_ms = pool.clock.now_ms();
-        assert_eq!(pool.view(|view| view.approved_sales(now_ms + DAY_MS)), []);
-    }
+    let mut pool = GatewayFixture::with_sellers(Paypal, established()).await;
+    pool.set_price(2_000_000_000);
+    pool.set_minimum(2, 75 * COIN);
+    pool.credit(2, 76 * COIN);
+    pool.pass_hours(1).await;
+    pool.set_price(2_100_000_000);
+    pool.approve_all();
+    pool.pass_hours(2).await;
+    assert_eq!(pool.received(2), [14_896]);
+    let now_ms = pool.clock.now_ms();
+    assert_eq!(pool.view(|view| view.approved_sales(now_ms + DAY_MS)), []);
 }
 
 #[tokio::test]

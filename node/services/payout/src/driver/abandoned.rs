@@ -9,7 +9,6 @@ use raftpool_ledger::differences::is_lost;
 use raftpool_ledger::view::Payout;
 
 use super::PayoutDriver;
-use crate::alarm::AlarmKind;
 use crate::chain::Tip;
 use crate::chain::slots::PayoutSlot;
 use crate::context::Context;
@@ -45,20 +44,18 @@ impl PayoutDriver {
             let slot = chain.slot_of(&payout, &tip).await?.state;
             let mut executions = chain.executions(&payout).await?.into_iter().enumerate();
             if let Some((variant, Some(execution))) = executions.find(|(_, each)| each.is_some()) {
-                let confirmed = self.confirm_late(snapshot, &payout, variant, execution, stable);
+                let confirmed = self.confirm_late(&payout, variant, execution, stable);
                 return confirmed.await.map(Some);
             }
             if !is_bound(&self.ctx, &payout)? && is_defunct(&self.ctx, &payout, slot, &tip).await? {
                 self.state.defunct.insert(*id);
             }
         }
-        self.alarms.clear(AlarmKind::AbandonedExecuted);
         Ok(None)
     }
 
     async fn confirm_late(
         &mut self,
-        snapshot: &LedgerSnapshot,
         payout: &Payout,
         variant: usize,
         execution: Execution,
@@ -70,13 +67,6 @@ impl PayoutDriver {
         let topoheight = execution.topoheight;
         if topoheight > stable {
             return Err(WaitReason::Unstable { tx, topoheight, stable });
-        }
-        if !snapshot.has_corrections {
-            let reason = WaitReason::AbandonedExecuted { payout_id, tx };
-            let kind = AlarmKind::AbandonedExecuted;
-            let now_ms = self.ctx.now_ms();
-            self.alarms.raise(kind, reason.to_string(), now_ms);
-            return Err(reason);
         }
         self.cross_check_execution(tx_hash, &execution, stable).await?;
         tracing::warn!(payout_id, tx, "an abandoned payout was executed; charging its payees");

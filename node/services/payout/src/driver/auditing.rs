@@ -62,7 +62,7 @@ impl AuditState {
 
     /// Adopts the ledger's list. If a repair has changed it, an audit must update the alarms now.
     pub(super) fn follow(&mut self, snapshot: &LedgerSnapshot) {
-        if snapshot.has_repairs && self.reported != snapshot.differences {
+        if self.reported != snapshot.differences {
             self.reported.clone_from(&snapshot.differences);
             self.due_at = Instant::now();
         }
@@ -117,7 +117,7 @@ impl PayoutDriver {
         self.report_wallet(&audit);
         self.report_differences(&audit);
         let differences = self.state.auditing.reported.clone();
-        if snapshot.has_repairs && differences != snapshot.differences {
+        if differences != snapshot.differences {
             let body = Body::ReportDifferences(ReportDifferences { differences, term });
             self.ctx.commit("report_differences", body).await?;
         }

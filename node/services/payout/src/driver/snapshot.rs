@@ -1,8 +1,8 @@
 //! A consistent snapshot of the ledger state needed for the next payout step.
 
+use raftpool_ledger::StateError;
 use raftpool_ledger::command::{Difference, Settings};
 use raftpool_ledger::view::{Accounts, LedgerView, Payout, PayoutStatus, StrayBlock};
-use raftpool_ledger::{Rule, StateError};
 
 use crate::chain::slots::PayoutSlot;
 use crate::context::Context;
@@ -41,10 +41,6 @@ pub(crate) struct LedgerSnapshot {
     pub(crate) maturing: Vec<[u8; 32]>,
     /// Payouts that were abandoned after signing.
     pub(crate) abandoned_ids: Vec<u64>,
-    /// Whether the ledger's finalized version allows confirming an abandoned payout.
-    pub(crate) has_corrections: bool,
-    /// Whether it allows reporting and repairing differences.
-    pub(crate) has_repairs: bool,
 }
 
 impl LedgerSnapshot {
@@ -99,8 +95,6 @@ impl LedgerSnapshot {
             taken_today_atomic: view.payout_debits_on_day(now_ms.max(view.time_ms()?))?,
             maturing: view.blocks_maturing()?.iter().map(|block| block.hash).collect(),
             abandoned_ids: view.abandoned_payout_ids()?,
-            has_corrections: view.has_rule(Rule::LatePayouts)?,
-            has_repairs: view.has_rule(Rule::Repairs)?,
         })
     }
 

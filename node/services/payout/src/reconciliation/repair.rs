@@ -100,24 +100,10 @@ impl Reconciliation {
     }
 
     /// Lists the stable transactions for recording, and returns their transfers by hash.
-    pub(super) fn plan_spends(
-        &mut self,
-        spends: Vec<Spend>,
-        has_repairs: bool,
-        currency: Currency,
-    ) -> BTreeMap<Vec<u8>, Vec<SpentTo>> {
+    pub(super) fn plan_spends(&mut self, spends: Vec<Spend>) -> BTreeMap<Vec<u8>, Vec<SpentTo>> {
         let mut transfers = BTreeMap::new();
         for Spend { sent, record, .. } in spends {
-            if record.is_written_off && !has_repairs {
-                let nothing = format!("no {} transfer", currency.symbol());
-                self.non_payments.push(format!(
-                    "nonce {} was used by {} ({}), which made no payment: there is nothing to \
-                     record, but payouts will pause once for this nonce and must be resumed",
-                    sent.nonce,
-                    hex::encode(sent.hash),
-                    sent.other_use.unwrap_or(nothing)
-                ));
-            } else if !record.block_hash.is_empty() {
+            if !record.block_hash.is_empty() {
                 transfers.insert(record.tx_hash.clone(), sent.transfers);
                 self.spends.push(record);
             }

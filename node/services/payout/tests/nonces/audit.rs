@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, DifferenceKind, RecordRestore};
-use raftpool_ledger::testing::{abandon_payout, finalize_at, move_funds, set_paused};
-use raftpool_ledger::{COMMAND_VERSION, Outcome, Rule};
+use raftpool_ledger::testing::{abandon_payout, move_funds, set_paused};
+use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig, Statements};
 use raftpool_payout_testkit::Node;
@@ -241,14 +241,11 @@ async fn theft_from_an_idle_pool_is_reported_in_five_minutes_and_written_off() {
 }
 
 #[tokio::test]
-async fn old_surplus_raises_no_alarm_before_or_after_the_upgrade() {
-    let fixture = PayoutFixture::not_finalized(settings());
-    fixture.propose(finalize_at(Rule::WalletHistory.version(), 1));
+async fn old_surplus_is_listed_without_an_alarm() {
+    let fixture = PayoutFixture::new();
     fixture.chain.lock().deposit(777);
     let mut driver = fixture.driver();
     pay_two_blocks(&fixture, &mut driver).await;
-    assert_eq!((driver.alarms(), listed(&fixture)), (vec![], vec![]));
-    fixture.finalize();
     pay_two_blocks(&fixture, &mut driver).await;
     assert_eq!((driver.alarms(), listed(&fixture)), (vec![], vec![(DifferenceKind::Surplus, 777)]));
 }

@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use raftpool_base::time::DAY_MS;
-use raftpool_ledger::Rule;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     Account, BonusPeriod, BonusRules, Incentives, NetworkFeePayer, ReverseMove, Settings,
 };
-use raftpool_ledger::testing::{change_settings, finalize_at, move_funds, move_miner_funds};
+use raftpool_ledger::testing::{change_settings, move_funds, move_miner_funds};
 use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService};
 use tokio::time::sleep;
 
@@ -18,10 +17,9 @@ use super::harness::PayoutFixture;
 const FEES: u64 = 500_000;
 const DEBT: u64 = 300_000;
 
-/// Returns a pool in an upgrade, which has paid some fees to a wrong address and reversed that.
+/// Returns a pool that has paid some fees to a wrong address and reversed that.
 async fn with_debt() -> PayoutFixture {
-    let fixture = PayoutFixture::not_finalized(Settings { solo_fee_bps: 1_000, ..settings() });
-    fixture.apply(finalize_at(Rule::CashOnly.version() - 1, 1));
+    let fixture = PayoutFixture::with(Settings { solo_fee_bps: 1_000, ..settings() });
     fixture.credit(&miner(1), 10 * FEES);
     fixture.apply(move_miner_funds(Account::FeesSolo, Account::Mature, &miner(2), DEBT));
     let index = fixture.view(|view| view.index());
@@ -36,31 +34,28 @@ fn cash(fixture: &PayoutFixture) -> u64 {
     fixture.chain.lock().balance().checked_sub(balances).expect("the wallet covers the miners")
 }
 
-/// Checks that the leader pays out nothing until the finalization, and then all of its cash.
-async fn check_paid_after_finalization(fixture: &PayoutFixture) {
-    let before = cash(fixture);
+/// Checks that the leader pays out all of its cash, and no more.
+async fn check_cash_is_paid(fixture: &PayoutFixture) {
+    assert_ne!(cash(fixture), 0);
     fixture.pause(true);
     let deps = fixture.deps(fixture.ledger.clone(), None);
     let service = PayoutService::start(PayoutConfig::default(), deps).unwrap();
-    sleep(Duration::from_secs(60)).await;
-    assert_eq!(cash(fixture), before);
-    fixture.finalize();
     sleep(Duration::from_secs(60)).await;
     assert_eq!(cash(fixture), 0);
     service.shutdown().await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn fee_recipients_receive_no_debt_during_an_upgrade_or_after_it() {
+async fn fee_recipients_receive_no_debt() {
     let fixture = with_debt().await;
     assert_eq!(fixture.view(|view| view.pool_fees()).available_atomic, cash(&fixture));
     let fee_recipients_bps = [(miner(3), 10_000)].into();
     fixture.apply(change_settings(Settings { fee_recipients_bps, ..settings() }));
-    check_paid_after_finalization(&fixture).await;
+    check_cash_is_paid(&fixture).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn bonus_includes_no_debt_during_an_upgrade_or_after_it() {
+async fn bonus_includes_no_debt() {
     let fixture = with_debt().await;
     let bonus = Some(BonusRules { period: BonusPeriod::Week.into(), ..BonusRules::default() });
     let incentives = Some(Box::new(Incentives { bonus, ..Incentives::default() }));
@@ -68,13 +63,12 @@ async fn bonus_includes_no_debt_during_an_upgrade_or_after_it() {
     fixture.apply(move_funds(Account::FeesSolo, Account::Bonus, FEES));
     fixture.credit(&miner(1), FEES);
     fixture.clock.advance(7 * DAY_MS);
-    check_paid_after_finalization(&fixture).await;
+    check_cash_is_paid(&fixture).await;
 }
 
 #[tokio::test]
 async fn network_fee_waits_for_cash_in_any_fund() {
     let fixture = with_debt().await;
-    fixture.finalize();
     fixture.apply(move_miner_funds(Account::FeesSolo, Account::Mature, &miner(3), cash(&fixture)));
     let network_fee_payer = NetworkFeePayer::Pool.into();
     fixture.apply(change_settings(Settings { network_fee_payer, ..settings() }));

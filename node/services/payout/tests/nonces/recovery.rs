@@ -66,28 +66,6 @@ async fn executed_abandoned_payout_is_charged_at_any_stage_of_successor() {
 }
 
 #[tokio::test]
-async fn executed_abandoned_payout_blocks_payouts_until_upgrade_is_finalized() {
-    let fixture = PayoutFixture::not_finalized(settings());
-    fixture.credit(&miner(1), 1_000_000);
-    let mut driver = fixture.driver();
-    send(&fixture, &mut driver).await;
-    abandon(&fixture);
-    // Fund the wallet, so that it could pay twice.
-    fixture.chain.lock().mine_for_pool(9_000_000);
-    for _ in 0..100 {
-        fixture.mine(1);
-        fixture.clock.advance(100);
-        driver.step().await;
-    }
-    assert_eq!(driver.alarms(), [AlarmKind::AbandonedExecuted]);
-    assert_eq!(fixture.payouts().len(), 1);
-    fixture.finalize();
-    fixture.finish(&mut driver).await;
-    driver.step().await;
-    assert_eq!((fixture.confirmed().len(), driver.alarms()), (1, vec![]));
-}
-
-#[tokio::test]
 async fn abandoned_payout_reverted_by_reorg_is_not_charged() {
     let fixture = PayoutFixture::new();
     fixture.credit(&miner(1), 1_000_000);

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, DifferenceKind, Settings, WithdrawFees};
-use raftpool_ledger::testing::{finalize_at, move_funds};
-use raftpool_ledger::{Outcome, Rule};
+use raftpool_ledger::testing::move_funds;
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService, Statements};
 use raftpool_payout_testkit::Node;
@@ -106,21 +106,6 @@ async fn payout_of_dropped_rewards_alone_leaves_no_gap_below_the_next_nonce() {
     assert_received(&fixture, 3, AMOUNT);
     assert_eq!(driver.alarms(), []);
     fixture.check_ledger_with_debts(|address| u64::from(address == miner(1)) * FEE_BUDGET);
-}
-
-#[tokio::test]
-async fn reopened_payout_is_signed_in_full_until_the_upgrade_is_finalized() {
-    let fixture = PayoutFixture::not_finalized(settings());
-    fixture.propose(finalize_at(Rule::Repairs.version(), 1));
-    let mut driver = fixture.driver();
-    let height = fixture.chain.lock().top();
-    pay_blocks(&fixture, &mut driver, 1).await;
-    miss_fork(&fixture, height).await;
-    fixture.chain.lock().deposit(AMOUNT);
-    run_blocks(&fixture, &mut driver, 50).await;
-    assert_received(&fixture, 1, AMOUNT);
-    assert_eq!(fixture.payouts().len(), 1);
-    assert!(!driver.alarms().contains(&AlarmKind::CommandRejected));
 }
 
 #[tokio::test]

@@ -79,6 +79,7 @@ async fn stray_block_is_reported_once_and_never_credited() {
 
 #[tokio::test]
 async fn full_list_delays_the_scan_and_loses_no_block() {
+    // An earlier version has a limit that is quick to reach.
     let fixture = PayoutFixture::not_finalized(settings());
     fixture.apply(finalize_at(Rule::MoreStrayBlocks.version() - 1, 1));
     for number in 0..fixture.view(|view| view.stray_blocks_max()) {

@@ -8,7 +8,7 @@ use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::RecordRestore;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::state::MemoryState;
-use raftpool_ledger::testing::{MemoryCluster, import_balance};
+use raftpool_ledger::testing::{MemoryCluster, import_balance, reserve_payout, sample_payee};
 use raftpool_ledger::{COMMAND_VERSION, Cluster, Outcome};
 use raftpool_payout::testing::surplus_atomic;
 use raftpool_payout::{AlarmKind, PayoutService, Reconciliation, Statements};
@@ -114,19 +114,13 @@ async fn start_is_not_stored_while_daemon_or_wallet_lacks_history() {
 }
 
 #[tokio::test]
-async fn history_starts_at_first_payout_made_before_finalization() {
+async fn history_of_an_old_ledger_starts_at_its_first_payout() {
     let fixture = with_prior_history(PayoutFixture::not_finalized(settings()));
-    let mut driver = fixture.driver();
-    let mut scanner = fixture.scanner();
-    for _ in 0..2 {
-        fixture.credit(&miner(1), AMOUNT);
-        scanner.step().await;
-        fixture.finish(&mut driver).await;
-    }
-    assert_eq!((fixture.confirmed().len(), start_nonce(&fixture)), (2, None));
+    fixture.credit(&miner(1), AMOUNT);
+    fixture.apply(reserve_payout(1, vec![sample_payee(&miner(1), AMOUNT, AMOUNT - 100)]));
     fixture.finalize();
-    scanner.step().await;
-    assert_eq!(start_nonce(&fixture), Some(2));
+    fixture.scanner().step().await;
+    assert_eq!((start_nonce(&fixture), fixture.chain.lock().nonce()), (Some(1), 2));
 }
 
 #[tokio::test]
@@ -326,19 +320,4 @@ async fn node_rescans_stale_wallet_and_raises_alarm_until_fixed() {
     assert!(!is_alarmed());
     assert_eq!(fixture.wallet.lock().rescans, 2);
     service.shutdown().await;
-}
-
-#[tokio::test]
-async fn a_peer_without_the_new_requests_signs_only_until_finalization() {
-    let mut fixture = PayoutFixture::not_finalized(settings());
-    (fixture.has_wallet, fixture.peer_wallets) = (false, vec![Arc::default()]);
-    fixture.set_faults(|call| match call {
-        "wallet nonce" | "rescan" => CallOutcome::Fails,
-        _ => CallOutcome::Succeeds,
-    });
-    fixture.credit(&miner(1), AMOUNT);
-    let mut driver = fixture.driver();
-    fixture.finish(&mut driver).await;
-    fixture.finalize();
-    assert!(surplus_atomic(&driver.control_loop.context()).await.is_err());
 }

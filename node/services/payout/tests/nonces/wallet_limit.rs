@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_base::time::{DAY_MS, HOUR_MS};
+use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::{NetworkFeePayer, Settings};
-use raftpool_ledger::testing::finalize_at;
 use raftpool_ledger::view::PayoutStatus;
-use raftpool_ledger::{Cluster, Rule};
 use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService, PayoutStep};
 use raftpool_xelis_chain::{ChainError, Transfer, Wallet};
 use tokio::time::sleep;
@@ -234,15 +233,9 @@ async fn large_balance_gets_what_later_ordinary_ones_leave_of_the_wallet_limit()
 
 #[tokio::test]
 async fn part_of_a_balance_above_the_approval_limit_needs_approval() {
-    let version = Rule::WholeBalanceApproval.version();
-    for (version, balance, needs_approval) in [
-        (version, 2 * LIMIT + 1, true),
-        (version, 2 * LIMIT, false),
-        (version - 1, 3 * LIMIT, false),
-    ] {
+    for (balance, needs_approval) in [(2 * LIMIT + 1, true), (2 * LIMIT, false)] {
         let settings = Settings { payout_approval_above_atomic: Some(2 * LIMIT), ..settings() };
-        let fixture = PayoutFixture::not_finalized(settings);
-        fixture.apply(finalize_at(version, 1));
+        let fixture = PayoutFixture::with(settings);
         fixture.wallet.lock().daily_limit_atomic = Some(LIMIT);
         fixture.credit(&miner(1), balance);
         let mut driver = fixture.driver();

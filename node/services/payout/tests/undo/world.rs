@@ -7,6 +7,7 @@ use raftpool_base::time::{HOUR_MS, MINUTE_MS};
 use raftpool_gateway::fake::{CLIENT_ID, Fake, SECRET};
 use raftpool_gateway::{Driver, DriverDeps, Metrics, PayPal, REQUEST_TIMEOUT, Transport};
 use raftpool_leader::ControlLoop;
+use raftpool_ledger::COMMAND_VERSION;
 use raftpool_ledger::coin::Coin;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{AddressProof, GatewaySettings, Provider, SetDestination, Settings};
@@ -31,7 +32,7 @@ const STABILITY: u64 = 25;
 
 /// What differs between the two kinds of chain.
 pub trait Chain: Endpoints + Sized {
-    fn pool(version: u32, settings: Settings) -> TestPool<Self>;
+    fn pool(settings: Settings) -> TestPool<Self>;
     fn address(number: u64) -> String;
     /// Gives a miner the reward of a block.
     fn reward(pool: &TestPool<Self>, miner: &str, amount_atomic: u64);
@@ -40,8 +41,12 @@ pub trait Chain: Endpoints + Sized {
 }
 
 impl Chain for Nonces {
-    fn pool(version: u32, settings: Settings) -> TestPool<Self> {
-        TestPool::empty(Self::new(), START_MS).with_coin(version, &Coin::default(), settings)
+    fn pool(settings: Settings) -> TestPool<Self> {
+        TestPool::empty(Self::new(), START_MS).with_coin(
+            COMMAND_VERSION,
+            &Coin::default(),
+            settings,
+        )
     }
 
     fn address(number: u64) -> String {
@@ -62,7 +67,7 @@ impl Chain for Nonces {
 }
 
 impl Chain for Outputs {
-    fn pool(version: u32, settings: Settings) -> TestPool<Self> {
+    fn pool(settings: Settings) -> TestPool<Self> {
         let params = SimpleRules.params();
         let coin = Coin { name: "outputs".into(), display_name: "Outputs".into(), params };
         let settings = Settings {
@@ -70,7 +75,7 @@ impl Chain for Outputs {
             payout_payees_max: params.payees_max,
             ..settings
         };
-        TestPool::empty(Self::new(), START_MS).with_coin(version, &coin, settings)
+        TestPool::empty(Self::new(), START_MS).with_coin(COMMAND_VERSION, &coin, settings)
     }
 
     fn address(number: u64) -> String {
@@ -104,7 +109,7 @@ pub struct World<N> {
 
 impl<N: Chain> World<N> {
     /// Starts a pool in which payments of more than two units need approval.
-    pub async fn start(version: u32, random: Random) -> Self {
+    pub async fn start(random: Random) -> Self {
         let terms = GatewaySettings {
             providers: vec![Provider::Paypal.into()],
             fee_bps: 0,
@@ -120,7 +125,7 @@ impl<N: Chain> World<N> {
             gateway: Some(terms.into()),
             ..fixtures::settings()
         };
-        let pool = N::pool(version, settings);
+        let pool = N::pool(settings);
         let one_atomic = pool.view(|view| view.currency()).one_atomic();
         pool.apply(sample_price("USD", one_atomic / UNIT * 100_000_000_000, pool.now_ms()));
         let paypal = Fake::paypal(pool.clock.clone()).await.unwrap();

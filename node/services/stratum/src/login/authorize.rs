@@ -295,7 +295,7 @@ impl Authorizer {
             };
             let referral = Referral::read(&view, address, login.referral_code.as_deref())?;
             Ok((
-                (view.offer()?, view.preferred_scheme(address)?, view.finalized_version()?.version),
+                (view.offer()?, view.preferred_scheme(address)?),
                 (worker, former, referral),
                 view.token_policy(address)?,
                 view.tokens_changed_index()?,
@@ -304,17 +304,15 @@ impl Authorizer {
         });
         let unavailable =
             |message| RequestRejection::other(message).with_kind(RejectionKind::Unavailable);
-        let ((offer, preferred, version), (worker, former, referral), gate, tokens_index, ban) =
-            query.map_err(|error| {
+        let ((offer, preferred), (worker, former, referral), gate, tokens_index, ban) = query
+            .map_err(|error| {
                 let error = &error as &dyn std::error::Error;
                 tracing::error!(error, "cannot read a worker's state from the ledger");
                 unavailable("ledger unavailable, try again later")
             })?;
         let offer =
             offer.ok_or_else(|| unavailable("the pool is not set up yet, try again later"))?;
-        if let Err(problem) =
-            self.payees.check_payee(address, &offer.settings.pool_address, version)
-        {
+        if let Err(problem) = self.payees.check_payee(address, &offer.settings.pool_address) {
             return Err(RequestRejection::unauthorized(problem).with_kind(RejectionKind::Address));
         }
         if login.has_payment_id && worker.is_none() && former.is_none() {

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Rule, StateError};
 
 /// Maximum number of characters that are kept of a code; valid codes are shorter.
 const CHARS_MAX: usize = 32;
@@ -34,9 +34,6 @@ impl Referral {
             Self::Absent
         } else if !view.is_referral_code_valid(code)? {
             Self::Ignored("the referral code was ignored: it is not valid on this pool")
-        } else if !view.has_rule(Rule::LoginReferrals)? {
-            // A batch with the code would be rejected as a whole.
-            Self::Ignored("the referral code was ignored: apply it on the pool's site")
         } else {
             Self::Pending(code.into())
         })
@@ -54,12 +51,11 @@ pub(crate) fn code_of_option(option: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use raftpool_ledger::command::by_user::Change;
-    use raftpool_ledger::command::command::Body;
-    use raftpool_ledger::command::{FinalizeVersion, Incentives, SetReferrer, Settings};
+    use raftpool_ledger::command::{Incentives, SetReferrer, Settings};
     use raftpool_ledger::state::{MemoryState, Overlay};
     use raftpool_ledger::testing::{
-        as_user, change_settings, credit_shares, follow_address, register_user, sample_settings,
-        sample_share,
+        as_user, change_settings, credit_shares, finalize_version, follow_address, register_user,
+        sample_settings, sample_share,
     };
     use raftpool_ledger::{EntryContext, apply, compose};
 
@@ -94,12 +90,12 @@ mod tests {
 
     /// Creates a pool in which the address `old` has mined and receives the commissions of
     /// [`CODE`].
-    fn pool(version: u32) -> MemoryState {
+    fn pool() -> MemoryState {
         let incentives = Incentives { referral_bps: 1_000, ..Incentives::default() };
         let referrer = SetReferrer { code: CODE.into(), payee: "old".into() };
         let log = [
             change_settings(sample_settings()),
-            Body::FinalizeVersion(FinalizeVersion { version, reason: "test".into(), term: 1 }),
+            finalize_version(1),
             change_settings(Settings { incentives: Some(incentives.into()), ..sample_settings() }),
             credit_shares(1, vec![sample_share("old", 1, 100)]),
             register_user(1, "farm", "s"),
@@ -118,15 +114,14 @@ mod tests {
     }
 
     #[test]
-    fn code_applies_only_if_valid_for_a_new_address_after_upgrade() {
-        let read = |version, address, code| {
-            Referral::read(&LedgerView::new(&pool(version)), address, code).unwrap()
-        };
-        assert_eq!(read(8, "new", Some(CODE)), Referral::Pending(CODE.into()));
-        assert_eq!(read(8, "new", None), Referral::Absent);
-        assert_eq!(read(8, "old", Some(CODE)), Referral::Absent);
-        for (version, code) in [(8, "invented"), (8, ""), (7, CODE)] {
-            let referral = read(version, "new", Some(code));
+    fn code_applies_only_if_valid_for_a_new_address() {
+        let read =
+            |address, code| Referral::read(&LedgerView::new(&pool()), address, code).unwrap();
+        assert_eq!(read("new", Some(CODE)), Referral::Pending(CODE.into()));
+        assert_eq!(read("new", None), Referral::Absent);
+        assert_eq!(read("old", Some(CODE)), Referral::Absent);
+        for code in ["invented", ""] {
+            let referral = read("new", Some(code));
             assert!(matches!(referral, Referral::Ignored(_)), "{code}");
         }
     }

@@ -71,7 +71,7 @@ impl Payees for TestCoin {
     fn canonical_payee(&self, text: &str) -> Result<String, String> {
         Ok(text.to_owned())
     }
-    fn check_payee(&self, _: &str, _: &str, _: u32) -> Result<(), String> {
+    fn check_payee(&self, _: &str, _: &str) -> Result<(), String> {
         Ok(())
     }
 }

@@ -225,8 +225,6 @@ pub struct WalletSpend {
     pub fee_atomic: u64,
     /// The recipients, if the wallet knows them.
     pub transfers: Vec<SpentTo>,
-    /// A description of the transaction if it is not a transfer.
-    pub other_use: Option<String>,
 }
 
 /// One transfer of a [`WalletSpend`].

@@ -12,7 +12,6 @@ use crate::support::{NOW_MS, cluster, with_fault};
 
 /// Each kind with its alert (which names its runbook), severity, scope and public status.
 const KINDS: &str = "
-    abandoned_executed       ForeignSpend            Critical  coin  delayed
     accounts_key             AccountsKeyMismatch     Warning   node  -
     approval_wanted          ApprovalWanted          Warning   coin  delayed
     archive_copies           ArchiveIncomplete       Warning   node  -

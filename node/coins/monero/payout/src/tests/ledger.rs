@@ -31,10 +31,6 @@ impl Deref for Ledger {
 
 impl Ledger {
     pub(super) fn new(pool_address: &Address) -> Arc<Self> {
-        Self::with_version(pool_address, COMMAND_VERSION)
-    }
-
-    pub(super) fn with_version(pool_address: &Address, version: u32) -> Arc<Self> {
         let settings = Settings {
             pool_address: pool_address.to_string(),
             solo_fee_bps: 0,
@@ -46,7 +42,7 @@ impl Ledger {
         let mut coin = coin();
         // As release 0.4.0 stored it.
         coin.params.open_payouts_max = 8;
-        Arc::new(Self(TestPool::empty((), START_MS).with_coin(version, &coin, settings)))
+        Arc::new(Self(TestPool::empty((), START_MS).with_coin(COMMAND_VERSION, &coin, settings)))
     }
 
     /// Returns the ledger that would result from restoring a backup of the current state.

@@ -5,30 +5,23 @@ mod fake;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::Result;
-use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, SignPayout};
-use raftpool_ledger::testing::{abandon_payout, move_funds, reserve_inputs, sample_payee};
+use raftpool_ledger::testing::{abandon_payout, move_funds};
 use raftpool_ledger::view::Payout;
-use raftpool_ledger::{COMMAND_VERSION, Rule};
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::wallet::Output;
 use raftpool_monero_chain::{DaemonSet, KeyImage, Network};
-use serde_json::json;
 
 use super::XMR;
 use super::leader::{Leader, payouts};
 use super::ledger::Ledger;
-use super::lending::Lender;
-use crate::link::{Call, Response, WalletLink};
-use crate::{LocalWallet, WalletPeers, WalletServer};
+use crate::LocalWallet;
+use crate::link::{Call, WalletLink};
 use fake::{FakeMonero, Transaction};
 
-/// The command version of release 0.5.0.
-const RELEASED_VERSION: u32 = Rule::PeerOutputs.version() - 1;
 /// The number of the first payout's transaction.
 const SENT: u8 = 100;
 
@@ -43,9 +36,9 @@ struct Fixture {
 }
 
 impl Fixture {
-    async fn new(follows_mempool: bool, version: u32) -> Result<Self> {
+    async fn new(follows_mempool: bool) -> Result<Self> {
         let monero = FakeMonero::new(follows_mempool, &[6 * XMR, 5 * XMR]);
-        let ledger = Ledger::with_version(&monero.wallet().address().await?, version);
+        let ledger = Ledger::new(&monero.wallet().address().await?);
         ledger.apply(move_funds(Account::Deposits, Account::Reserve, 10 * XMR));
         ledger.credit(&address(1), XMR);
         let mut leader = new_leader(&monero, &ledger).await?;
@@ -86,7 +79,7 @@ async fn new_leader(monero: &FakeMonero, ledger: &Arc<Ledger>) -> Result<Leader>
 #[tokio::test]
 async fn pending_payout_causes_no_difference_and_no_alarm() -> Result<()> {
     for follows_mempool in [false, true] {
-        let mut fixture = Fixture::new(follows_mempool, COMMAND_VERSION).await?;
+        let mut fixture = Fixture::new(follows_mempool).await?;
         fixture.leader.assert_quiet().await;
         assert_eq!(fixture.monero.state().full_listings, 0);
         new_leader(&fixture.monero, &fixture.ledger).await?.assert_quiet().await;
@@ -96,10 +89,8 @@ async fn pending_payout_causes_no_difference_and_no_alarm() -> Result<()> {
 
 #[tokio::test]
 async fn replacement_of_an_abandoned_payout_spends_its_anchor() -> Result<()> {
-    for (follows_mempool, version) in
-        [(false, COMMAND_VERSION), (true, COMMAND_VERSION), (true, RELEASED_VERSION)]
-    {
-        let mut fixture = Fixture::new(follows_mempool, version).await?;
+    for follows_mempool in [false, true] {
+        let mut fixture = Fixture::new(follows_mempool).await?;
         fixture.abandon();
         let steps = fixture.leader.run().await;
         assert_eq!(fixture.ledger.open_payouts()[0].inputs, [[1; 32]], "{steps}");
@@ -110,7 +101,7 @@ async fn replacement_of_an_abandoned_payout_spends_its_anchor() -> Result<()> {
 
 #[tokio::test]
 async fn replacement_waits_and_says_why_until_the_wallet_releases_the_anchor() -> Result<()> {
-    let mut fixture = Fixture::new(true, COMMAND_VERSION).await?;
+    let mut fixture = Fixture::new(true).await?;
     fixture.monero.state().distrusts_daemon = true;
     fixture.abandon();
     let steps = fixture.leader.run().await;
@@ -124,7 +115,7 @@ async fn replacement_waits_and_says_why_until_the_wallet_releases_the_anchor() -
 
 #[tokio::test]
 async fn invalid_transaction_is_replaced_once_it_has_left_the_mempool() -> Result<()> {
-    let Fixture { monero, ledger, payout, .. } = Fixture::new(true, COMMAND_VERSION).await?;
+    let Fixture { monero, ledger, payout, .. } = Fixture::new(true).await?;
     let payouts = payouts(&monero.daemon(), &ledger, &monero.wallet()).await?;
     let wallet = payouts.into_coin().wallet.unwrap();
     for offered in [&[][..], &[1]] {
@@ -139,7 +130,7 @@ async fn invalid_transaction_is_replaced_once_it_has_left_the_mempool() -> Resul
 #[tokio::test]
 async fn reconciliation_waits_for_a_pending_payout_that_the_backup_lacks() -> Result<()> {
     for (follows_mempool, hides_mempool) in [(false, false), (true, false), (true, true)] {
-        let fixture = Fixture::new(follows_mempool, COMMAND_VERSION).await?;
+        let fixture = Fixture::new(follows_mempool).await?;
         fixture.monero.state().hides_mempool = hides_mempool;
         let queries = new_leader(&fixture.monero, &fixture.backup).await?.driver.queries();
         let found = queries.reconciliation().await.unwrap();
@@ -149,64 +140,6 @@ async fn reconciliation_waits_for_a_pending_payout_that_the_backup_lacks() -> Re
         let found = queries.reconciliation().await.unwrap();
         assert!(found.problems.is_empty() && found.differences.is_empty(), "{found:?}");
     }
-    Ok(())
-}
-
-/// A node of release 0.5.0, which passes on its wallet's own list of outputs.
-struct ReleasedPeer(FakeMonero, Lender);
-
-impl WalletPeers for ReleasedPeer {
-    fn other_members(&self) -> Vec<u64> {
-        self.1.other_members()
-    }
-
-    fn request(
-        &self,
-        node_id: u64,
-        request: Vec<u8>,
-        timeout: Duration,
-    ) -> BoxFuture<'_, Result<Vec<u8>, String>> {
-        if !matches!(serde_json::from_slice(&request), Ok(Call::Outputs)) {
-            return self.1.request(node_id, request, timeout);
-        }
-        Box::pin(async move {
-            let outputs = self.0.wallet().unspent_outputs().await.unwrap();
-            Ok(serde_json::to_vec(&Response::Done(json!(outputs))).unwrap())
-        })
-    }
-}
-
-#[tokio::test]
-async fn list_of_an_older_peer_that_omits_an_input_is_no_evidence() -> Result<()> {
-    let fixture = Fixture::new(true, RELEASED_VERSION).await?;
-    let Fixture { monero, ledger, .. } = &fixture;
-    let mut payouts = payouts(&monero.daemon(), ledger, &monero.wallet()).await?;
-    let server = WalletServer::new(payouts.wallet.take().unwrap(), ledger.cluster());
-    payouts.peers = Some(Arc::new(ReleasedPeer(monero.clone(), Lender(1, server))));
-    let mut leader = Leader::with_payouts(ledger, payouts)?;
-    leader.assert_quiet().await;
-    fixture.abandon();
-    let steps = leader.run().await;
-    assert!(steps.contains("omits an input of a signed payout"), "{steps}");
-    assert_eq!(ledger.open_payouts(), []);
-    monero.state().time_out();
-    leader.run().await;
-    assert_eq!(ledger.open_payouts()[0].inputs, [[1; 32]]);
-    Ok(())
-}
-
-#[tokio::test]
-async fn list_of_an_older_peer_may_omit_the_input_of_an_unsigned_payout() -> Result<()> {
-    let monero = FakeMonero::new(true, &[XMR]);
-    let ledger = Ledger::with_version(&monero.wallet().address().await?, RELEASED_VERSION);
-    ledger.credit(&address(1), XMR);
-    let payees = vec![sample_payee(address(1).as_str(), XMR, XMR - 100)];
-    ledger.apply(reserve_inputs(1, payees, vec![vec![9; 32]]));
-    let mut payouts = payouts(&monero.daemon(), &ledger, &monero.wallet()).await?;
-    let server = WalletServer::new(payouts.wallet.take().unwrap(), ledger.cluster());
-    payouts.peers = Some(Arc::new(ReleasedPeer(monero.clone(), Lender(1, server))));
-    let queries = Leader::with_payouts(&ledger, payouts)?.driver.queries();
-    assert_eq!(queries.wallet_surplus_atomic().await, Ok(0));
     Ok(())
 }
 

@@ -1,6 +1,5 @@
 //! Ordinary payouts with mainnet's amounts and fees (guarantee P18). Any alarm fails a test.
 
-use raftpool_ledger::COMMAND_VERSION;
 use raftpool_ledger::testing::request_payout;
 use raftpool_monero_chain::regtest::{address, integrated_address};
 
@@ -11,7 +10,7 @@ use super::throughput::amount_to;
 const HOUR_BLOCKS: u64 = 30;
 
 fn pool_with_limit(limit_atomic: u64) -> SimulatedPool {
-    let pool = SimulatedPool::new(COMMAND_VERSION, &[6 * XMR / 10; 80]);
+    let pool = SimulatedPool::new(&[6 * XMR / 10; 80]);
     pool.ledger.change_settings(|settings| settings.payout_daily_limit_atomic = limit_atomic);
     pool
 }

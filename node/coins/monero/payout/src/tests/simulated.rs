@@ -36,8 +36,8 @@ pub(super) struct SimulatedPool {
 
 impl SimulatedPool {
     /// Creates a pool with the default settings, whose wallet has stable outputs of these amounts.
-    pub(super) fn new(version: u32, outputs: &[u64]) -> Self {
-        let ledger = Ledger::with_version(&address(0), version);
+    pub(super) fn new(outputs: &[u64]) -> Self {
+        let ledger = Ledger::new(&address(0));
         ledger.change_settings(|settings| {
             settings.payout_threshold_atomic = XMR / 100;
             settings.payout_interval_ms = 3_600_000;

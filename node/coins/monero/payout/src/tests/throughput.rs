@@ -4,7 +4,6 @@
 
 use std::collections::BTreeSet;
 
-use raftpool_ledger::COMMAND_VERSION;
 use raftpool_monero_chain::Address;
 use raftpool_monero_chain::regtest::{address, integrated_address};
 
@@ -26,7 +25,7 @@ fn credit_above_own_threshold(pool: &SimulatedPool, payee: &Address, amount_atom
 /// Half of the wallet's funds are due, and every fortieth payee needs a transaction of its own.
 #[tokio::test]
 async fn a_wallet_with_one_output_pays_800_an_hour_from_the_third_round() {
-    let mut pool = SimulatedPool::new(COMMAND_VERSION, &[2_600 * BALANCE]);
+    let mut pool = SimulatedPool::new(&[2_600 * BALANCE]);
     let mut unpaid = BTreeSet::new();
     for number in 1..=1_300 {
         let payee = match number % 40 {
@@ -49,24 +48,22 @@ async fn a_wallet_with_one_output_pays_800_an_hour_from_the_third_round() {
 }
 
 #[tokio::test]
-async fn a_coin_of_release_0_4_0_has_64_open_payouts_only_after_finalization() {
-    for (version, payouts) in [(12, 8), (13, 64)] {
-        let mut pool = SimulatedPool::new(version, &[REWARD; 70]);
-        pool.ledger.change_settings(|settings| settings.payout_payees_max = 1);
-        for number in 1..=70 {
-            pool.ledger.credit(&address(number), BALANCE);
-        }
-        assert_eq!(pool.run(1).await.len(), payouts);
-        assert_eq!(pool.outputs(), 70, "enough outputs are not split");
-        assert_eq!(pool.transactions_polled().await, payouts);
-        assert_eq!(pool.transactions_polled().await, 1, "there is no new block");
+async fn a_coin_of_release_0_4_0_has_64_open_payouts() {
+    let mut pool = SimulatedPool::new(&[REWARD; 70]);
+    pool.ledger.change_settings(|settings| settings.payout_payees_max = 1);
+    for number in 1..=70 {
+        pool.ledger.credit(&address(number), BALANCE);
     }
+    assert_eq!(pool.run(1).await.len(), 64);
+    assert_eq!(pool.outputs(), 70, "enough outputs are not split");
+    assert_eq!(pool.transactions_polled().await, 64);
+    assert_eq!(pool.transactions_polled().await, 1, "there is no new block");
 }
 
 #[tokio::test]
 async fn a_small_pool_keeps_only_the_outputs_that_it_needs() {
     for (miners, outputs) in [(14, 1), (20, 2)] {
-        let mut pool = SimulatedPool::new(COMMAND_VERSION, &[100 * XMR]);
+        let mut pool = SimulatedPool::new(&[100 * XMR]);
         for _ in 0..4 {
             for number in 1..=miners {
                 pool.ledger.credit(&address(number), BALANCE);
@@ -79,7 +76,7 @@ async fn a_small_pool_keeps_only_the_outputs_that_it_needs() {
 
 #[tokio::test]
 async fn a_small_balance_is_paid_although_larger_ones_keep_arriving() {
-    let mut pool = SimulatedPool::new(COMMAND_VERSION, &[100 * XMR]);
+    let mut pool = SimulatedPool::new(&[100 * XMR]);
     let small = address(20);
     let mut received = Vec::new();
     for round in 0..2 {
@@ -94,7 +91,7 @@ async fn a_small_balance_is_paid_although_larger_ones_keep_arriving() {
 
 #[tokio::test]
 async fn balances_too_small_for_their_fee_delay_nobody_and_raise_no_alarm() {
-    let mut pool = SimulatedPool::new(COMMAND_VERSION, &[100 * XMR]);
+    let mut pool = SimulatedPool::new(&[100 * XMR]);
     pool.ledger.change_settings(|settings| settings.payout_threshold_atomic = 1);
     // Enough for a fourteenth of a fee, but not for an eighth or a whole one.
     let small = XMR / 7_000;
@@ -115,7 +112,7 @@ async fn balances_too_small_for_their_fee_delay_nobody_and_raise_no_alarm() {
 /// Without a pause, the others would keep one of the two outputs locked at all times.
 #[tokio::test]
 async fn a_balance_that_needs_every_output_is_paid_whole_although_others_keep_arriving() {
-    let mut pool = SimulatedPool::new(COMMAND_VERSION, &[6 * XMR; 2]);
+    let mut pool = SimulatedPool::new(&[6 * XMR; 2]);
     pool.ledger.change_settings(|settings| settings.payout_interval_ms = 60_000);
     let large = address(100);
     pool.ledger.credit(&address(1), BALANCE);
@@ -131,7 +128,7 @@ async fn a_balance_that_needs_every_output_is_paid_whole_although_others_keep_ar
 
 #[tokio::test]
 async fn a_threshold_above_what_one_transaction_can_spend_is_paid_in_part() {
-    let mut pool = SimulatedPool::new(COMMAND_VERSION, &[REWARD; 120]);
+    let mut pool = SimulatedPool::new(&[REWARD; 120]);
     credit_above_own_threshold(&pool, &address(1), 70 * XMR);
     pool.ledger.credit(&address(2), BALANCE);
     let transfers = pool.run(1).await;

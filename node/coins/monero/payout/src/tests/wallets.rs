@@ -1,11 +1,10 @@
-//! Tests the fee priority with current and older peers, and the error from a wallet that cannot
+//! Tests the fee priority of a peer's wallet, and the error from a wallet that cannot
 //! refresh.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use raftpool_ledger::Rule;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_monero_chain::regtest::address;
 use raftpool_monero_chain::transport::Bytes;
@@ -16,7 +15,6 @@ use serde_json::{Value, json};
 
 use super::ledger::Ledger;
 use super::lending::reserve;
-use crate::link::{BuildOrder, Call};
 use crate::rules::weight_min;
 use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers};
 
@@ -55,11 +53,11 @@ impl WalletPeers for RecordingPeer {
 
 const RATES: [u64; 4] = [1_200_000, 4_700_000, 19_000_000, 240_000_000];
 
-async fn payouts(version: u32, fee_priority: Priority) -> (Arc<Ledger>, MoneroPayouts) {
+async fn payouts(fee_priority: Priority) -> (Arc<Ledger>, MoneroPayouts) {
     let data = include_str!("../../../chain/testdata/payments.json");
     let data: Value = serde_json::from_str(data).unwrap();
     let pool = Address::parse(data["pool"].as_str().unwrap(), Network::Regtest).unwrap();
-    let ledger = Ledger::with_version(&pool, version);
+    let ledger = Ledger::new(&pool);
     let daemon = FixedTransport(json!({"result": {
         "status": "OK", "nettype": "fakechain", "height": 100, "synchronized": true,
         "top_block_hash": Hash([1; 32]), "wide_difficulty": "0x1",
@@ -87,31 +85,19 @@ async fn payouts(version: u32, fee_priority: Priority) -> (Arc<Ledger>, MoneroPa
 async fn peer_builds_at_estimated_priority_capped_by_budget() {
     use Priority::{Elevated, Low, Normal};
     // The budget of 0.01 XMR covers a normal fee but not an elevated one.
-    for (version, configured, estimated, built) in [
-        (Rule::PeerWallets.version(), Low, Low, Low),
-        (Rule::PeerWallets.version(), Normal, Normal, Normal),
-        (Rule::PeerWallets.version(), Elevated, Elevated, Normal),
-        (Rule::PeerWallets.version() - 1, Normal, Low, Low),
-    ] {
-        let (ledger, mut payouts) = payouts(version, configured).await;
+    for (configured, built) in [(Low, Low), (Normal, Normal), (Elevated, Normal)] {
+        let (ledger, mut payouts) = payouts(configured).await;
         reserve(&ledger, &address(1));
         let peer = Arc::new(RecordingPeer::default());
         payouts.peers = Some(peer.clone());
         let wallet = (payouts.into_coin().peer_wallets)().remove(0);
         let transfers = [(address(1).to_string(), 1)];
         let estimate = wallet.estimate_fee_atomic(&transfers, &[]).await;
-        let expected = RATES[estimated as usize - 1] * weight_min(1, 1);
-        assert_eq!(estimate, Ok(expected), "{version} {configured:?}");
+        let expected = RATES[configured as usize - 1] * weight_min(1, 1);
+        assert_eq!(estimate, Ok(expected), "{configured:?}");
         assert!(wallet.build(&ledger.open_payouts()[0], 0).await.is_err());
         assert_eq!(peer.0.lock()["Build"]["priority"], json!(built));
     }
-}
-
-#[test]
-fn order_without_priority_defaults_to_lowest() {
-    let order = json!({"payout_id": 1, "transfers": [], "inputs": [], "fee_budget_atomic": 5});
-    let call = serde_json::from_value(json!({"Build": order})).unwrap();
-    assert!(matches!(call, Call::Build(BuildOrder { priority: Priority::Low, .. })));
 }
 
 #[tokio::test]
@@ -119,7 +105,7 @@ async fn refresh_failure_reports_offline_with_wallet_error() {
     let message = "Unexpected hard fork version v16 at height 1";
     let wallet = FixedTransport(json!({"error": {"code": -1, "message": message}}));
     let wallet = Wallet::new(Arc::new(wallet), Network::Regtest);
-    let (_, mut payouts) = payouts(Rule::PeerWallets.version(), Priority::Low).await;
+    let (_, mut payouts) = payouts(Priority::Low).await;
     payouts.wallet = Some(LocalWallet::new(wallet, payouts.daemons.clone()));
     let wallet = payouts.into_coin().wallet.unwrap();
     assert_eq!(wallet.is_online().await, Ok(false));

@@ -130,8 +130,7 @@ pub fn canonicalize_addresses(
 }
 
 impl From<IncentivesSection> for Option<Box<Incentives>> {
-    /// Empty rules are stored as `None`, so that they require neither a daily run nor a finalized
-    /// upgrade.
+    /// Empty rules are stored as `None`, so that they require no daily run.
     fn from(section: IncentivesSection) -> Self {
         let tiers = section.tiers.into_iter().map(|tier| FeeTier {
             hashrate_min: tier.hashrate_min,

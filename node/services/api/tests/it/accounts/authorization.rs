@@ -192,17 +192,12 @@ async fn tokens_and_links_expire_can_be_revoked_and_are_not_cookies() -> Result<
 }
 
 #[tokio::test]
-async fn missing_key_and_unfinalized_upgrade_are_reported() -> Result<()> {
-    let off = TestPool::filled().await?;
-    let early = other_node(&off).await?;
-    for (pool, state, code) in
-        [(off, "off", "accounts_off"), (early, "not_finalized", "not_finalized")]
-    {
-        let browser = pool.browser();
-        assert_eq!(browser.get(&path("service")).await?.expect(200)?["state"], state);
-        assert_eq!(browser.log_in(NAME, PASSWORD).await?.code(), code);
-        assert_eq!(browser.get(ACCOUNT).await?.code(), code);
-    }
+async fn missing_key_is_reported() -> Result<()> {
+    let pool = TestPool::filled().await?;
+    let browser = pool.browser();
+    assert_eq!(browser.get(&path("service")).await?.expect(200)?["state"], "off");
+    assert_eq!(browser.log_in(NAME, PASSWORD).await?.code(), "accounts_off");
+    assert_eq!(browser.get(ACCOUNT).await?.code(), "accounts_off");
     Ok(())
 }
 

@@ -35,12 +35,7 @@ impl NonceRange {
             0 => wallet_start::find(ctx).await?.nonce,
             floor => floor,
         };
-        let first = match snapshot.open.first() {
-            // Earlier versions cannot record a nonce below the open payout's.
-            Some(open) if !snapshot.has_repairs => open.nonce,
-            Some(open) => open.nonce.min(floor),
-            None => floor,
-        };
+        let first = snapshot.open.first().map_or(floor, |open| open.nonce.min(floor));
         Ok(Self { first, floor, chain: Nonces::read(account).await? })
     }
 }
