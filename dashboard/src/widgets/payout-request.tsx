@@ -9,7 +9,7 @@ import { Button } from "@/ui/button";
 import { ChangeNote } from "@/ui/change-note";
 import { Problem, Warning } from "@/ui/form";
 
-export type Terms = NonNullable<MinerSettings["payout_request"]>;
+export type Terms = MinerSettings["payout_request"];
 
 /** Lets an owner collect a balance below the minimum payout, or says why that is not possible. */
 export function PayoutRequestForm({ address, terms }: { address: string; terms: Terms }) {

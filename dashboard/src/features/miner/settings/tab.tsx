@@ -101,11 +101,9 @@ function Settings({
           )}
           <ReferralSection address={address} />
           <ThresholdSection address={address} settings={settings} />
-          {settings.payout_request && (
-            <Section title={payoutRequest.title} text={payoutRequest.text}>
-              <PayoutRequestForm address={address} terms={settings.payout_request} />
-            </Section>
-          )}
+          <Section title={payoutRequest.title} text={payoutRequest.text}>
+            <PayoutRequestForm address={address} terms={settings.payout_request} />
+          </Section>
           <SchemeSection address={address} settings={settings} />
           <HiddenSection address={address} settings={settings} />
           <RequiredSection address={address} settings={settings} />

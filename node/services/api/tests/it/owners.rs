@@ -110,8 +110,7 @@ async fn verified_owner_can_change_every_setting() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn owner_sees_the_fee_and_requests_a_payout_once_the_upgrade_is_final() -> anyhow::Result<()>
-{
+async fn owner_sees_the_fee_and_requests_a_payout() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let path = miner_path(BOB, "payout-request");
     let request = async |session| send(&pool, Method::POST, &path, session, None).await;
@@ -120,9 +119,6 @@ async fn owner_sees_the_fee_and_requests_a_payout_once_the_upgrade_is_final() ->
         let response = send(&pool, Method::GET, &path, Some(session), None).await?;
         anyhow::Ok(response.json::<Value>().await?["payout_request"].take())
     };
-    let early = create_session(&pool, BOB).await?;
-    assert_eq!(terms(early.as_str()).await?, Value::Null);
-
     pool.propose(finalize_version(1))?;
     let (own, other) = (create_session(&pool, BOB).await?, create_session(&pool, ALICE).await?);
     let offered = terms(own.as_str()).await?;
