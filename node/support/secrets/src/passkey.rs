@@ -13,7 +13,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;
 
-use cbor::Item;
+use cbor::Map;
 use cose::PublicKey;
 
 pub use cose::ALGORITHMS;
@@ -112,8 +112,8 @@ pub fn register(
     attestation_object: &[u8],
 ) -> Result<RegisteredPasskey, PasskeyError> {
     let challenge = parse_client_data(site, client_data_json, "webauthn.create")?;
-    let object = cbor::read(attestation_object);
-    let data = object.and_then(|(object, _)| object.get_bytes(&Item::Text(b"authData")));
+    let object = Map::read(attestation_object);
+    let data = object.as_ref().and_then(|(object, _)| object.bytes("authData"));
     let data = data.ok_or(PasskeyError::Malformed("attestation object"))?;
     let data = AuthenticatorData::parse_and_validate(site, data)?;
     let credential = data.credential();
@@ -194,7 +194,7 @@ impl<'a> AuthenticatorData<'a> {
     fn credential(&self) -> Option<(&'a [u8], &'a [u8])> {
         let (length, rest) = self.rest.get(AAGUID_BYTES..)?.split_first_chunk()?;
         let (id, rest) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;
-        let (_, extensions) = cbor::read(rest)?;
+        let (_, extensions) = Map::read(rest)?;
         let key = &rest[..rest.len() - extensions.len()];
         (self.has(HAS_CREDENTIAL) && (1..=ID_BYTES_MAX).contains(&id.len())).then_some((id, key))
     }

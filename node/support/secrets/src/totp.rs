@@ -2,13 +2,17 @@
 //! and a 30-second step.
 
 use data_encoding::BASE32_NOPAD;
-use ring::hmac;
-use subtle::ConstantTimeEq;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use totp_rs::{Algorithm, Builder, Totp};
 
 /// Secret length: the 160 bits that RFC 4226 recommends.
 pub const SECRET_BYTES: usize = 20;
 /// Length of one time step.
-pub const STEP_MS: u64 = 30_000;
+pub const STEP_MS: u64 = STEP_SECONDS * 1_000;
+
+const STEP_SECONDS: u64 = 30;
+/// Everything but the unreserved characters of RFC 3986.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// Returns the time step that contains `now_ms`.
 pub fn step_at(now_ms: u64) -> u64 {
@@ -17,12 +21,7 @@ pub fn step_at(now_ms: u64) -> u64 {
 
 /// Returns the six-digit code for a time step.
 pub fn code(secret: &[u8], step: u64) -> String {
-    let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, secret);
-    let tag = hmac::sign(&key, &step.to_be_bytes());
-    let tag = tag.as_ref();
-    let at = usize::from(tag[19] & 0xf);
-    let number = u32::from_be_bytes([tag[at] & 0x7f, tag[at + 1], tag[at + 2], tag[at + 3]]);
-    format!("{:06}", number % 1_000_000)
+    generator(secret).generate(step * STEP_SECONDS).to_string()
 }
 
 /// Returns the time step whose code matches the input.
@@ -30,11 +29,11 @@ pub fn code(secret: &[u8], step: u64) -> String {
 /// The current step and its neighbours are accepted, to allow for clock skew and typing delay.
 /// Whitespace and hyphens are ignored. The caller must ensure that each step is used only once.
 pub fn matching_step(secret: &[u8], typed: &str, now_ms: u64) -> Option<u64> {
-    let typed = without_separators(typed);
+    let (generator, typed) = (generator(secret), without_separators(typed));
     let now = step_at(now_ms);
-    let steps = now.saturating_sub(1)..=now + 1;
-    let is_typed = |step: &u64| code(secret, *step).as_bytes().ct_eq(typed.as_bytes()).into();
-    steps.filter(is_typed).max()
+    // If two steps have the same code, the later one counts, so that the code cannot be used twice.
+    let mut steps = (now.saturating_sub(1)..=now + 1).rev();
+    steps.find_map(|step| generator.check(&typed, step * STEP_SECONDS))
 }
 
 /// Encodes a secret in Base32 for manual entry into an app.
@@ -53,7 +52,8 @@ pub fn decode_secret(text: &str) -> Option<Vec<u8>> {
 /// Returns the `otpauth://` URI for an app's QR code.
 pub fn uri(secret: &[u8], issuer: &str, name: &str) -> String {
     // Apps split the issuer from the name at the first colon, even an escaped one.
-    let (issuer, name) = (percent_encode(&issuer.replace(':', " ")), percent_encode(name));
+    let issuer = issuer.replace(':', " ");
+    let [issuer, name] = [issuer.as_str(), name].map(|text| utf8_percent_encode(text, ESCAPED));
     let secret = encode_secret(secret);
     format!("otpauth://totp/{issuer}:{name}?secret={secret}&issuer={issuer}")
 }
@@ -63,13 +63,13 @@ pub(crate) fn without_separators(typed: &str) -> String {
     typed.chars().filter(is_significant).collect()
 }
 
-fn percent_encode(text: &str) -> String {
-    let escape = |byte: u8| {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            char::from(byte).to_string()
-        } else {
-            format!("%{byte:02X}")
-        }
-    };
-    text.bytes().map(escape).collect()
+/// Returns a generator that checks one step at a time, in constant time.
+fn generator(secret: &[u8]) -> Totp {
+    Builder::new()
+        .with_algorithm(Algorithm::SHA1)
+        .with_digits(6)
+        .with_step_duration(STEP_SECONDS)
+        .with_skew(0)
+        .with_secret(secret)
+        .build_noncompliant()
 }

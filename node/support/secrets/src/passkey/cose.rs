@@ -2,7 +2,7 @@
 
 use ring::signature::{self, RsaPublicKeyComponents, UnparsedPublicKey};
 
-use super::cbor::{self, Item};
+use super::cbor::Map;
 
 /// The COSE identifiers of the supported algorithms, in order of preference.
 pub const ALGORITHMS: [i32; 3] = [EDDSA, ES256, RS256];
@@ -11,36 +11,36 @@ const EDDSA: i32 = -8;
 const ES256: i32 = -7;
 const RS256: i32 = -257;
 
-const KEY_TYPE: Item<'_> = Item::Integer(1);
-const ALGORITHM: Item<'_> = Item::Integer(3);
-const CURVE: Item<'_> = Item::Integer(-1);
-const X: Item<'_> = Item::Integer(-2);
-const Y: Item<'_> = Item::Integer(-3);
-const MODULUS: Item<'_> = Item::Integer(-1);
-const EXPONENT: Item<'_> = Item::Integer(-2);
+const KEY_TYPE: i32 = 1;
+const ALGORITHM: i32 = 3;
+const CURVE: i32 = -1;
+const X: i32 = -2;
+const Y: i32 = -3;
+const MODULUS: i32 = -1;
+const EXPONENT: i32 = -2;
 
-const TYPE_OKP: i128 = 1;
-const TYPE_EC2: i128 = 2;
-const TYPE_RSA: i128 = 3;
-const CURVE_P256: i128 = 1;
-const CURVE_ED25519: i128 = 6;
+const TYPE_OKP: i32 = 1;
+const TYPE_EC2: i32 = 2;
+const TYPE_RSA: i32 = 3;
+const CURVE_P256: i32 = 1;
+const CURVE_ED25519: i32 = 6;
 
 /// Maximum size of an encoded key. Large enough for 4,096-bit RSA.
 const KEY_BYTES_MAX: usize = 600;
 
-pub(super) enum PublicKey<'a> {
+pub(super) enum PublicKey {
     Curve(UnparsedPublicKey<Vec<u8>>),
-    Rsa(RsaPublicKeyComponents<&'a [u8]>),
+    Rsa(RsaPublicKeyComponents<Vec<u8>>),
 }
 
-impl<'a> PublicKey<'a> {
+impl PublicKey {
     /// Parses a key and returns it with its algorithm. Returns `None` unless the type, curve and
     /// lengths match one of [`ALGORITHMS`].
-    pub(super) fn read(bytes: &'a [u8]) -> Option<(i32, Self)> {
-        let (key, _) = cbor::read(bytes).filter(|_| bytes.len() <= KEY_BYTES_MAX)?;
-        let coordinate = |name| key.get_bytes(&name).filter(|bytes| bytes.len() == 32);
-        let algorithm = i32::try_from(key.get_integer(&ALGORITHM)?).ok()?;
-        match (algorithm, key.get_integer(&KEY_TYPE)?, key.get_integer(&CURVE)) {
+    pub(super) fn read(bytes: &[u8]) -> Option<(i32, Self)> {
+        let (key, _) = Map::read(bytes).filter(|_| bytes.len() <= KEY_BYTES_MAX)?;
+        let coordinate = |name| key.bytes(name).filter(|bytes| bytes.len() == 32);
+        let algorithm = key.integer(ALGORITHM)?;
+        match (algorithm, key.integer(KEY_TYPE)?, key.integer(CURVE)) {
             (EDDSA, TYPE_OKP, Some(CURVE_ED25519)) => {
                 let key = UnparsedPublicKey::new(&signature::ED25519, coordinate(X)?.to_vec());
                 Some((algorithm, Self::Curve(key)))
@@ -51,8 +51,8 @@ impl<'a> PublicKey<'a> {
                 Some((algorithm, Self::Curve(key)))
             }
             (RS256, TYPE_RSA, _) => {
-                let (n, e) = (key.get_bytes(&MODULUS)?, key.get_bytes(&EXPONENT)?);
-                let key = Self::Rsa(RsaPublicKeyComponents { n, e });
+                let (n, e) = (key.bytes(MODULUS)?, key.bytes(EXPONENT)?);
+                let key = Self::Rsa(RsaPublicKeyComponents { n: n.to_vec(), e: e.to_vec() });
                 (256..=512).contains(&n.len()).then_some((algorithm, key))
             }
             _ => None,

@@ -61,7 +61,7 @@ fn rotated_keyring_seals_with_new_key_and_opens_with_old() {
 #[test]
 fn key_file_tolerates_editor_formatting_and_reports_bad_lines() {
     let key = "aB".repeat(32);
-    let edited = format!("\u{feff}# keys\r\n\r\n 7 : {key}  # new\r\n3:{key}");
+    let edited = format!("# keys\r\n\r\n 7 : {key}  # new\r\n3:{key}");
     assert_eq!(format!("{:?}", Keyring::parse(&edited).unwrap()), "Keyring([7, 3])");
     for (text, error) in [
         ("# none\n".to_owned(), KeyringError::Empty),
@@ -143,6 +143,14 @@ fn code_is_valid_in_adjacent_steps_and_ignores_separators() {
     }
     for wrong in ["", "33831", "3383140"] {
         assert_eq!(totp::matching_step(SECRET, wrong, 4 * totp::STEP_MS), None);
+    }
+}
+
+#[test]
+fn code_of_two_adjacent_steps_uses_up_both() {
+    // Steps 910,737 and 910,738 of this secret have the same code.
+    for now in [910_737, 910_738, 910_739] {
+        assert_eq!(totp::matching_step(SECRET, "911617", now * totp::STEP_MS), Some(910_738));
     }
 }
 

@@ -114,7 +114,25 @@ fn corrupt_attestation_is_rejected_or_yields_bounded_key() {
             }
         }
         assert!(read(&vec![0x81; 1_000_000]).is_err(), "arrays in arrays");
+        assert!(read(&vec![0xc0; 1_000_000]).is_err(), "tags on tags");
     }
+}
+
+#[test]
+fn attestation_is_rejected_if_deeply_nested_or_ambiguous() {
+    let (site, [passkey, ..]) = recorded();
+    let client = bytes(&passkey["made"]["clientDataJSON"]);
+    let with_entry = |key: &[u8], value: &[u8]| {
+        let mut object = [&bytes(&passkey["made"]["attestationObject"]), key, value].concat();
+        // The first byte counts the map's entries.
+        object[0] += 1;
+        passkey::register(&site, &client, &object).map(drop)
+    };
+    let arrays = |depth: usize| [vec![0x81; depth], vec![0]].concat();
+    let malformed = Err(PasskeyError::Malformed("attestation object"));
+    assert_eq!(with_entry(b"\x61x", &arrays(7)), Ok(()));
+    assert_eq!(with_entry(b"\x61x", &arrays(8)), malformed);
+    assert_eq!(with_entry(b"\x68authData", b"\x40"), malformed);
 }
 
 #[test]
