@@ -35,7 +35,7 @@ async fn the_printed_urls_and_logins_survive_a_killed_node_and_a_restart() -> Re
     let email = demo.wait_for_line("New login as demo").await?;
     ensure_contains(&email, "email to demo@example.org")?;
     let port = miner.node.port();
-    demo.wait_for_line(&format!("http://localhost:{port}/account/security")).await?;
+    demo.wait_for_line(&format!("http://localhost:{port}/account/settings")).await?;
 
     let mut owner = demo.log_in("/panel     user").await?;
     let killed = get(&mut miner, "/api/v1/pool").await?["node"]["id"].to_string();

@@ -1,15 +1,18 @@
 //! Selects the page that a notification links to.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use raftpool_ledger::command::NotificationKind;
 use raftpool_ledger::text::is_plain;
 use raftpool_ledger::view::Notification;
 
-const GROUPS: &str = "/account/groups";
+const WORKERS: &str = "/account/workers";
+/// A worker's name is untrusted, so it must not terminate the link or look like a host name.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-');
 
 /// Returns the page's path, with a leading slash. `coin_name` is `None` for the default coin.
 pub(crate) fn page_path(notification: &Notification, coin_name: Option<&str>) -> String {
     let path = match notification.kind() {
-        NotificationKind::NewLogIn | NotificationKind::Security => "/account/security".into(),
+        NotificationKind::NewLogIn | NotificationKind::Security => "/account/settings".into(),
         NotificationKind::BlockFound if notification.facts.iter().any(|it| it.miner.is_empty()) => {
             "/blocks".into()
         }
@@ -30,32 +33,19 @@ pub(crate) fn page_path(notification: &Notification, coin_name: Option<&str>) ->
 fn workers_path(notification: &Notification) -> String {
     let facts = &notification.facts;
     let Some(first) = facts.first().filter(|_| notification.more == 0) else {
-        return GROUPS.into();
+        return WORKERS.into();
     };
     if first.miner.is_empty() || facts.iter().any(|fact| fact.miner != first.miner) {
-        return GROUPS.into();
+        return WORKERS.into();
     }
     let (address, name) = (&first.miner, first.worker());
     // Browsers resolve dot segments even when they are percent-encoded.
     let has_page = is_plain(name) && !name.trim_matches('.').is_empty();
     if has_page && facts.iter().all(|fact| fact.worker == first.worker) {
-        format!("/miner/{address}/{}", escaped(name))
+        format!("/miner/{address}/{}", utf8_percent_encode(name, ESCAPED))
     } else {
         format!("/miner/{address}")
     }
-}
-
-/// Percent-encodes a worker name. The name is untrusted, so it must not terminate the link or look
-/// like a host name.
-fn escaped(name: &str) -> String {
-    let escape = |byte: u8| {
-        if byte.is_ascii_alphanumeric() || byte == b'-' {
-            char::from(byte).to_string()
-        } else {
-            format!("%{byte:02X}")
-        }
-    };
-    name.bytes().map(escape).collect()
 }
 
 #[cfg(test)]
@@ -85,7 +75,7 @@ mod tests {
         assert_eq!(path(&[("a", "")]), "/miner/a");
         assert_eq!(path(&[("a", "..")]), "/miner/a");
         assert_eq!(path(&[("a", "x"), ("a", "y")]), "/miner/a");
-        assert_eq!(path(&[("a", "x"), ("b", "x")]), GROUPS);
+        assert_eq!(path(&[("a", "x"), ("b", "x")]), "/account/workers");
     }
 
     #[test]

@@ -1,11 +1,14 @@
 //! A generic SMS gateway whose requests are built from templates.
 
 use hyper::header::CONTENT_TYPE;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
-use url::form_urlencoded;
 
 use super::call::{FORM, JSON, ProviderResponse, Request, parse, with_body};
 use crate::{Failure, FailureKind};
+
+/// What a form escapes. A space becomes `%20`, because `+` means a space only in a query.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'*').remove(b'-').remove(b'.').remove(b'_');
 
 type Escape = fn(&str) -> String;
 
@@ -83,10 +86,8 @@ fn fill(template: &str, values: &[(&str, &str)], escape: Escape) -> String {
     filled
 }
 
-/// Encodes spaces as `%20`, because `+` means a space only in a query.
 fn escape_url(value: &str) -> String {
-    let encoded: String = form_urlencoded::byte_serialize(value.as_bytes()).collect();
-    encoded.replace('+', "%20")
+    utf8_percent_encode(value, ESCAPED).to_string()
 }
 
 fn escape_json(value: &str) -> String {
