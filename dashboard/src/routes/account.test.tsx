@@ -4,8 +4,9 @@
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
 import { act, fireEvent, render, screen, waitFor } from "@testing-library/react";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { learnBases, leaveBase } from "@/api/nodes";
+import { securedStore } from "@/features/account/secured";
 import SettingsTab from "@/features/miner/settings/tab";
 import { rules } from "@/lib/messages";
 import { entry, frame, ownData } from "@/lib/messages/account";
@@ -350,4 +351,20 @@ test("registering with an address without shares explains why it is not tracked"
   });
   await enter(entry.firstAddress, OWNED);
   await screen.findByText(/can be tracked after its first accepted share/);
+});
+
+test("after securing, the login form and the account warn of the protection that is off", async () => {
+  securedStore.set({ is_second_factor_off: true, are_alerts_off: false });
+  onTestFinished(() => securedStore.set(null));
+  let isLoggedIn = false;
+  open("/account", {
+    [`GET ${API}`]: () => (isLoggedIn ? RESPONSES[`GET ${API}`] : LOGGED_OUT.clone()),
+    [`GET ${API}/security`]: { has_totp: true, passkeys: [], are_alerts_off: true },
+    [`POST ${API}/session`]: {},
+  });
+  await screen.findByRole("link", { name: "Turn on 2FA" });
+  isLoggedIn = true;
+  fireEvent.submit(screen.getByLabelText<HTMLInputElement>("Password").form as Element);
+  await screen.findByRole("link", { name: "Turn on alerts" });
+  expect(screen.queryByText("Turn on 2FA")).toBeNull();
 });

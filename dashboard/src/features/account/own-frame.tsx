@@ -1,12 +1,13 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { Outlet } from "@tanstack/react-router";
 import { LogOut } from "lucide-react";
-import { use, useState } from "react";
+import { lazy, Suspense, use, useState } from "react";
 import { accountQuery, handleLogout } from "@/api/account";
 import { useAction } from "@/api/action";
 import { authApi } from "@/api/auth";
 import { useSessionLost, useStepUp } from "@/api/private";
 import { serviceQuery } from "@/api/service";
+import { useStore } from "@/api/store";
 import { frame as messages } from "@/lib/messages/account";
 import { Button } from "@/ui/button";
 import { Problem } from "@/ui/form";
@@ -14,9 +15,13 @@ import { StepUpDialog } from "@/ui/login/step-up";
 import { PageTitle } from "@/ui/page-title";
 import { Login } from "./entry/login";
 import { LeaveContext, type LogoutReason } from "./logout";
+import { securedStore } from "./secured";
 import { TabLinks } from "./tab-links";
-import { StillUnprotected, securedStore } from "./unprotected";
 import { Waiting } from "./waiting";
+
+const StillUnprotected = lazy(async () => ({
+  default: (await import("./unprotected")).StillUnprotected,
+}));
 
 const TABS = [
   ["/account", messages.tabs.overview],
@@ -56,6 +61,7 @@ export default function OwnFrame() {
 function LoggedIn({ name }: { name: string }) {
   const leave = use(LeaveContext);
   const stepUp = useStepUp();
+  const isSecured = useStore(securedStore) !== null;
   const logOut = useAction(authApi.logOut, {
     onDone: () => leave("left"),
     refresh: serviceQuery.queryKey,
@@ -68,7 +74,7 @@ function LoggedIn({ name }: { name: string }) {
         </Button>
       </PageTitle>
       <Problem>{logOut.error}</Problem>
-      <StillUnprotected />
+      <Suspense>{isSecured && <StillUnprotected />}</Suspense>
       <TabLinks tabs={TABS} />
       <Outlet />
       <StepUpDialog door={authApi} request={stepUp} />

@@ -2,16 +2,10 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import type { Effects } from "@/api/account";
 import { securityQuery } from "@/api/account-security";
-import { createStore, useStore } from "@/api/store";
 import { securing as messages } from "@/lib/messages/securing";
 import { Banner } from "@/ui/banner";
-
-export type Gaps = Pick<Effects, "is_second_factor_off" | "are_alerts_off">;
-
-/** Set once this page has secured an account; without gaps if the preview had failed. */
-export const securedStore = createStore<Gaps | null>(null);
+import { type Gaps, securedStore } from "./secured";
 
 /** Keeps nothing private, because the store outlives the session. */
 export function recordSecuring(effects: Gaps | undefined): void {
@@ -45,9 +39,8 @@ export function Unprotected({ gaps }: { gaps: Gaps | null }) {
 
 /** Reminds the owner who has logged in after securing, until the protection is on again. */
 export function StillUnprotected() {
-  const isSecured = useStore(securedStore) !== null;
-  const { data } = useQuery({ ...securityQuery, enabled: isSecured });
-  if (!isSecured || !data) return null;
+  const { data } = useQuery(securityQuery);
+  if (!data) return null;
   const is_second_factor_off = !data.has_totp && data.passkeys.length === 0;
   return <Unprotected gaps={{ is_second_factor_off, are_alerts_off: data.are_alerts_off }} />;
 }

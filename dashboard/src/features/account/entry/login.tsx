@@ -1,5 +1,6 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
+import { lazy, Suspense } from "react";
 import { handleLogin } from "@/api/account";
 import { authApi } from "@/api/auth";
 import { serviceQuery } from "@/api/service";
@@ -11,7 +12,9 @@ import { Note } from "@/ui/form";
 import { LoginForm } from "@/ui/login/form";
 import { useAlertSearch, useDestination } from "../alert-address";
 import type { LogoutReason } from "../logout";
-import { securedStore, Unprotected } from "../unprotected";
+import { securedStore } from "../secured";
+
+const Unprotected = lazy(async () => ({ default: (await import("../unprotected")).Unprotected }));
 
 export function Login({ ending }: { ending: LogoutReason | null }) {
   const queryClient = useQueryClient();
@@ -37,7 +40,7 @@ export function Login({ ending }: { ending: LogoutReason | null }) {
       footer={footer}
     >
       {ending && <Note>{messages.endings[ending]}</Note>}
-      <Unprotected gaps={gaps} />
+      <Suspense>{gaps && <Unprotected gaps={gaps} />}</Suspense>
       <LoginForm
         door={authApi}
         hint={service?.has_mail_alerts ? login.orMailbox : undefined}

@@ -19,7 +19,8 @@ import { FactorsForm } from "@/ui/login/factors-form";
 import { NewPasswordField } from "@/ui/login/fields";
 import { EffectLists } from "../effects";
 import { usePasswordHint } from "../fields";
-import { recordSecuring, securedStore, Unprotected } from "../unprotected";
+import { securedStore } from "../secured";
+import { recordSecuring, Unprotected } from "../unprotected";
 import { LoginLink } from "./login";
 
 /** The last step of both reset methods. `again` offers a new proof if this one is rejected. */
