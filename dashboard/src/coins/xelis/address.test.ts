@@ -1,3 +1,4 @@
+import { bech32 } from "@scure/base";
 import { expect, test } from "vitest";
 import { checkAddress as checkTyped, shortAddress } from "@/lib/address";
 import vectors from "../../../../node/coins/xelis/chain/testdata/addresses.json";
@@ -32,6 +33,15 @@ test("a typo is distinguished from an address of another network", () => {
   expect(checkAddress(address.toUpperCase())).toEqual({ ok: false, problem: "upper_case" });
   expect(checkAddress(address.slice(4))).toEqual({ ok: false, problem: "no_prefix" });
   expect(checkTyped("   ")).toEqual({ ok: false, problem: "Enter an address." });
+});
+
+test("only the first colon separates the prefix from the data", () => {
+  const address = vectors.valid[0]?.address ?? "";
+  const bytes = bech32.decodeToBytes(address.replace(":", "1"), false).bytes;
+  // Standard bech32 accepts this, with the prefix "xel1q".
+  const nested = bech32.encode("xel1q", bech32.toWords(bytes), false).replace("1", ":");
+  expect(checkAddress(nested)).toEqual({ ok: false, problem: "mistyped" });
+  expect(checkAddress(address.replace(":", "1"))).toEqual({ ok: false, problem: "no_prefix" });
 });
 
 test("invisible characters in a pasted address are ignored", () => {

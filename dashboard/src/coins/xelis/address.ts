@@ -2,11 +2,9 @@
 // a byte for the kind, then the data of an integrated address. The browser checks everything except
 // that the key is a curve point and the data well formed, so it reports a typing error at once.
 
+import { bech32 } from "@scure/base";
 import { withoutBlanks } from "@/lib/typed";
 
-const CHARSET = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
-const GENERATOR = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3];
-const CHECKSUM_LENGTH = 6;
 const PAYLOAD_BYTES = 33;
 const KIND_NORMAL = 0;
 const KIND_INTEGRATED = 1;
@@ -42,11 +40,10 @@ export function checkAddress(typed: string, wanted?: string): AddressCheck {
   if (/[A-Z]/.test(text)) return reject("upper_case");
   const prefix = text.slice(0, colon);
   if (prefix !== "xel" && prefix !== "xet") return reject("no_prefix");
-  const values = fiveBitValues(text.slice(colon + 1));
-  if (values === null || values.length < CHECKSUM_LENGTH) return reject("mistyped");
-  if (polymod([...expandPrefix(prefix), ...values]) !== 1) return reject("mistyped");
-  const payload = toBytes(values.slice(0, -CHECKSUM_LENGTH));
-  if (payload === null) return reject("mistyped");
+  const decoded = bech32.decodeUnsafe(text.replace(":", "1"), false);
+  // A "1" in the data would move the separator.
+  const payload = decoded?.prefix === prefix && bech32.fromWordsUnsafe(decoded.words);
+  if (!payload) return reject("mistyped");
   const problem = payloadProblem(payload);
   if (problem !== null) return reject(problem);
   if (wanted !== undefined && prefix !== wanted) return reject("wrong_network");
@@ -57,50 +54,11 @@ function reject(problem: AddressProblem): AddressCheck {
   return { ok: false, problem };
 }
 
-function payloadProblem(payload: number[]): AddressProblem | null {
+function payloadProblem(payload: Uint8Array): AddressProblem | null {
   const kind = payload[PAYLOAD_BYTES - 1];
   const dataBytes = payload.length - PAYLOAD_BYTES;
   if (kind === KIND_INTEGRATED ? dataBytes === 0 : dataBytes !== 0) return "wrong_length";
   if (dataBytes > DATA_BYTES_MAX) return "data_too_long";
   if (kind !== KIND_NORMAL && kind !== KIND_INTEGRATED) return "unknown_kind";
   return payload.slice(0, PAYLOAD_BYTES - 1).every((byte) => byte === 0) ? "empty_key" : null;
-}
-
-function fiveBitValues(data: string): number[] | null {
-  const values = [...data].map((character) => CHARSET.indexOf(character));
-  return values.includes(-1) ? null : values;
-}
-
-function expandPrefix(prefix: string): number[] {
-  const codes = [...prefix].map((character) => character.charCodeAt(0));
-  return [...codes.map((code) => code >> 5), 0, ...codes.map((code) => code & 31)];
-}
-
-function polymod(values: number[]): number {
-  let checksum = 1;
-  for (const value of values) {
-    const top = checksum >>> 25;
-    checksum = ((checksum & 0x1ffffff) << 5) ^ value;
-    GENERATOR.forEach((generator, bit) => {
-      if ((top >>> bit) & 1) checksum ^= generator;
-    });
-  }
-  return checksum >>> 0;
-}
-
-/** Converts 5-bit groups to bytes; null if the padding is not zero. */
-function toBytes(values: number[]): number[] | null {
-  const bytes: number[] = [];
-  let bits = 0;
-  let buffer = 0;
-  for (const value of values) {
-    buffer = ((buffer << 5) | value) & 0xfff;
-    bits += 5;
-    if (bits >= 8) {
-      bits -= 8;
-      bytes.push((buffer >> bits) & 0xff);
-    }
-  }
-  const padding = buffer & ((1 << bits) - 1);
-  return bits >= 5 || padding !== 0 ? null : bytes;
 }
