@@ -373,6 +373,7 @@ impl Wallet for FakeWallet {
                     topoheight,
                     timestamp_ms: Some(block.mined_at_ms),
                     transfers: tx.transfers.iter().map(spent_to).collect(),
+                    other_use: None,
                     other_use_atomic: 0,
                 };
                 block.executed.iter().rev().map(spend)

@@ -200,15 +200,7 @@ impl Wallet for MoneroWallet {
         &self,
         anchor: Option<Input>,
     ) -> BoxFuture<'_, Result<Option<Allowance>, WalletError>> {
-        Box::pin(async move {
-            let allowance = self.link.call(Call::Allowance(anchor.map(KeyImage))).await;
-            let is_peer = matches!(self.link, WalletLink::Peer(..));
-            match allowance {
-                // The peer may run a release without limits, which also follows the mempool.
-                Err(_) if is_peer && !self.pool.do_peers_ignore_mempool()? => Ok(None),
-                allowance => allowance,
-            }
-        })
+        Box::pin(self.link.call(Call::Allowance(anchor.map(KeyImage))))
     }
 
     fn capacity<'a>(

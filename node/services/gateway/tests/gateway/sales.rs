@@ -8,7 +8,6 @@ use raftpool_leader::ControlLoop;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ApproveSale, GatewaySettings, Provider, SaleState};
-use raftpool_ledger::sales::PROVIDERS;
 use raftpool_ledger::testing::sample_gateway;
 
 use crate::fixture::GatewayFixture;
