@@ -131,7 +131,10 @@ impl LedgerView<'_> {
             self.pool_settings()?.operator_second_factor()
         };
         Ok(match rule {
-            SecondFactorRule::Auto => self.load(key::created_with())?.is_some(),
+            SecondFactorRule::Auto => {
+                self.has_rule(Rule::SecondFactorByDefault)?
+                    || self.load(key::created_with())?.is_some()
+            }
             rule => rule == SecondFactorRule::Required,
         })
     }

@@ -9,6 +9,7 @@
 pub(crate) mod finalize;
 mod hidden_miners;
 mod rules;
+mod second_factor;
 pub(crate) mod supported;
 pub(crate) mod verify;
 

@@ -65,8 +65,8 @@ fn golden_log_replays_identically_and_in_isolation_per_coin() {
     let replay = |coin: CoinId, other: CoinId| {
         let cluster = MemoryCluster::new();
         let definition = CoinDefinition { payees_max: 255, ..sample_coin() };
-        let add = add_coin(definition, sample_settings());
-        for body in [change_settings(sample_settings()), add] {
+        let settings = raftpool_ledger::testing::sample_settings();
+        for body in [change_settings(settings.clone()), add_coin(definition, settings)] {
             cluster.propose_now(compose("test", 1, body)).unwrap();
         }
         let before = records(&cluster.state(), other);
@@ -164,7 +164,7 @@ fn new_ledger_can_choose_its_default_coin_once() {
     ledger.assert_invalid(add_coin(other, sample_coin_settings()), "coin");
     ledger.assert_invalid(change_settings(sample_settings()), "payout_payees_max");
     let xelis = CoinDefinition { id: SECOND.number(), ..Coin::default().to_definition() };
-    ledger.apply_ok(add_coin(xelis, sample_settings()));
+    ledger.apply_ok(add_coin(xelis, raftpool_ledger::testing::sample_settings()));
     assert_eq!(both(&ledger, |view| Ok(view.currency()?.decimals())), [12, 8]);
 }
 

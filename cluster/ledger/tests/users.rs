@@ -28,6 +28,7 @@ mod restored;
 mod retirement;
 mod rewind;
 pub mod sales;
+mod second_factor;
 mod securing;
 mod security;
 mod staff_changes;

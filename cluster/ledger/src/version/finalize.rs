@@ -1,6 +1,6 @@
 //! Finalizes a command version, and migrates the records that its rules affect.
 
-use super::{COMMAND_VERSION, FinalizedVersion, hidden_miners};
+use super::{COMMAND_VERSION, FinalizedVersion, hidden_miners, second_factor};
 use crate::check::{check_reason, invalid};
 use crate::command::FinalizeVersion;
 use crate::draft::Draft;
@@ -72,6 +72,9 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
     }
     if starts(Rule::PasswordNames) {
         draft.in_each_coin(crate::password_names::hide_existing)?;
+    }
+    if starts(Rule::SecondFactorByDefault) {
+        draft.in_each_coin(second_factor::keep_optional)?;
     }
     if starts(Rule::HourlyEarnings) {
         earnings::start(draft);

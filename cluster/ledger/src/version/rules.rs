@@ -203,6 +203,8 @@ rules! {
         PasswordNames "A worker name that comes from a password is private";
         DefaultRegionCap "Leaving the default of `mining_only_hashrate_max` is a [restricted change](../features/panel.md#restricted-settings)";
         RestorePredecessor "A restored ledger [names the cluster](../reference/backups.md#after-a-restore) that it came from";
+        SecondFactorByDefault "`operator_second_factor = \"auto\"` always requires 2FA; a pool whose operators did not need it stores `\"optional\"`";
+        TypedAlarms "An alarm's state is stored in a message of its own";
     }
 }
 

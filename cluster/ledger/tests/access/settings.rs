@@ -58,7 +58,7 @@ fn alter_pool(it: &mut Settings, field: &str, choice: usize) {
         }
         "payout_two_approvals" => it.payout_two_approvals = is_on,
         "operator_second_factor" => {
-            let rules = [SecondFactorRule::Optional, SecondFactorRule::Required];
+            let rules = [SecondFactorRule::Auto, SecondFactorRule::Required];
             it.set_operator_second_factor(rules[choice]);
         }
         "registration" => it.set_registration([Registration::Closed, Registration::Open][choice]),

@@ -86,7 +86,8 @@ fn suspension_withdraws_operator_approvals_in_every_coin() {
         ..sample_coin_settings()
     };
     let mut ledger = TestLedger::new();
-    ledger.apply_ok(change_settings(settings.clone()));
+    let operator_second_factor = SecondFactorRule::Optional.into();
+    ledger.apply_ok(change_settings(Settings { operator_second_factor, ..settings.clone() }));
     let mut ledger = with_second(ledger, settings);
     for (id, name, role) in [(2, "cashier", Role::Cashier), (3, "owner", Role::Owner)] {
         ledger.apply_ok(create_user(id, name, role));

@@ -45,7 +45,7 @@ pub fn settings(rules: impl Into<Option<Incentives>>) -> Settings {
         fpps_offered: true,
         pplns_window_milli: 20_000,
         incentives: rules.into().map(Box::new),
-        ..sample_settings()
+        ..raftpool_ledger::testing::sample_settings()
     }
 }
 

@@ -7,7 +7,10 @@ use raftpool_ledger::version_needed;
 use super::fixture::*;
 
 fn registration(registration: Registration) -> Body {
-    change_settings(Settings { registration: registration.into(), ..sample_settings() })
+    change_settings(Settings {
+        registration: registration.into(),
+        ..raftpool_ledger::testing::sample_settings()
+    })
 }
 
 #[test]
@@ -26,7 +29,10 @@ fn no_user_records_are_written_before_version_3() {
     ledger.apply_ok(hold("a", true));
     assert!(ledger.state.pairs().keys().all(|key| key[4] < 0x70));
     assert!(!ledger.view().is_sweep_due(u64::MAX).unwrap());
-    let two = change_settings(Settings { payout_two_approvals: true, ..sample_settings() });
+    let two = change_settings(Settings {
+        payout_two_approvals: true,
+        ..raftpool_ledger::testing::sample_settings()
+    });
     let bodies = [registration(Registration::Open), registration(Registration::Closed), two];
     assert_eq!(bodies.each_ref().map(version_needed), [1, 3, 3]);
 }

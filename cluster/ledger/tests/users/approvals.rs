@@ -218,7 +218,7 @@ fn new_pool_requires_2fa_for_everything_except_pausing() {
         coin: raftpool_ledger::coin::CoinId::DEFAULT,
     };
     ledger.apply_ok(finalize_version(1));
-    ledger.apply_ok(change_settings(sample_settings()));
+    ledger.apply_ok(change_settings(raftpool_ledger::testing::sample_settings()));
     ledger.apply_ok(create_user(10, "ann", Role::Owner));
     ledger.apply_ok(log_in(10, CredentialKind::PanelSession, "ann"));
     let pause = |paused| {

@@ -16,6 +16,14 @@ use raftpool_ledger::users::credential_hash;
 use raftpool_ledger::view::{LedgerView, User};
 use raftpool_ledger::{EntryContext, Rule, compose, verify};
 
+/// The default coin's settings, under which operators need no second factor.
+pub fn sample_settings() -> Settings {
+    Settings {
+        operator_second_factor: SecondFactorRule::Optional.into(),
+        ..raftpool_ledger::testing::sample_settings()
+    }
+}
+
 #[derive(Clone)]
 pub struct TestLedger {
     pub state: MemoryState,

@@ -28,7 +28,7 @@ fn limited() -> Settings {
 
 /// Returns a pool in which only the second coin requires two approvals.
 fn with_strict_second_coin(version: u32) -> TestLedger {
-    let mut pool = with_operators(version, sample_settings());
+    let mut pool = with_operators(version, raftpool_ledger::testing::sample_settings());
     let settings = Settings {
         payout_approval_above_atomic: Some(0),
         payout_two_approvals: true,
@@ -60,7 +60,9 @@ fn limits_fees_and_incentives_are_relaxed_only_on_the_admin_socket() {
     ];
     for (name, edit) in edits {
         let rejected = before_and_after(|version| {
-            let mut pool = with_operators(version, limited());
+            let operator_second_factor = SecondFactorRule::Auto.into();
+            let settings = Settings { operator_second_factor, ..limited() };
+            let mut pool = with_operators(version, settings);
             let change = edited(&pool, edit);
             let outcome = act(&mut pool, 10, change.clone());
             pool.apply_ok(change);

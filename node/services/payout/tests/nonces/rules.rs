@@ -5,7 +5,7 @@ use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     ApprovePayout, CredentialKind, HoldAddress, NetworkFeePayer, RejectPayout, Role,
-    SetMinerPreferences, Settings,
+    SecondFactorRule, SetMinerPreferences, Settings,
 };
 use raftpool_ledger::testing::{abandon_payout, as_operator, create_user, log_in, request_payout};
 use raftpool_ledger::view::PayoutStatus;
@@ -116,6 +116,7 @@ async fn approval_alarm_names_the_cumulative_period_even_after_its_end() {
     let fixture = fixture_with_balance(Settings {
         payout_approval_above_atomic: Some(AMOUNT),
         payout_two_approvals: true,
+        operator_second_factor: SecondFactorRule::Optional.into(),
         ..settings()
     });
     fixture.apply(create_user(1, "test", Role::Owner));

@@ -55,6 +55,10 @@ macro_rules! settings {
             $($($(#[$about])+ pub $key: $kind,)+)+
         }
 
+        /// Every setting, in the order in which they are listed.
+        pub(super) const KEYS: &[&str] =
+            &["network", "pool_address", "schemes", $($(stringify!($key),)+)+];
+
         impl Default for SettingsSection {
             fn default() -> Self {
                 let schemes = vec![Choice(Scheme::Pplns), Choice(Scheme::Solo)];
@@ -198,10 +202,9 @@ settings! {
             OneOf(&[("open", "Open"), ("approved", "Approval required"), ("closed", "Closed")]),
             "Registration";
         /// Whether operators need two-factor authentication (2FA) to make changes in the admin
-        /// panel: "required", "optional" or "auto". With "auto", 2FA is required in pools created
-        /// with 0.3.0 or later.
+        /// panel: "required", "optional" or "auto", which requires it.
         operator_second_factor: Choice<SecondFactorRule> = Choice(SecondFactorRule::Auto),
-            OneOf(&[("auto", "Required in new pools"), ("required", "Required"), ("optional", "Optional")]),
+            OneOf(&[("auto", "Default (required)"), ("required", "Required"), ("optional", "Optional")]),
             "Operator 2FA";
     }
 }

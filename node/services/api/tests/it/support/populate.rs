@@ -4,8 +4,8 @@ use std::sync::atomic::Ordering;
 
 use raftpool_ledger::command::{
     BatchId, ChangeSettings, ConfirmPayout, CreditShares, Payee, RecordBlock, RejectCount,
-    RejectReason, ReservePayout, Scheme, Settings, SettleBlock, Share, SignPayout, WorkerReport,
-    command::Body,
+    RejectReason, ReservePayout, Scheme, SecondFactorRule, Settings, SettleBlock, Share,
+    SignPayout, WorkerReport, command::Body,
 };
 use raftpool_ledger::testing::orphan_block;
 
@@ -25,6 +25,7 @@ impl TestPool {
             payout_threshold_atomic: 50_000,
             payout_interval_ms: 60_000,
             payout_payees_max: 255,
+            operator_second_factor: SecondFactorRule::Optional.into(),
             ..Settings::default()
         };
         let reason = "first settings".into();
