@@ -20,7 +20,7 @@ pub(crate) fn payout_status(payout: &PayoutSummary) -> &str {
 
 /// Describes a change in the audit log's words, to stand in the middle of a line.
 pub(crate) fn describe_change(change: &ChangeByHand) -> String {
-    let mut text = sanitize(change.shown_title());
+    let mut text = sanitize(&change.title);
     // An abbreviation, as in "IP address banned", keeps its capitals.
     if text.chars().nth(1).is_some_and(char::is_lowercase)
         && let Some(initial) = text.get_mut(..1)
@@ -28,10 +28,6 @@ pub(crate) fn describe_change(change: &ChangeByHand) -> String {
         initial.make_ascii_lowercase();
     }
     let mut facts: Vec<String> = change.address.iter().chain(&change.details).cloned().collect();
-    if facts.is_empty() {
-        // An older node sends only this.
-        facts.extend(change.about.clone());
-    }
     // The first settings have dozens of values, and `pool history` lists each below this line.
     if facts.len() > FACTS_MAX {
         let more = facts.split_off(FACTS_MAX - 1).len();

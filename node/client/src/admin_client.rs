@@ -13,9 +13,7 @@ use raftpool_api::ProblemBody;
 use raftpool_api::cluster::types::{MemberChange, MemberRequest};
 use raftpool_api::coins::types::CoinSummary;
 use raftpool_api::paths::{self, Get, Post};
-use raftpool_api::settings::types::ALL_SETTINGS;
 use raftpool_base::error::causes;
-use raftpool_ledger::coin::Coin;
 use raftpool_ledger::command::Settings;
 use raftpool_server::config::{Config, environment};
 use raftpool_server::node::LastStop;
@@ -174,17 +172,7 @@ impl AdminClient {
 
     /// Like [`Self::coins`], but returns the API's summaries.
     pub async fn coin_summaries(&self) -> anyhow::Result<Vec<CoinSummary>> {
-        let error = match self.get(paths::COINS).await {
-            Ok(list) => return Ok(list.value.coins),
-            Err(error) => error,
-        };
-        match error.downcast_ref::<AdminClientError>() {
-            // The node runs a release without multi-coin support.
-            Some(AdminClientError::Rejected { status: 404, .. }) => {
-                Ok(vec![Coin::default().into()])
-            }
-            _ => Err(error),
-        }
+        Ok(self.get(paths::COINS).await?.value.coins)
     }
 
     /// Sends a GET request and parses the response.
@@ -321,7 +309,8 @@ impl AdminClient {
     /// Sends a request and returns the response with its body unread. An error status becomes an
     /// error.
     async fn send(&self, request: RequestBuilder) -> Result<Response, AdminClientError> {
-        let request = request.header(ALL_SETTINGS.0, ALL_SETTINGS.1);
+        // Without this header, a node of 0.10.0 omits ten of the settings.
+        let request = request.header("x-raftpool-settings", "all");
         let response = request.send().await.map_err(|error| self.classify_error(error))?;
         if response.status().is_success() {
             return Ok(response);

@@ -64,8 +64,7 @@ impl PoolCoin {
         format!("? {}", self.currency.symbol())
     }
 
-    /// Returns an endpoint's path for this coin. The default coin has no prefix, because older
-    /// nodes do not serve prefixed paths.
+    /// Returns an endpoint's path for this coin. The default coin needs no prefix.
     pub fn path(&self, path: &str) -> String {
         if self.is_default { path.to_owned() } else { paths::for_coin(path, &self.name) }
     }

@@ -41,8 +41,7 @@ pub struct JoinRequest {
     pub address: String,
     /// The newest command version that the new node supports.
     pub command_version: u32,
-    /// What the new host sends to whoever connects to `address`. Release 0.4.0 sends nothing.
-    #[serde(default)]
+    /// What the new host sends to whoever connects to `address`.
     pub greeting: Vec<u8>,
 }
 

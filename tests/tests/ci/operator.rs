@@ -98,7 +98,7 @@ async fn signed_payout_cannot_be_cancelled_and_shows_its_transaction() -> Result
     let rejection = node.cli_error(&["payout", "cancel"], &["--reason", "a try"])?;
     ensure_contains(&rejection, "payout 1 has a signed transaction that may have been sent")?;
     let status = node.run_cli_json(&["payout", "status"], &[])?;
-    let tx_hash = status["open_payout"]["variants"][0]["tx_hash"].as_str();
+    let tx_hash = status["open_payouts"][0]["variants"][0]["tx_hash"].as_str();
     let text = node.run_cli(&["payout", "status"], &[])?;
     ensure_contains(&text, tx_hash.context("no transaction")?)?;
 

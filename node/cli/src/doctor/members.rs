@@ -74,6 +74,7 @@ mod tests {
         let node = json!({
             "id": id, "address": "", "reachable": true, "serving": true, "role": "follower",
             "is_voter": true, "errors": [], "notification_channels": channels,
+            "is_mining_only": false, "unreachable_ids": [],
             "public": {"api_url": api_url, "endpoints": []},
         });
         serde_json::from_value(node).unwrap()

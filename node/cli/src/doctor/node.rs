@@ -77,7 +77,7 @@ pub(super) async fn examine(client: &AdminClient, chains: &mut [Finding]) -> Nod
             findings.extend(accounts.differences.iter().map(|it| difference_finding(it, coin)));
         }
     }
-    // Releases before 0.3.0 have no archive, and an unreadable ledger is reported above.
+    // An unreadable ledger is reported above.
     if let Ok(At { value: archive, .. }) = client.get(paths::ARCHIVE).await {
         let warning = |notice| Finding::warning("history", notice, "see `raftpool help archive`");
         findings.extend(archive.notices.into_iter().map(warning));
@@ -124,8 +124,6 @@ fn withdraw_contradicted_verdicts(
 }
 
 fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Finding> {
-    let advice =
-        "run `raftpool cluster status` to see every node, and `raftpool help` for runbooks";
     if !status.is_member {
         let message = status.waiting_for.clone();
         let message = message.unwrap_or_else(|| "the node is not a member of a cluster".into());
@@ -133,14 +131,6 @@ fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Fin
         return vec![Finding::warning("cluster", message, advice)];
     }
     let mut findings: Vec<_> = causes.iter().map(convert_finding).collect();
-    // Older versions report only the textual problems.
-    if status.findings.is_empty() {
-        let to_finding = |problem: &String| match status.health {
-            Health::NoQuorum => Finding::problem("cluster", problem, advice),
-            _ => Finding::warning("cluster", problem, advice),
-        };
-        findings.extend(status.problems.iter().map(to_finding));
-    }
     findings.extend(disk_findings(status));
     if status.health == Health::Healthy && !causes.iter().any(HealthFinding::is_retrospective) {
         let message = match status.nodes.len() {
@@ -221,7 +211,7 @@ fn public_name_finding(status: &ClusterStatus) -> Option<Finding> {
 /// Reports round-trip times to the other nodes, which limit how quickly a leader failure can be
 /// detected.
 fn latency_finding(status: &ClusterStatus) -> Option<Finding> {
-    let limit_ms = status.round_trip_max_ms?;
+    let limit_ms = status.round_trip_max_ms;
     let measured = status.nodes.iter().filter_map(|node| {
         let round_trip_ms = node.round_trip_ms?;
         Some((round_trip_ms, format!("node {}: {round_trip_ms} ms", node.id)))
@@ -266,10 +256,7 @@ fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
         let message = format!("paused: {reason}");
         findings.push(Finding::warning(&subject, message, &advice));
     }
-    // An older node reports only the oldest payout.
-    let later = status.open_payouts.iter().skip(1).map(|open| &open.payout);
-    let open = status.open_payout.iter().chain(later);
-    let open: Vec<_> = open.map(|payout| &payout.summary).collect();
+    let open = Vec::from_iter(status.open_payouts.iter().map(|open| &open.payout.summary));
     // Alarms are already among the cluster's findings. This shows progress before any alarm is
     // raised.
     if let Some(step) = &status.payout_step
@@ -308,15 +295,15 @@ mod tests {
             "id": id, "status": "reserved", "nonce": id, "payees": 1, "debit_atomic": "2",
             "transfer_atomic": "1", "reserved_at_ms": 0, "awaits_approval": awaits_approval,
             "pool_fee_budget_atomic": "0", "transfers": [], "variants": [], "approvals": [],
-            "approvals_needed": 1,
+            "approvals_needed": 1, "moved": [],
         })
     }
 
-    fn findings(oldest: &Value, all: &[Value], coin: &PoolCoin) -> Vec<Finding> {
+    fn findings(all: &[Value], coin: &PoolCoin) -> Vec<Finding> {
         let status = json!({
             "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "changes": [],
             "stray_blocks": {"kept": 0, "unacknowledged": 0}, "payout_step": "waiting",
-            "open_payout": oldest, "open_payouts": all,
+            "leader_errors": [], "open_payouts": all,
         });
         payout_findings(&serde_json::from_value(status).unwrap(), coin)
     }
@@ -335,6 +322,7 @@ mod tests {
             let node = json!({
                 "id": 1, "address": "", "reachable": true, "serving": true, "role": "leader",
                 "is_voter": true, "errors": [], "shares_per_second": "12.000", "vitals": vitals,
+                "is_mining_only": false, "unreachable_ids": [],
             });
             let node = serde_json::from_value(node).unwrap();
             let found = capacity_finding(&node, &PoolCoin::default()).unwrap();
@@ -360,7 +348,7 @@ mod tests {
     #[test]
     fn all_open_payouts_are_listed_and_advice_includes_id() {
         let all = [payout(3, false), payout(4, true), payout(5, true)];
-        let found = findings(&all[0], &all, &PoolCoin::sample());
+        let found = findings(&all, &PoolCoin::sample());
         let message: Vec<_> = found.iter().map(|finding| finding.seen.as_str()).collect();
         let expected = [
             "payouts 3, 4, 5 are open; latest step: waiting",
@@ -373,8 +361,8 @@ mod tests {
     }
 
     #[test]
-    fn advice_omits_id_for_single_payout_of_older_node() {
-        let found = findings(&payout(3, true), &[], &PoolCoin::default());
+    fn advice_omits_id_for_single_payout() {
+        let found = findings(&[payout(3, true)], &PoolCoin::default());
         assert_eq!(found[0].seen, "payout 3: waiting");
         let advice = "run `raftpool payout approve` or `raftpool payout reject`";
         assert_eq!(found[1].advice.as_deref(), Some(advice));

@@ -3,15 +3,7 @@
 use std::fmt::Write;
 
 use raftpool_ledger::text::pluralize;
-use serde::{Serialize, Serializer};
-
-/// Renamed subjects, each with the released name that the JSON output keeps for scripts.
-const RELEASED_SUBJECTS: [(&str, &str); 4] = [
-    ("notifications", "notices"),
-    ("api.additional_listen", "api.listen_also"),
-    ("latency", "distances"),
-    ("status", "note"),
-];
+use serde::Serialize;
 
 /// Severity of a finding. The most severe sorts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -30,7 +22,6 @@ pub enum Severity {
 pub struct Finding {
     pub severity: Severity,
     /// The component or configuration key that was checked.
-    #[serde(serialize_with = "released_subject")]
     pub subject: String,
     /// The observation.
     pub seen: String,
@@ -70,11 +61,6 @@ impl Finding {
     pub fn problem(subject: &str, seen: impl Into<String>, advice: &str) -> Self {
         Self { severity: Severity::Problem, ..Self::warning(subject, seen, advice) }
     }
-}
-
-fn released_subject<S: Serializer>(subject: &str, serializer: S) -> Result<S::Ok, S::Error> {
-    let renamed = RELEASED_SUBJECTS.iter().find(|(now, _)| *now == subject);
-    serializer.serialize_str(renamed.map_or(subject, |(_, released)| released))
 }
 
 /// Formats the findings for the terminal.
@@ -119,14 +105,5 @@ mod tests {
         assert_eq!(json["severity"], "fine");
         assert_eq!(json["is_note"], true);
         assert_eq!(format_findings(&[note]), "note     node: text\n0 problems, 0 warnings\n");
-    }
-
-    #[test]
-    fn json_keeps_the_released_name_of_a_subject() {
-        for (shown, in_json) in [("notifications", "notices"), ("clock", "clock")] {
-            let finding = Finding::fine(shown, "text");
-            assert_eq!(serde_json::to_value(&finding).unwrap()["subject"], in_json);
-            assert!(format_findings(&[finding]).contains(&format!(" {shown}: text")));
-        }
     }
 }

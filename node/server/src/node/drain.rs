@@ -327,6 +327,7 @@ mod tests {
             json!({
                 "id": id, "address": "a:1", "reachable": is_up, "serving": is_up,
                 "version": null, "role": "follower", "is_voter": true, "term": 1,
+                "is_mining_only": false, "unreachable_ids": [],
                 "applied_index": 1, "lag": 0, "digest": null, "digest_index": null,
                 "database_bytes": null, "daemon_height": null, "connections": null,
                 "shares_per_second": null, "hashrate": null, "payout_status": null, "api": null,
@@ -335,7 +336,8 @@ mod tests {
         };
         let status = json!({
             "cluster_id": "c1", "node_id": 1, "is_member": true, "waiting_for": null,
-            "health": "healthy", "leader_id": 1, "term": 1, "next_node_id": 4, "problems": [],
+            "health": "healthy", "leader_id": 1, "term": 1, "next_node_id": 4,
+            "round_trip_max_ms": 100, "findings": [],
             "nodes": nodes.iter().map(node).collect::<Vec<_>>(),
         });
         serde_json::from_value(status).unwrap()

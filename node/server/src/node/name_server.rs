@@ -165,12 +165,11 @@ fn hosts_of(section: &DnsSection, status: &ClusterStatus, known: &[Host]) -> Vec
     status.trusted_nodes().map(host).collect()
 }
 
-/// Returns the serving members that have no address. Those of another release are skipped: they may
-/// be unable to announce one until they are upgraded.
+/// Returns the serving members that have no address.
 fn unlisted_ids(section: &DnsSection, status: &ClusterStatus) -> Vec<u64> {
     status
         .trusted_nodes()
-        .filter(|node| node.serving && node.version.as_deref() == Some(env!("CARGO_PKG_VERSION")))
+        .filter(|node| node.serving)
         .filter(|node| {
             // An empty list is the operator's choice, unless it is empty for lack of a listener.
             let is_omitted = public_addresses(section, node).is_some_and(|all| all.is_empty());
@@ -214,6 +213,7 @@ mod tests {
             "id": id, "address": "a:1", "reachable": true, "serving": true,
             "version": env!("CARGO_PKG_VERSION"),
             "role": "follower", "is_voter": true, "term": 1, "applied_index": 1, "lag": 0,
+            "is_mining_only": false, "unreachable_ids": [],
             "digest": null, "digest_index": null, "database_bytes": null, "daemon_height": null,
             "connections": 5, "shares_per_second": null, "hashrate": null,
             "payout_status": null, "api": null, "started_at_ms": null, "errors": [],
@@ -227,7 +227,8 @@ mod tests {
     fn status(health: &str, nodes: &[Value]) -> ClusterStatus {
         let status = json!({
             "cluster_id": "c1", "node_id": 1, "is_member": true, "waiting_for": null,
-            "health": health, "leader_id": 1, "term": 1, "next_node_id": 4, "problems": [],
+            "health": health, "leader_id": 1, "term": 1, "next_node_id": 4,
+            "round_trip_max_ms": 100, "findings": [],
             "nodes": nodes,
         });
         serde_json::from_value(status).unwrap()
@@ -309,10 +310,9 @@ mod tests {
 
     #[test]
     fn only_a_serving_member_that_should_have_an_address_is_a_warning() {
-        let mut nodes = Vec::from_iter((1..=5).map(|id| node(id, "eu.example")));
+        let mut nodes = Vec::from_iter((1..=4).map(|id| node(id, "eu.example")));
         nodes[2]["serving"] = json!(false);
         nodes[3]["is_mining_only"] = json!(true);
-        nodes[4]["version"] = json!("0.6.0");
         nodes.extend([announcing(6, &[]), announcing(7, &["192.0.2.7"]), node(8, "192.0.2.8")]);
         let mut status = status("healthy", &nodes);
         let dns = DnsReport { addresses: None, unlisted_ids: unlisted_ids(&section(), &status) };

@@ -105,7 +105,7 @@ impl Regions {
     }
 
     /// Fails if this node is mining-only, and the leader objects to its current job or its hashrate.
-    /// A missing response is no objection, because an earlier release does not know the request.
+    /// A missing response is no objection: the leader still checks every batch.
     pub(super) async fn check_own_work(&self) -> Result<(), String> {
         let leadership = self.raft.leadership();
         if !self.raft.is_mining_only(leadership.node_id) {

@@ -44,10 +44,6 @@ const CLOCK_AHEAD_MAX_MS: u64 = 60_000;
 /// Certificates that expire sooner are reported as an error.
 const CERTIFICATE_DAYS_MIN: u64 = 21;
 
-/// The name of [`AlarmKind::CutOff`] between nodes. Version 0.3.0 treats any kind that it does not
-/// know as a payout alarm.
-pub(super) const CUT_OFF_WIRE_FAULT: &str = "address";
-
 /// Builds this node's status reports.
 pub(super) struct Reporter {
     raft: Arc<RaftNode>,
@@ -194,7 +190,7 @@ impl Reporter {
                 alarms.push(Alarm::new(AlarmKind::CoinNotAdded, detail));
             }
         }
-        let faults = alarms.into_iter().map(wire_fault).collect();
+        let faults = alarms.into_iter().map(Fault::from).collect();
         let dns = coin.dns.lock().clone();
         let outcomes = Some(coin.outcomes.lock().clone());
         let gauges = coin.gauges.lock().clone();
@@ -403,13 +399,6 @@ fn rates_between(first: Sample, last: Sample) -> (u64, u64) {
     let shares = last.shares.saturating_sub(first.shares);
     let work = last.work.saturating_sub(first.work);
     (per_second(shares, 1_000), per_second(work, 1))
-}
-
-fn wire_fault(alarm: Alarm) -> Fault {
-    match alarm.kind {
-        AlarmKind::CutOff => Fault { kind: CUT_OFF_WIRE_FAULT.into(), detail: alarm.detail },
-        _ => alarm.into(),
-    }
 }
 
 /// Adds the state of a serving node to `report`, and returns its daemons and alarms.

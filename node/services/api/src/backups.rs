@@ -16,7 +16,6 @@ pub struct CreatedBackup {
     /// Total size of the backup's files.
     pub size_bytes: u64,
     /// Archive files omitted because no intact copy was found.
-    #[serde(default)]
     pub missing: Vec<String>,
 }
 

@@ -15,24 +15,19 @@ use crate::dto::enums::PaymentMethodName;
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct PoolHealth {
     /// Whether no node accepts this coin's shares, for any reason.
-    #[serde(default)]
     pub is_mining_stopped: bool,
     /// Whether the responding node lacks contact with the pool, which may be working. Use another
     /// node.
-    #[serde(default)]
     pub is_cut_off: bool,
     /// Whether this coin's payouts by any method are paused, waiting for an operator, or stuck.
-    #[serde(default)]
     pub are_payouts_delayed: bool,
     /// The methods whose payouts are delayed; without a quorum, all of them.
-    #[serde(default)]
     pub delayed_methods: Vec<PaymentMethodName>,
     /// Findings that need attention, most severe first.
     pub findings: Vec<HealthFinding>,
     /// Status of the cluster and its nodes.
     pub cluster: ClusterStatus,
     /// Describes each node whose public name is missing or repeated.
-    #[serde(default)]
     pub public_name_problems: Vec<String>,
 }
 

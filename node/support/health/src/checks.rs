@@ -13,7 +13,7 @@ use raftpool_dto::enums::Role;
 use raftpool_ledger::text::{duration, pluralize};
 
 use crate::losses::outcome_findings;
-use crate::{ClusterNode, ClusterStatus, Daemon, Gauges, Health, HealthFinding, Severity};
+use crate::{ClusterNode, ClusterStatus, Daemon, Gauges, Health, HealthFinding};
 
 /// Wide, because the reports have different ages. For a coin with slow blocks, each node raises
 /// [`AlarmKind::DaemonBehind`] much earlier.
@@ -51,11 +51,7 @@ pub fn mark_recovery(cluster: &mut ClusterStatus) {
 /// Sorts a status's findings, and derives its health and problems from them.
 pub(crate) fn derive_health(cluster: &mut ClusterStatus) {
     cluster.findings.sort_by_key(|finding| finding.severity);
-    let problems = cluster
-        .findings
-        .iter()
-        .filter(|finding| finding.severity < Severity::Info && !finding.is_retrospective());
-    cluster.problems = problems.map(HealthFinding::line).collect();
+    cluster.problems = cluster.problem_lines();
     cluster.health = if has_effect(cluster, Effect::StopsCluster) {
         Health::NoQuorum
     } else if cluster.problems.is_empty() {
@@ -229,7 +225,7 @@ impl FindingCollector {
             self.add(Check::NotServing, summary);
         }
         let Some(report) = &node.vitals else {
-            // Older versions report errors only as text.
+            // The errors say why the report is missing.
             for error in &node.errors {
                 self.add(Check::Error, error.clone());
             }

@@ -8,7 +8,7 @@ use raftpool_dto::number::Decimal;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{Fault, HealthFinding, NodeHealth};
+use crate::{Fault, HealthFinding, NodeHealth, Severity};
 
 /// Health of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -42,19 +42,15 @@ pub struct ClusterStatus {
     /// Lowest ID available for a new node.
     pub next_node_id: u64,
     /// Maximum round-trip time between two nodes at which leadership remains stable, according to
-    /// the responding node's configuration; null if that node runs an older version.
-    #[serde(default)]
-    pub round_trip_max_ms: Option<u64>,
-    /// Highest command version that may be used; null if the responding node runs the first
-    /// version.
-    #[serde(default)]
+    /// the responding node's configuration.
+    pub round_trip_max_ms: u64,
+    /// Highest command version that may be used; null if the responding node has no ledger yet.
     pub finalized_version: Option<u32>,
-    /// Descriptions of current problems.
-    pub problems: Vec<String>,
-    /// All findings that need an operator's attention, most severe first. `health` and `problems`
-    /// are derived from all but the outcomes and repeated faults. Empty if the responding node runs
-    /// an older version.
+    /// The findings that affect `health`, as lines. Only the command line of 0.10.0 reads them.
     #[serde(default)]
+    pub problems: Vec<String>,
+    /// All findings that need an operator's attention, most severe first. `health` is derived from
+    /// all but the notes, outcomes and repeated faults.
     pub findings: Vec<HealthFinding>,
     /// Cluster members, ordered by ID.
     pub nodes: Vec<ClusterNode>,
@@ -74,17 +70,14 @@ pub struct ClusterNode {
     /// Version of the running binary.
     pub version: Option<String>,
     /// Commit that the running binary was built from; null if unknown.
-    #[serde(default)]
     pub revision: Option<String>,
     /// Highest command version that the node supports; null if it does not respond.
-    #[serde(default)]
     pub command_version: Option<u32>,
     /// Role of the node in the cluster.
     pub role: RoleName,
     /// Whether the node is a voter.
     pub is_voter: bool,
     /// Whether the node is a learner that is trusted only with its own shares and blocks.
-    #[serde(default)]
     pub is_mining_only: bool,
     /// Raft term of the node.
     pub term: Option<u64>,
@@ -94,10 +87,8 @@ pub struct ClusterNode {
     pub lag: Option<u64>,
     /// Round-trip time from the responding node; null for the responding node itself and for nodes
     /// that have not responded to it recently.
-    #[serde(default)]
     pub round_trip_ms: Option<u64>,
     /// IDs of the running nodes that this node cannot reach.
-    #[serde(default)]
     pub unreachable_ids: Vec<u64>,
     /// Prefix of the node's ledger digest at the latest index common to all nodes.
     pub digest: Option<String>,
@@ -120,20 +111,15 @@ pub struct ClusterNode {
     /// Start time of the node's process.
     pub started_at_ms: Option<u64>,
     /// Current drain phase; null if the node is not draining.
-    #[serde(default)]
     pub drain_phase: Option<DrainPhaseName>,
     /// Public information about the node; null if it does not respond.
-    #[serde(default)]
     pub public: Option<PublicInfo>,
-    /// Types of channel through which the node can send notifications; null if it has no accounts,
-    /// does not respond or runs an older version.
-    #[serde(default)]
+    /// Types of channel through which the node can send notifications; null if it has no accounts
+    /// or does not respond.
     pub notification_channels: Option<Vec<String>>,
     /// Descriptions of the node's errors.
     pub errors: Vec<String>,
-    /// State of the node's daemons, alarms, backups and certificates; null if it does not respond
-    /// or runs an older version.
-    #[serde(default)]
+    /// State of the node's daemons, alarms, backups and certificates; null if it does not respond.
     pub vitals: Option<NodeHealth>,
 }
 
@@ -141,6 +127,15 @@ impl ClusterStatus {
     /// Returns the members whose reports may affect other nodes: all but the mining-only ones.
     pub fn trusted_nodes(&self) -> impl Iterator<Item = &ClusterNode> {
         self.nodes.iter().filter(|node| !node.is_mining_only)
+    }
+
+    /// Returns the findings that affect the cluster's health, each as one line.
+    pub fn problem_lines(&self) -> Vec<String> {
+        self.findings
+            .iter()
+            .filter(|finding| finding.severity < Severity::Info && !finding.is_retrospective())
+            .map(HealthFinding::line)
+            .collect()
     }
 }
 

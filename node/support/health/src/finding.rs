@@ -47,10 +47,8 @@ pub struct HealthFinding {
     /// Name of the runbook; null if the summary is sufficient.
     pub runbook: Option<String>,
     /// Name of the fault or alarm, if the finding is one that a node reports.
-    #[serde(default)]
     pub fault: Option<String>,
     /// Name of the affected coin; null if the pool has only one, or if the finding concerns all.
-    #[serde(default)]
     pub coin: Option<String>,
 }
 
@@ -166,7 +164,7 @@ impl<'de> Deserialize<'de> for HealthFinding {
     }
 }
 
-/// Recovers the type of a finding from the JSON of any release.
+/// Recovers the type of a finding from its JSON.
 fn decode_subject(finding: &HealthFinding) -> Subject {
     let alert = finding.runbook.as_deref().and_then(Alert::from_name);
     match (&finding.fault, Subject::of_key(&finding.key)) {

@@ -15,8 +15,8 @@ const POOL_PERCENT_MIN: u128 = 5;
 pub struct WalletAudit {
     pub at_ms: u64,
     pub balance_atomic: Decimal,
-    /// What that balance had to cover; `None` if the node runs an earlier release.
-    pub owed_atomic: Option<Decimal>,
+    /// What that balance had to cover.
+    pub owed_atomic: Decimal,
 }
 
 impl ClusterStatus {
@@ -28,7 +28,7 @@ impl ClusterStatus {
                 at_ms: gauges.wallet_at_ms?,
                 // The gauge of an empty wallet has no value.
                 balance_atomic: gauges.wallet_atomic.unwrap_or_default(),
-                owed_atomic: gauges.wallet_owed_atomic,
+                owed_atomic: gauges.wallet_owed_atomic.unwrap_or_default(),
             })
         });
         audits.max_by_key(|audit| audit.at_ms)
@@ -50,7 +50,7 @@ impl ClusterStatus {
 }
 
 impl ClusterNode {
-    /// Returns `None` if the node does not respond, or runs an earlier release.
+    /// Returns `None` if the node has reported none.
     pub fn outcomes(&self) -> Option<&Outcomes> {
         self.vitals.as_ref()?.outcomes.as_ref()
     }

@@ -79,7 +79,7 @@ impl Offer {
 }
 
 impl ClusterNode {
-    /// Returns `None` if the node has not reported, has no mining listeners or runs an older version.
+    /// Returns `None` if the node has not reported or has no mining listeners.
     pub fn miner_access(&self) -> Option<&MinerAccess> {
         self.vitals.as_ref()?.miner_access.as_ref()
     }
@@ -103,7 +103,7 @@ impl PoolAddress {
     }
 }
 
-/// The drain and the lag are checked here too, because older versions report no readiness.
+/// A node reports its readiness only while it has listeners, and the leader knows its lag best.
 fn is_ready(node: &ClusterNode) -> bool {
     node.miner_access().is_none_or(|access| access.is_ready)
         && node.drain_phase.as_ref().is_none_or(|phase| *phase == DrainPhase::Asking)

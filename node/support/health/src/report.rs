@@ -18,20 +18,16 @@ pub struct NodeHealth {
     /// The node's own daemons.
     pub daemons: Vec<Daemon>,
     /// The node's part in the pool's DNS zone; null if it runs no name server.
-    #[serde(default)]
     pub dns: Option<DnsReport>,
     /// The node's errors and alarms.
     pub faults: Vec<Fault>,
     /// The node's health metrics.
     pub gauges: Gauges,
-    /// What has become of the miners' work; null if the node runs an older version.
-    #[serde(default)]
+    /// What has become of the miners' work.
     pub outcomes: Option<Outcomes>,
     /// The providers through which the node cannot pay on time; empty unless it leads.
-    #[serde(default)]
     pub delayed_providers: Vec<ProviderName>,
-    /// The node's mining listeners; null if it has none, or runs an older version.
-    #[serde(default)]
+    /// The node's mining listeners; null if it has none.
     pub miner_access: Option<MinerAccess>,
 }
 
@@ -97,18 +93,15 @@ pub struct Gauges {
     pub wallet_atomic: Option<Decimal>,
     /// Time at which that balance was read.
     pub wallet_at_ms: Option<u64>,
-    /// What that balance had to cover; null if the node runs an older version.
-    #[serde(default)]
+    /// What that balance had to cover.
     pub wallet_owed_atomic: Option<Decimal>,
     /// Whether the node leads, and its latest audit found no usable wallet.
-    #[serde(default)]
     pub has_wallet_check_failed: bool,
     /// Age of the latest block template.
     pub template_age_ms: Option<u64>,
     /// Time of the last fatal storage or consensus error.
     pub stopped_at_ms: Option<u64>,
     /// The node's latest crashes and losses of the cluster; null if it has had none.
-    #[serde(default)]
     pub interruptions: Option<Episodes>,
     /// Whether the node cannot read its ledger.
     pub is_ledger_unreadable: bool,

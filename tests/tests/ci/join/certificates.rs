@@ -66,7 +66,7 @@ async fn trust_changes(pool: &Pool) -> Result<Vec<String>> {
     let page: Value = client.get("http://localhost/admin/v1/changes").send().await?.json().await?;
     let changes = page["items"].as_array().context("items")?.iter().rev();
     let changes = changes.filter(|it| it["change"] == "trust_changed" && it["author"] == "otto");
-    Ok(changes.map(|it| format!("{}: {}", it["about"], it["reason"])).collect())
+    Ok(changes.map(|it| format!("{}: {}", it["details"][0], it["reason"])).collect())
 }
 
 #[tokio::test(flavor = "multi_thread")]

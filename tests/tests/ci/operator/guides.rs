@@ -1,7 +1,6 @@
 //! Runs the commands with which the feature guides and runbooks change settings.
 
 use anyhow::{Result, ensure};
-use raftpool_api::settings::types::AdminSettings;
 use raftpool_ledger::incentives::{date_of, day_of};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::files::{files_under, read, repository};
@@ -44,9 +43,7 @@ async fn each_guide_changes_only_the_settings_that_it_names() -> Result<()> {
     let expected = ["settings.pplns_fee_bps = 100  # 1%", "settings.donation_bps = 7  # 0.07%"];
     ensure!(changed == expected, "{applied}");
     let other_settings = |key: &str| -> Result<_> {
-        let shown = pool.node.run_cli_json(&["pool", "show"], &[])?["settings"].take();
-        let shown: AdminSettings = serde_json::from_value(shown)?;
-        let mut settings = serde_json::to_value(shown.with_default_terms())?;
+        let mut settings = pool.node.run_cli_json(&["pool", "show"], &[])?["settings"].take();
         let (table, name) = match key.split_once('.') {
             Some((section, name)) => (&mut settings[section], name),
             None => (&mut settings, key),

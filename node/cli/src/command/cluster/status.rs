@@ -99,7 +99,7 @@ pub(super) async fn check(args: &QueryArgs) -> anyhow::Result<ExitCode> {
             table.iter().map(|(id, blocker)| (id.to_string(), blocker.clone().into())).collect();
         let output = serde_json::json!({
             "health": status.health,
-            "problems": status.problems,
+            "problems": status.problem_lines(),
             "obstacles_to_stopping": nodes,
         });
         println!("{output:#}");
@@ -110,7 +110,7 @@ pub(super) async fn check(args: &QueryArgs) -> anyhow::Result<ExitCode> {
                 Some(blocker) => println!("node {id}  must not be stopped: {blocker}"),
             }
         }
-        for problem in &status.problems {
+        for problem in status.problem_lines() {
             println!("problem: {problem}");
         }
     }
@@ -169,7 +169,7 @@ fn node_table(status: &ClusterStatus) -> String {
             let _ = writeln!(text, "node {}: {}", node.id, forecast_text(disk, left_ms));
         }
     }
-    for problem in &status.problems {
+    for problem in status.problem_lines() {
         let _ = writeln!(text, "problem: {problem}");
     }
     let findings = status.findings.iter();
@@ -306,6 +306,7 @@ mod tests {
                 "serving": reachable, "version": reachable.then_some("0.1.0"), "role": role,
                 "command_version": reachable.then_some(2),
                 "is_voter": true, "term": 3, "applied_index": 70, "lag": reachable.then_some(0),
+                "is_mining_only": false, "unreachable_ids": [],
                 "digest": "ab12", "digest_index": 64, "database_bytes": 1_572_864,
                 "daemon_height": 9, "connections": 2, "shares_per_second": "1.500",
                 "hashrate": "7", "payout_status": null, "api": null, "errors": [],
@@ -314,7 +315,8 @@ mod tests {
         let status = json!({
             "cluster_id": "c1", "node_id": 1, "is_member": true, "waiting_for": null,
             "health": "degraded", "leader_id": 1, "term": 3, "next_node_id": 4,
-            "problems": ["node 3: gone"],
+            "round_trip_max_ms": 100,
+            "findings": [{"key": "3/error", "severity": "warning", "node_id": 3, "summary": "gone"}],
             "nodes": [node(1, "leader", true), node(2, "follower", true), node(3, "unreachable", false)],
         });
         serde_json::from_value(status).unwrap()

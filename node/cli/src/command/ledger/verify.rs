@@ -56,13 +56,11 @@ async fn verify_running(
     let watching = async {
         loop {
             tokio::time::sleep(PROGRESS_INTERVAL).await;
-            match client.get(paths::VERIFY_PROGRESS).await {
-                Ok(At { value, .. }) => bar.set(value.done, value.total),
-                // An earlier release reports no progress.
-                Err(_) => break,
+            // The verification's own request reports any failure.
+            if let Ok(At { value, .. }) = client.get(paths::VERIFY_PROGRESS).await {
+                bar.set(value.done, value.total);
             }
         }
-        std::future::pending().await
     };
     tokio::select! {
         verified = client.get_long_running(request) => verified,

@@ -119,31 +119,24 @@ fn request(args: &SetMinerArgs, address: &str, threshold: Option<Decimal>) -> Pr
 
 /// Formats a miner's funds under the site's names, then its settings and its recent payouts.
 fn describe(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String {
-    let mut lines = format!("miner       {}\n", terms.address);
-    let figures = match &terms.funds {
-        Some(funds) => {
-            let next = coin.qualify_commands(&sanitize(&funds.next_payout.text));
-            // Writing to a string cannot fail.
-            let _ = writeln!(lines, "next payout {next}");
-            vec![
-                ("confirming", funds.confirming_atomic),
-                ("ready", funds.ready_atomic),
-                ("sending", funds.sending_atomic),
-                ("total paid", funds.total_paid_atomic),
-            ]
-        }
-        // An older node reports only these.
-        None => vec![("ready", terms.balance_atomic), ("sending", terms.in_flight_atomic)],
-    };
+    let funds = &terms.funds;
+    let next = coin.qualify_commands(&sanitize(&funds.next_payout.text));
+    let mut lines = format!("miner       {}\nnext payout {next}\n", terms.address);
+    let figures = [
+        ("confirming", funds.confirming_atomic),
+        ("ready", funds.ready_atomic),
+        ("sending", funds.sending_atomic),
+        ("total paid", funds.total_paid_atomic),
+    ];
     for (name, amount) in figures {
+        // Writing to a string cannot fail.
         let _ = writeln!(lines, "{name:<11} {}", coin.amount(amount));
     }
     if terms.debt_atomic.0 > 0 {
         let debt = coin.amount(terms.debt_atomic);
         let _ = writeln!(lines, "debt        {debt}, withheld from future earnings");
     }
-    let payouts = terms.funds.as_ref().map(|funds| recent_payouts(funds, coin));
-    format!("{lines}\n{}{}", describe_settings(terms, now_ms, coin), payouts.unwrap_or_default())
+    format!("{lines}\n{}{}", describe_settings(terms, now_ms, coin), recent_payouts(funds, coin))
 }
 
 fn recent_payouts(funds: &MinerFunds, coin: &PoolCoin) -> String {
@@ -249,7 +242,7 @@ mod tests {
         });
         let response = json!({
             "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "funds": funds,
-            "address": "xel:a", "balance_atomic": "2", "in_flight_atomic": "3",
+            "address": "xel:a", "balance_atomic": "2", "in_flight_atomic": "3", "debt_atomic": "0",
             "preferences": {"threshold_atomic": "10000000", "scheme": "pplns"},
         });
         assert_eq!(
@@ -273,22 +266,27 @@ mod tests {
     fn miner_settings_show_effective_threshold_and_its_source() {
         let response = json!({
             "node_id": 1, "leader_id": 1, "term": 1, "is_current": true,
-            "address": "xel:a", "balance_atomic": "7", "in_flight_atomic": "0",
+            "address": "xel:a", "balance_atomic": "7", "in_flight_atomic": "0", "debt_atomic": "0",
+            "funds": {
+                "confirming_atomic": "0", "ready_atomic": "7", "sending_atomic": "0",
+                "total_paid_atomic": "0", "next_payout": {"state": "held", "text": ""},
+                "recent_payouts": [],
+            },
             "preferences": {
                 "own_threshold_atomic": "50", "threshold_atomic": "90",
                 "own_scheme": "solo", "scheme": "solo",
             },
             "preferred_by": "eve", "preferred_at_ms": 0,
-            "hold": {"address": "xel:a", "reason": "r", "author": "eve", "since_ms": 0},
+            "hold": {
+                "address": "xel:a", "reason": "r", "author": "eve", "since_ms": 0,
+                "is_by_support": false,
+            },
             "destination": {"provider": "paypal", "account": "a@b.example", "awaits_signature": true},
         });
         let mut response = serde_json::from_value(response).unwrap();
         assert_eq!(
-            describe(&response, 60_000, &PoolCoin::default()),
-            "miner       xel:a\n\
-             ready       0.00000007 XEL\n\
-             sending     0.00000000 XEL\n\n\
-             min. payout 0.00000090 XEL (pool default; the miner's setting is 0.00000050 XEL)\n\
+            describe_settings(&response, 60_000, &PoolCoin::default()),
+            "min. payout 0.00000090 XEL (pool default; the miner's setting is 0.00000050 XEL)\n\
              scheme      solo (set for this miner)\n\
              set         by eve 1 minute ago\n\
              held        by eve 1 minute ago: r\n\

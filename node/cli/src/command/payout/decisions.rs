@@ -172,10 +172,7 @@ async fn resolve_payout_id(client: &AdminClient, explicit: Option<u64>) -> anyho
 
 /// Finds the open payout with this ID or, without an ID, the only open payout.
 fn open_payout(status: &Status, id: Option<u64>) -> anyhow::Result<Option<&PayoutSummary>> {
-    // An older node reports only the first open payout.
-    let later = status.open_payouts.iter().skip(1).map(|open| &open.payout);
-    let open = status.open_payout.iter().chain(later);
-    let open: Vec<&PayoutSummary> = open.map(|payout| &payout.summary).collect();
+    let open = Vec::from_iter(status.open_payouts.iter().map(|open| &open.payout.summary));
     if id.is_none() && open.len() > 1 {
         let ids: Vec<String> = open.iter().map(|payout| payout.id.to_string()).collect();
         bail!("several payouts are open ({}); specify the ID of one", ids.join(", "));
@@ -196,14 +193,14 @@ mod tests {
                 "id": id, "status": "reserved", "nonce": 0, "payees": 1, "debit_atomic": "2",
                 "transfer_atomic": "1", "reserved_at_ms": 0, "awaits_approval": true,
                 "pool_fee_budget_atomic": "0", "transfers": [], "variants": [], "approvals": [],
-                "approvals_needed": 1,
+                "approvals_needed": 1, "moved": [],
             })
         };
         let open: Vec<Value> = open.iter().map(payout).collect();
         let status = json!({
             "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "changes": [],
             "stray_blocks": {"kept": 0, "unacknowledged": 0},
-            "open_payout": open.first(), "open_payouts": open,
+            "leader_errors": [], "open_payouts": open,
         });
         let status: Status = serde_json::from_value(status).unwrap();
         let found = open_payout(&status, id).map_err(|error| error.to_string())?;

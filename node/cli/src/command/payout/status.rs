@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use raftpool_api::admin::types::{Approval, MovedFunds, Status};
+use raftpool_api::admin::types::{Approval, MovedFunds, OpenPayout, Status};
 use raftpool_api::audit::types::ChangeByHand;
 use raftpool_api::payouts::admin_types::NonceStatus;
 use raftpool_api::payouts::types::{PayoutDetail, PayoutSummary, Variant};
@@ -70,27 +70,16 @@ type Line = (&'static str, String);
 
 /// Describes the open payouts and their progress.
 fn describe_open(status: &Status, now_ms: u64, coin: &PoolCoin) -> Vec<Line> {
-    // An older node reports only the first payout, and only its last approval.
-    let Some(first) = &status.open_payout else {
+    if status.open_payouts.is_empty() {
         return vec![("open", "no payout".into())];
-    };
-    let approvals = if status.approvals.is_empty() {
-        status.approval.as_slice()
-    } else {
-        status.approvals.as_slice()
-    };
-    let later = status.open_payouts.iter().skip(1);
-    let later = later.map(|it| (&it.payout, it.approvals.as_slice(), it.approvals_needed));
-    let all = std::iter::once((first, approvals, status.approvals_needed)).chain(later);
+    }
     let mut lines = Vec::new();
-    for (open, approvals, needed) in all {
+    for OpenPayout { payout: open, approvals, approvals_needed, moved } in &status.open_payouts {
         let id = open.summary.id;
         lines.push(("open", describe_payout(&open.summary, now_ms, coin)));
-        let listed = status.open_payouts.iter().filter(|it| it.payout.summary.id == id);
-        let moves = listed.flat_map(|it| &it.moved);
-        lines.extend(moves.map(|moved| ("  MOVED", describe_moved(moved, coin))));
+        lines.extend(moved.iter().map(|moved| ("  MOVED", describe_moved(moved, coin))));
         if open.summary.awaits_approval {
-            let required = match (needed, approvals.len()) {
+            let required = match (approvals_needed, approvals.len()) {
                 (0 | 1, _) => "an operator's approval",
                 (_, 0) => "approval by two operators",
                 _ => "a second operator's approval",
@@ -199,7 +188,7 @@ mod tests {
         let mut response = json!({
             "index": 17, "ledger_time_ms": 1, "node_id": 1, "leader_id": 1, "term": 1,
             "is_current": is_current, "stray_blocks": {"kept": 3, "unacknowledged": 2},
-            "changes": [],
+            "changes": [], "leader_errors": [], "open_payouts": [],
         });
         let fields = rest.as_object().unwrap().clone();
         response.as_object_mut().unwrap().extend(fields);
@@ -215,14 +204,15 @@ mod tests {
                 "payouts_paused_reason": "nonce 4 is used\u{1b}[2J up",
                 "payout_step": "waiting: the wallet did not answer",
                 "leader_errors": ["standstill: payouts do not move: the wallet did not answer"],
-                "open_payout": {
+                "open_payouts": [{
                     "id": 3, "status": "signed", "nonce": 4, "payees": 2,
                     "debit_atomic": "150000000", "transfer_atomic": "149999000",
                     "reserved_at_ms": 400_000, "awaits_approval": false,
                     "pool_fee_budget_atomic": "0", "transfers": [],
                     "variants": [{"tx_hash": hash, "fee_atomic": "800", "reference_topoheight": 9}],
-                },
-                "approval": {"author": "eve", "reason": "looked at", "approved_at_ms": 880_000},
+                    "approvals": [{"author": "eve", "reason": "looked at", "approved_at_ms": 880_000}],
+                    "approvals_needed": 1, "moved": [],
+                }],
                 "nonce": {
                     "payout_id": 3, "nonce": 4, "stable_nonce": 4, "top_nonce": 5,
                     "stable_topoheight": 90, "is_used_by_another": false, "at_ms": 990_000,
@@ -237,7 +227,7 @@ mod tests {
                 },
                 "changes": [{
                     "index": 9, "time_ms": 0, "author": "node 1", "reason": "r",
-                    "change": "payouts_paused", "about": null,
+                    "change": "payouts_paused", "title": "Payouts paused", "details": [],
                 }],
             }),
         );
@@ -261,14 +251,7 @@ mod tests {
 
     #[test]
     fn monero_status_uses_monero_payee_limit_units_and_commands() {
-        let change = |change: &str, subject: &str, detail: &str| {
-            json!({
-                "index": 9, "time_ms": 0, "author": "eve", "reason": "r", "change": change,
-                "about": subject, "details": [detail],
-            })
-        };
         let fields = json!({
-            "open_payout": null,
             "leader_errors": ["foreign_spend: run `raftpool payout reconcile` to record it"],
             "settings": {
                 "network": "mainnet", "pool_address": "4pool", "pplns_fee_bps": 100,
@@ -278,13 +261,10 @@ mod tests {
                 "fpps_fee_bps": 300, "reserve_ruin_per_million": 1000,
                 "reserve_floor_atomic": "0", "donation_bps": 0,
             },
-            "changes": [
-                change(
-                    "funds_moved",
-                    "25000000000000 from deposits to reserve",
-                    "25 XMR from Deposits to Reserve",
-                ),
-            ],
+            "changes": [{
+                "index": 9, "time_ms": 0, "author": "eve", "reason": "r", "change": "funds_moved",
+                "title": "Funds moved", "details": ["25 XMR from Deposits to Reserve"],
+            }],
         });
         let text = describe(&status(true, &fields), 0, &PoolCoin::sample());
         for expected in [
@@ -298,7 +278,7 @@ mod tests {
 
     #[test]
     fn status_without_leader_warns_of_stale_data() {
-        let text = describe(&status(false, &json!({"open_payout": null})), 0, &PoolCoin::default());
+        let text = describe(&status(false, &json!({})), 0, &PoolCoin::default());
         assert!(text.contains("NOT confirmed by a leader"), "{text}");
         assert!(text.contains("open      no payout\n"), "{text}");
     }
@@ -312,11 +292,12 @@ mod tests {
                 "payees": 1, "debit_atomic": "150000000", "transfer_atomic": "149999000",
                 "reserved_at_ms": 0, "awaits_approval": id == 4, "pool_fee_budget_atomic": "0",
                 "transfers": [], "variants": variants, "approvals": [], "approvals_needed": 2,
+                "moved": [],
             })
         };
         let variant = json!({"tx_hash": hash, "fee_atomic": "800", "reference_topoheight": 9});
         let (first, second) = (payout(3, json!([variant])), payout(4, json!([])));
-        let open = json!({"open_payout": first, "open_payouts": [first, second]});
+        let open = json!({"open_payouts": [first, second]});
         let text = describe(&status(true, &open), 60_000, &PoolCoin::sample());
         let expected = format!(
             "open      payout 3, signed, 1 payee, 0.000150000000 XMR, reserved 1 minute ago\n\

@@ -8,7 +8,7 @@ use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_server::terminal::formatting::sanitize;
 
 /// Prints the warnings about a change, and fails if the ledger would reject it. The change proceeds
-/// if the node cannot review it, for example because it runs an earlier release.
+/// if the node cannot review it.
 pub(super) async fn check(client: &AdminClient, proposed: &AdminSettings) -> anyhow::Result<()> {
     let request = ReviewRequest { settings: proposed.clone() };
     let review = match client.post(paths::REVIEW_SETTINGS, &request).await {

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use anyhow::{Context, bail};
+use anyhow::Context;
 use clap::Args;
 use raftpool_api::admin::types::{AdminSettings, SettingsInForce, SettingsRequest};
 use raftpool_api::{At, paths};
@@ -89,7 +89,8 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
     let current = require_settings(client.get(paths::SETTINGS).await?.value)?;
     let configured = config.coin(Some(&coin.name))?.settings_replacing(&current)?;
     let has_incentives = configured.incentives.is_some();
-    let proposed = for_node(configured.into(), &current)?;
+    // Settings that only a newer node knows keep their values.
+    let proposed = AdminSettings::from(configured).completed_from(&current);
     let changes = difference(&current, &proposed, coin);
     print!("{changes}");
     let incentives_changed = proposed.0.get("incentives") != current.0.get("incentives");
@@ -108,17 +109,6 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
     let changed = client.post(paths::CHANGE_SETTINGS, &request).await?;
     println!("applied the settings from {file} at log index {}", changed.index);
     Ok(())
-}
-
-/// Adapts the settings to a node that may run another version. Settings that only the node supports
-/// keep their current values.
-fn for_node(mut proposed: AdminSettings, current: &AdminSettings) -> anyhow::Result<AdminSettings> {
-    for (name, unset) in AdminSettings::from(Settings::default()).0 {
-        if !current.0.contains_key(&name) && proposed.0.remove(&name) != Some(unset) {
-            bail!("the node does not support settings.{name}: upgrade it first");
-        }
-    }
-    Ok(proposed.completed_from(current))
 }
 
 pub(super) fn require_settings(response: SettingsInForce) -> anyhow::Result<AdminSettings> {
@@ -251,29 +241,28 @@ mod tests {
         let shown =
             describe_current(serde_json::from_value(response).unwrap(), &PoolCoin::default())
                 .unwrap();
-        // Match only a prefix, because newer settings follow.
-        let known = shown.starts_with(
+        assert_eq!(
+            shown,
             "# in effect at log index 9\n\
              pool.network = \"testnet\"\n\
              pool.address = \"xet:pool\"\n\
-             settings.pplns_fee_bps = 100  # 1%\n\
-             settings.solo_fee_bps = 90  # 0.9%\n\
-             settings.pplns_window_milli = 2000  # 2 blocks\n\
              settings.schemes = [\"pplns\", \"solo\"]\n\
              settings.default_scheme = \"pplns\"\n\
+             settings.pplns_window_milli = 2000  # 2 blocks\n\
+             settings.pplns_fee_bps = 100  # 1%\n\
+             settings.solo_fee_bps = 90  # 0.9%\n\
+             settings.pps_fee_bps = 200  # 2%\n\
+             settings.fpps_fee_bps = 300  # 3%\n\
+             settings.donation_bps = 0  # 0%\n\
              settings.payout_threshold_atomic = 10000000  # 0.1 XEL\n\
              settings.payout_interval_ms = 3600000  # 1h\n\
              settings.payout_payees_max = 255\n\
-             settings.pps_fee_bps = 200  # 2%\n\
-             settings.fpps_fee_bps = 300  # 3%\n\
-             settings.reserve_ruin_per_million = 1000  # 0.1%\n\
-             settings.reserve_floor_atomic = 0  # 0 XEL\n\
-             settings.donation_bps = 0  # 0%\n\
              settings.payout_daily_limit_atomic = 0  # no limit\n\
              # settings.payout_approval_above_atomic is not set: no payout needs approval\n\
-             settings.network_fee_payer = \"miners\"\n",
+             settings.network_fee_payer = \"miners\"\n\
+             settings.reserve_ruin_per_million = 1000  # 0.1%\n\
+             settings.reserve_floor_atomic = 0  # 0 XEL\n",
         );
-        assert!(known, "{shown}");
     }
 
     #[test]
@@ -299,10 +288,10 @@ mod tests {
         assert_eq!(difference(&current, &current, &PoolCoin::default()), "");
         assert_eq!(
             difference(&current, &proposed, &PoolCoin::default()),
-            "- settings.pplns_fee_bps = 100  # 1%\n\
-             + settings.pplns_fee_bps = 250  # 2.5%\n\
-             - settings.schemes = [\"pplns\", \"solo\"]\n\
-             + settings.schemes = [\"pplns\"]\n"
+            "- settings.schemes = [\"pplns\", \"solo\"]\n\
+             + settings.schemes = [\"pplns\"]\n\
+             - settings.pplns_fee_bps = 100  # 1%\n\
+             + settings.pplns_fee_bps = 250  # 2.5%\n"
         );
     }
 

@@ -61,9 +61,8 @@ pub(super) fn statement(
 ) -> String {
     let mut text = match wallet {
         Some(WalletAudit { at_ms, balance_atomic, owed_atomic }) => {
-            let owed =
-                owed_atomic.map(|owed| format!(", when the pool owed {}", coin.amount(owed)));
-            let note = format!("read {}{}", ago(at_ms, now_ms), owed.unwrap_or_default());
+            let owed = coin.amount(owed_atomic);
+            let note = format!("read {}, when the pool owed {owed}", ago(at_ms, now_ms));
             row("wallet", &coin.amount(balance_atomic), &note)
         }
         None => row("wallet", &coin.unknown_amount(), "no node has reported its balance"),
@@ -158,6 +157,7 @@ mod tests {
                 {"account": "bonus", "amount_atomic": "0"},
                 {"account": "newer", "amount_atomic": "1"},
             ],
+            "differences": [],
             "provider_fees": [
                 {"month": "2026-11", "provider": "paypal", "amount": "1.25", "currency": "USD"},
             ],
@@ -174,7 +174,7 @@ mod tests {
         let wallet = Some(WalletAudit {
             at_ms: 0,
             balance_atomic: Decimal(400_000_000),
-            owed_atomic: Some(Decimal(200_000_000)),
+            owed_atomic: Decimal(200_000_000),
         });
         let text = statement(&response, wallet, &PoolCoin::default(), 60_000);
         let lines = text.lines().filter(|line| !line.is_empty());

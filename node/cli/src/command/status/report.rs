@@ -55,7 +55,7 @@ pub(super) struct CoinReport {
     pub(super) has_wallet_check_failed: bool,
     /// What the leader's payouts last did, or why they wait.
     pub(super) payout_step: Option<String>,
-    /// `None` if the node cannot read its ledger, or runs an earlier release.
+    /// `None` if the node cannot read its ledger.
     pub(super) ledger: Option<LedgerFigures>,
 }
 
@@ -152,7 +152,7 @@ impl CoinReport {
             blocks: status.recent_blocks().cloned(),
             wallet_atomic: audit.map(|it| it.balance_atomic),
             wallet_at_ms: audit.map(|it| it.at_ms),
-            wallet_owed_atomic: audit.and_then(|it| it.owed_atomic),
+            wallet_owed_atomic: audit.map(|it| it.owed_atomic),
             has_wallet_check_failed: status.has_wallet_check_failed(),
             payout_step: leader.and_then(|node| node.payout_status.clone()),
             ledger: pool.map(|pool| LedgerFigures {

@@ -69,7 +69,7 @@ fn figures(coin: &CoinReport, nodes: usize, now_ms: u64) -> String {
     let mining = row("Mining", &mining) + &workers(&coin.nodes);
     let wallet = wallet(coin, now_ms);
     let Some(ledger) = &coin.ledger else {
-        let unknown = "unknown: the node cannot read its ledger, or runs an earlier release";
+        let unknown = "unknown: the node cannot read its ledger";
         return [mining, row("Wallet", &wallet), row("Ledger", unknown)].concat();
     };
     [

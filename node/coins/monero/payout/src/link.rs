@@ -50,22 +50,18 @@ pub(crate) enum Call {
     /// Returns `u64`.
     Height,
     /// Returns `Vec<Output>`: the outputs that no block has spent, including locked and frozen ones.
-    /// Up to release 0.5.0, those that the wallet considers unspent.
     Outputs,
     /// Returns `Vec<Transfer>`: the outgoing transfers from this height on.
     Spends(u64),
-    /// Returns `Vec<Transfer>`: all transfers in the block at this height. Not supported by release
-    /// 0.3.0.
+    /// Returns `Vec<Transfer>`: all transfers in the block at this height.
     Transfers(u64),
-    /// Returns `Option<Allowance>`, for a payout with a new anchor or with this one. Not supported up
-    /// to release 0.5.0.
+    /// Returns `Option<Allowance>`, for a payout with a new anchor or with this one.
     Allowance(Option<KeyImage>),
     /// Returns `()`.
     Thaw,
     /// Returns [`BuiltTransaction`].
     Build(BuildOrder),
-    /// Returns `()`. Builds an order that is not in the ledger and discards the transaction. Not
-    /// supported by release 0.3.0.
+    /// Returns `()`. Builds an order that is not in the ledger and discards the transaction.
     Probe(BuildOrder),
 }
 
@@ -77,11 +73,9 @@ pub(crate) struct BuildOrder {
     /// The first is the anchor.
     pub(crate) inputs: Vec<KeyImage>,
     pub(crate) fee_budget_atomic: u64,
-    /// Chosen by the leader. Release 0.3.0 neither sends nor reads it, and uses the lowest
-    /// priority.
-    #[serde(default)]
+    /// Chosen by the leader.
     pub(crate) priority: Priority,
-    /// Read from the ledger of the node that has the wallet, so the leader may run any release.
+    /// Read from the ledger of the node that has the wallet, which does not trust the leader.
     #[serde(skip)]
     pub(crate) demand: Demand,
 }
@@ -136,11 +130,10 @@ pub(crate) enum Response {
 enum Kind {
     Payee,
     TooSlow,
-    /// Never reported by Monero's wallet, and unknown to earlier releases.
+    /// Never reported by Monero's wallet.
     ShortOfFunds,
-    /// Unknown up to release 0.5.0.
     DailyLimit(Allowance),
-    /// Never reported by Monero's wallet, and unknown to earlier releases.
+    /// Never reported by Monero's wallet.
     HistoryGap(u64),
     Unreachable,
     Denied(u16),

@@ -129,8 +129,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Fails if the pool wastes the miner's work and there is another pool to try. A node of version
-    /// 0.3.0 keeps sending jobs although it cannot store shares.
+    /// Fails if the pool wastes the miner's work and there is another pool to try.
     fn check_acceptance(&self) -> Result<(), ConnectionError> {
         let config = &self.shared.config;
         let timeout = config.timing.accept_timeout;

@@ -10,7 +10,6 @@ use raftpool_proto::node::{NodeReport, PublicInfo as PublicReport};
 use raftpool_raft::{Member, NodeStatus};
 
 use crate::node::endpoints::describe_endpoint;
-use crate::node::report::CUT_OFF_WIRE_FAULT;
 
 /// Discards the lags and stalls of a survey if the leader that measured them has been replaced.
 ///
@@ -150,10 +149,10 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     node.drain_phase = drain_phase.map(DrainPhaseName::from);
     node.public = report.public.map(public_info);
     node.notification_channels = report.notification_channels.map(|channels| channels.names);
-    // Older versions do not send this field.
     node.vitals = serde_json::from_str(&report.vitals_json).ok();
     let faults = node.vitals.iter_mut().flat_map(|vitals| &mut vitals.faults);
-    for fault in faults.filter(|fault| fault.kind == CUT_OFF_WIRE_FAULT) {
+    // A node of 0.10.0 sends this alarm under another name.
+    for fault in faults.filter(|fault| fault.kind == "address") {
         fault.kind = AlarmKind::CutOff.as_str().into();
     }
     if !report.serving {
@@ -236,7 +235,8 @@ mod tests {
             });
             let cluster = serde_json::json!({
                 "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy", "term": 5,
-                "next_node_id": 4, "problems": [], "nodes": Vec::from_iter(nodes),
+                "next_node_id": 4, "nodes": Vec::from_iter(nodes),
+                "round_trip_max_ms": 100, "findings": [],
             });
             let mut cluster = serde_json::from_value(cluster).unwrap();
             name_leader(&mut cluster, &survey);

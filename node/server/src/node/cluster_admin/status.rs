@@ -79,7 +79,7 @@ impl ClusterAdmin {
             leader_id: None,
             term: leadership.term,
             next_node_id: self.raft.ids_up_to() + 1,
-            round_trip_max_ms: Some(ceil_ms(self.raft.round_trip_max())),
+            round_trip_max_ms: ceil_ms(self.raft.round_trip_max()),
             finalized_version: Some(status.finalized_version).filter(|version| *version > 0),
             problems: Vec::new(),
             findings: Vec::new(),

@@ -24,29 +24,16 @@ enum State {
     /// Responds to consensus, but its report has not arrived.
     Unreported,
     Down,
-    /// Runs a release that reports no readiness.
-    Older,
-    OlderDraining,
 }
 
 use State::*;
 
-const STATES: [State; 10] = [
-    Ready,
-    WithoutDaemon,
-    Full,
-    Draining,
-    StaleJobs,
-    NotServing,
-    Unreported,
-    Down,
-    Older,
-    OlderDraining,
-];
+const STATES: [State; 8] =
+    [Ready, WithoutDaemon, Full, Draining, StaleJobs, NotServing, Unreported, Down];
 
 impl State {
     fn passes_probe(self) -> bool {
-        matches!(self, Ready | WithoutDaemon | Full | Older)
+        matches!(self, Ready | WithoutDaemon | Full)
     }
 
     fn conditions(self) -> [Condition; 4] {
@@ -76,6 +63,7 @@ fn node(id: u64, state: State) -> Value {
         "id": id, "address": "", "reachable": state != Down, "serving": false, "errors": [],
         "role": if id == 1 { "leader" } else { "follower" },
         "is_voter": id <= 3, "is_mining_only": id == 5,
+        "unreachable_ids": [],
     });
     if matches!(state, Unreported | Down) {
         return node;
@@ -88,11 +76,11 @@ fn node(id: u64, state: State) -> Value {
     };
     node["serving"] = json!(state != NotServing);
     node["connections"] = json!(0);
-    node["drain_phase"] = json!(matches!(state, Draining | OlderDraining).then_some("waiting"));
+    node["drain_phase"] = json!((state == Draining).then_some("waiting"));
     node["public"] = json!({"endpoints": [endpoint(&format!("node-{id}.example"), 1, "plain")]});
     node["vitals"] = json!(NodeHealth {
         dns: Some(DnsReport { addresses: Some(vec![ip(id)]), ..DnsReport::default() }),
-        miner_access: (!matches!(state, Older | OlderDraining)).then_some(access),
+        miner_access: Some(access),
         ..NodeHealth::default()
     });
     node
@@ -103,7 +91,8 @@ fn status(states: &[State]) -> ClusterStatus {
     let nodes = Vec::from_iter((1..).zip(states).map(|(id, state)| node(id, *state)));
     let status = json!({
         "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy", "leader_id": 1,
-        "term": 1, "next_node_id": 6, "problems": [], "nodes": nodes,
+        "term": 1, "next_node_id": 6, "nodes": nodes,
+        "round_trip_max_ms": 100, "findings": [],
     });
     let mut status = serde_json::from_value(status).unwrap();
     evaluate(&mut status, None, 1);
@@ -190,7 +179,7 @@ async fn node_that_restarts_while_cut_off_never_names_only_itself() {
 
 #[test]
 fn pool_address_has_only_what_every_trusted_node_serves() {
-    let mut status = status(&[Ready, Ready, Older, Down, Ready]);
+    let mut status = status(&[Ready, Ready, Unreported, Down, Ready]);
     let pool = |is_certified, ports: &[(u16, &str)]| {
         let endpoints =
             ports.iter().map(|(port, encryption)| endpoint("pool.example", *port, encryption));

@@ -42,7 +42,6 @@ impl Status {
         leader: Option<ClusterNode>,
     ) -> Result<Self, StateError> {
         let open = view.open_payouts()?;
-        let approval = open.first().and_then(|payout| payout.approval.clone());
         let (open_payout, approvals, approvals_needed) = match open.first() {
             Some(payout) => {
                 let oldest = OpenPayout::new(payout.clone());
@@ -58,7 +57,6 @@ impl Status {
             payout_step: leader.as_ref().and_then(|node| node.payout_status.clone()),
             leader_errors: leader.map(|node| node.errors).unwrap_or_default(),
             stray_blocks: StrayCounts::read(view)?,
-            approval: approval.map(Approval::from),
             approvals,
             approvals_needed,
             nonce,

@@ -16,7 +16,6 @@ use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 use crate::input::shorten;
-use crate::settings::admin::SettingsClient;
 
 /// Maximum request body size. The largest valid body has two sets of settings with 200 addresses
 /// each.
@@ -40,7 +39,6 @@ pub(crate) async fn coins(
 
 pub(crate) async fn status(
     State(admin): State<Admin>,
-    client: SettingsClient,
     params: QueryParams,
 ) -> AdminResult<At<Status>> {
     let source = admin.source().await;
@@ -48,17 +46,7 @@ pub(crate) async fn status(
     // Only the leader knows why a payout is stalled.
     let ClusterStatus { nodes, leader_id, .. } = admin.control.status().await;
     let leader = nodes.into_iter().find(|node| Some(node.id) == leader_id);
-    admin
-        .reader
-        .read(params.min_index, move |view| {
-            let mut status = Status::read(view, source, nonce, leader)?;
-            client.omit_unsupported(&mut status.settings);
-            for change in &mut status.changes {
-                client.omit_unsupported(&mut change.settings);
-            }
-            Ok(status)
-        })
-        .await
+    admin.reader.read(params.min_index, move |view| Status::read(view, source, nonce, leader)).await
 }
 
 /// Fallback for unknown paths.

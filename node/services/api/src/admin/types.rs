@@ -27,31 +27,25 @@ pub struct Status {
     /// The reason that payouts are paused; null if they are not paused.
     pub payouts_paused_reason: Option<String>,
     /// Why a request to resume payouts would be rejected; null if it would not.
-    #[serde(default)]
     pub resume_blocker: Option<String>,
     /// Description of the leader's current payout step, or of what it is waiting for; null if the
     /// leader does not respond.
     pub payout_step: Option<String>,
     /// Errors reported by the leader, including payout errors; empty if there are none.
-    #[serde(default)]
     pub leader_errors: Vec<String>,
-    /// The oldest open (not yet final) payout, with its signed transactions. The approval and nonce
-    /// fields refer to it.
-    pub open_payout: Option<PayoutDetail>,
-    /// All open payouts, oldest first.
-    #[serde(default)]
+    /// All open (not yet final) payouts, oldest first.
     pub open_payouts: Vec<OpenPayout>,
-    /// Counts of stray blocks: blocks that pay the pool but are not in the ledger.
-    pub stray_blocks: StrayCounts,
-    /// Approval of the open payout; null until the payout has all required approvals.
-    pub approval: Option<Approval>,
-    /// The approvals that the open payout has received so far.
+    /// The first of `open_payouts`. Only the command line of 0.10.0 reads it.
+    pub open_payout: Option<PayoutDetail>,
+    /// The approvals of `open_payout`. Only the command line of 0.10.0 reads them.
     #[serde(default)]
     pub approvals: Vec<Approval>,
-    /// Total number of approvals required: 0, 1 or 2.
+    /// The approvals that `open_payout` requires. Only the command line of 0.10.0 reads it.
     #[serde(default)]
     pub approvals_needed: u32,
-    /// On-chain state of the open payout's nonce, as observed by this node while it is the leader;
+    /// Counts of stray blocks: blocks that pay the pool but are not in the ledger.
+    pub stray_blocks: StrayCounts,
+    /// On-chain state of an open payout's nonce, as observed by this node while it is the leader;
     /// otherwise null.
     pub nonce: Option<NonceStatus>,
     /// The current settings; null until the pool is set up.
@@ -71,7 +65,6 @@ pub struct OpenPayout {
     /// Total number of approvals required: 0, 1 or 2.
     pub approvals_needed: u32,
     /// The moved funds in a payout that awaits approval, largest first.
-    #[serde(default)]
     pub moved: Vec<MovedFunds>,
 }
 
@@ -223,7 +216,7 @@ pub struct SettingsRequest {
     pub author: String,
     /// Reason for the change.
     pub reason: String,
-    /// The new settings. A setting introduced after 0.1.0 keeps its current value if it is omitted.
+    /// The new settings. An omitted setting keeps its current value.
     pub settings: AdminSettings,
     /// The expected current settings. If they are given and do not match, nothing is changed.
     #[serde(default)]
@@ -237,8 +230,7 @@ pub struct Changed {
     pub index: u64,
     /// The type of change.
     pub change: ChangeName,
-    /// The type of change in the words of the audit log; absent from a node before 0.10.0.
-    #[serde(default)]
+    /// The type of change in the words of the audit log.
     pub title: String,
     /// ID of the affected payout; null if the change does not concern a payout.
     #[schema(required = true)]

@@ -10,7 +10,6 @@ use crate::dto::PageBack;
 use crate::finance::export::{ExportQuery, Month, Table, time};
 use crate::http::parameters::{QueryParams, Rows, query_params};
 use crate::http::reading::At;
-use crate::settings::admin::SettingsClient;
 
 /// Maximum number of audit log entries that one request reads.
 const SCANNED_MAX: usize = 5_000;
@@ -33,7 +32,6 @@ query_params! {
 /// Returns the audit log, newest first. A settings change includes the complete settings.
 pub(crate) async fn changes(
     State(admin): State<Admin>,
-    client: SettingsClient,
     params: QueryParams<ChangesPage>,
 ) -> AdminResult<At<PageBack<ChangeByHand>>> {
     let ChangesPage { search, before, limit } = params.params;
@@ -46,9 +44,6 @@ pub(crate) async fn changes(
             let page = PageBack::filtered(before, limit, SCANNED_MAX, read, |audit| {
                 let mut rows = ChangeByHand::rows(view, &audit)?;
                 rows.retain(|row| row.matches_search(&search));
-                for row in &mut rows {
-                    client.omit_unsupported(&mut row.settings);
-                }
                 Ok((!rows.is_empty()).then_some(rows))
             })?;
             Ok(PageBack {

@@ -9,7 +9,7 @@ use raftpool_ledger::command::{MoveFunds, RecordTrustChange, Scheme, SetPrice, S
 use raftpool_ledger::operators::role_name;
 use raftpool_ledger::price::format_price;
 use raftpool_ledger::text::{duration, pluralize};
-use raftpool_ledger::view::{self, Audit, Change, LedgerView, UserAction, account_name};
+use raftpool_ledger::view::{self, Audit, Change, LedgerView, UserAction};
 
 use super::titles::account_title;
 use crate::branding;
@@ -28,8 +28,6 @@ pub(super) struct Description {
     pub(super) address: Option<String>,
     /// One fact per line.
     pub(super) details: Vec<String>,
-    /// The subject in its released form, which programs parse.
-    pub(super) about: Option<String>,
     pub(super) amount_atomic: Option<u64>,
 }
 
@@ -63,8 +61,8 @@ fn describe_values(
     let params = view.coin_params()?.unwrap_or(CoinParams::DEFAULT);
     let currency = params.currency;
     let bare = Description::new;
-    let subject = |kind, subject: &str| bare(kind).about(subject).detail(subject);
-    let of_miner = |kind, miner: &str| bare(kind).about(miner).address(miner);
+    let subject = |kind, subject: &str| bare(kind).detail(subject);
+    let of_miner = |kind, miner: &str| bare(kind).address(miner);
     let block = |kind, hash: &[u8], atomic| subject(kind, &hex::encode(hash)).sum(currency, atomic);
     let length = |until_ms| format!("for {}", rounded_duration(audit.time_ms, until_ms));
     Ok(match change {
@@ -75,7 +73,7 @@ fn describe_values(
         Change::BrandingChanged(it) => {
             let [before, after] = branding::types::labelled_values(it);
             let lines = differences(&before, &after);
-            bare(Kind::BrandingChanged).about(branding::types::summary(it)).details(lines)
+            bare(Kind::BrandingChanged).details(lines)
         }
         Change::NodeInvitation(it) if it.is_cancelled => {
             subject(Kind::InvitationRevoked, &format!("invitation {} for a node", it.id))
@@ -85,9 +83,9 @@ fn describe_values(
             subject(kind, &invitation_summary(it))
         }
         Change::TrustChanged(it) => subject(Kind::TrustChanged, &trust_summary(it)),
-        Change::TimeRewound(by_ms) => bare(Kind::TimeRewound)
-            .about(format!("by {} s", by_ms / 1_000))
-            .detail(format!("by {}", duration(*by_ms))),
+        Change::TimeRewound(by_ms) => {
+            bare(Kind::TimeRewound).detail(format!("by {}", duration(*by_ms)))
+        }
         Change::UserManaged(it) => {
             // The account's current name, for as long as it exists.
             let name = view.user(it.user_id)?.map_or_else(|| it.name.clone(), |user| user.name);
@@ -111,21 +109,15 @@ fn describe_values(
         Change::Gateway(it) => subject(Kind::GatewayChanged, &it.summary),
         Change::PriceSet(it) => price(it),
 
-        Change::FundsMoved(it) => {
-            moved(bare(Kind::FundsMoved), currency, it).about(move_summary(it))
-        }
+        Change::FundsMoved(it) => moved(bare(Kind::FundsMoved), currency, it),
         Change::MoveReversed(it) => {
             let original = it.original.clone().unwrap_or_default();
             moved(bare(Kind::MoveReversed), currency, &original)
                 .detail(format!("moved at log index {}", it.index))
-                .about(format!("move {}: {}", it.index, move_summary(&original)))
         }
         Change::BalancesImported(it) => {
             let kind = if it.is_undone { Kind::ImportUndone } else { Kind::BalancesImported };
-            bare(kind)
-                .about(format!("addresses: {}", it.miners))
-                .detail(pluralize(it.miners, "miner"))
-                .sum(currency, it.amount_atomic)
+            bare(kind).detail(pluralize(it.miners, "miner")).sum(currency, it.amount_atomic)
         }
 
         Change::StrayAcknowledged(it) => block(Kind::BlockAcknowledged, &it.hash, it.amount_atomic),
@@ -159,7 +151,6 @@ fn describe_values(
         Change::TokenRequired(it) => of_miner(Kind::TokenNotRequired, &it.miner),
 
         Change::WorkerBanned(it) => of_miner(Kind::WorkerBanned, &it.miner)
-            .about(format!("{}.{}", it.miner, it.worker))
             .detail(format!("worker {}", it.worker))
             .detail(length(it.until_ms)),
         Change::BanLifted(it) => {
@@ -181,11 +172,7 @@ fn describe_values(
 
 impl Description {
     fn new(kind: ChangeKind) -> Self {
-        Self { kind, address: None, details: Vec::new(), about: None, amount_atomic: None }
-    }
-
-    fn about(self, about: impl Into<String>) -> Self {
-        Self { about: Some(about.into()), ..self }
+        Self { kind, address: None, details: Vec::new(), amount_atomic: None }
     }
 
     fn address(self, address: &str) -> Self {
@@ -212,8 +199,7 @@ impl Description {
 }
 
 fn payout(view: &LedgerView<'_>, kind: ChangeKind, id: u64) -> Result<Description, StateError> {
-    let name = format!("payout {id}");
-    let description = Description::new(kind).about(&name).detail(name);
+    let description = Description::new(kind).detail(format!("payout {id}"));
     let Some(payout) = view.payout(id)? else {
         return Ok(description);
     };
@@ -227,7 +213,7 @@ fn price(change: &SetPrice) -> Description {
     let Some(price) = &change.price else {
         return description;
     };
-    let description = description.about(format_price(price)).detail(format_price(price));
+    let description = description.detail(format_price(price));
     if price.expires_at_ms <= price.set_at_ms {
         return description;
     }
@@ -355,14 +341,5 @@ fn trust_summary(change: &RecordTrustChange) -> String {
         Kind::CertificatesRevoked => format!("earlier certificates of {node} were revoked"),
         Kind::NodeRestricted => format!("{node} was restricted to mining"),
         Kind::Unspecified => node,
-    }
-}
-
-fn move_summary(funds: &MoveFunds) -> String {
-    let (from, to) = (account_name(funds.from()), account_name(funds.to()));
-    let move_summary = format!("{} from {from} to {to}", funds.amount_atomic);
-    match funds.miner.as_str() {
-        "" => move_summary,
-        miner => format!("{move_summary} of {miner}"),
     }
 }

@@ -10,7 +10,6 @@ use super::titles::title;
 use crate::admin::types::AdminSettings;
 use crate::dto::Decimal;
 use crate::dto::enums::ChangeName;
-use crate::dto::open_enum::OpenEnum;
 use crate::finance::undo::Undone;
 
 /// An audit log entry: a manual change, or a pause of payouts by a node.
@@ -33,19 +32,14 @@ pub struct ChangeByHand {
     pub reason: String,
     /// The type of change.
     pub change: ChangeName,
-    /// The type of change in words, such as "Hold placed"; absent from a node before 0.10.0.
-    #[serde(default)]
+    /// The type of change in words, such as "Hold placed".
     pub title: String,
     /// The address of the miner whom the change concerns; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
     /// What changed, one fact per line, such as "Scheme: from pool default to Solo". The wording
     /// is for people, and may change.
-    #[serde(default)]
     pub details: Vec<String>,
-    /// The affected payout, address, block or account; null if there is none.
-    #[schema(required = true)]
-    pub about: Option<String>,
     /// For a move of funds that was reversed, the log index of the reversal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reversed_at_index: Option<u64>,
@@ -82,7 +76,6 @@ impl ChangeByHand {
             title: title(description.kind).to_owned(),
             address: description.address,
             details: description.details,
-            about: description.about,
             reversed_at_index: view.reversal_of(audit.index)?,
             undone: audit.undone.map(Undone::from),
             settings: match change {
@@ -92,20 +85,11 @@ impl ChangeByHand {
         })
     }
 
-    /// Returns the title, also for an entry from a node that sends none.
-    pub fn shown_title(&self) -> &str {
-        match &self.change {
-            _ if !self.title.is_empty() => &self.title,
-            OpenEnum::Known(kind) => title(*kind),
-            OpenEnum::Unknown(name) => name,
-        }
-    }
-
-    /// Returns whether every search term occurs in the entry as it is displayed, or in its released
-    /// fields, ignoring case. A shortened address counts as its two ends.
+    /// Returns whether every search term occurs in the entry as it is displayed, or in its type,
+    /// ignoring case. A shortened address counts as its two ends.
     pub(crate) fn matches_search(&self, search: &str) -> bool {
         let reversed = if self.reversed_at_index.is_some() { "reversed" } else { "" };
-        let text: [&str; 8] = [
+        let text: [&str; 7] = [
             &self.author,
             &self.title,
             self.address.as_deref().unwrap_or_default(),
@@ -113,7 +97,6 @@ impl ChangeByHand {
             reversed,
             &self.reason,
             self.change.as_str(),
-            self.about.as_deref().unwrap_or_default(),
         ];
         let text = text.join(" ").to_lowercase();
         let search = search.to_lowercase().replace("...", " ").replace('…', " ");

@@ -19,7 +19,6 @@ pub struct Bans {
     /// Number of active cluster-wide bans.
     pub in_force: u64,
     /// All active bans of addresses and networks; the same on every page.
-    #[serde(default)]
     #[schema(required = true)]
     pub broad: Vec<BroadBan>,
     /// Active cluster-wide worker bans, grouped by miner. At most 500 are returned; see
@@ -95,7 +94,7 @@ pub struct Blockers {
     pub bans: Vec<ActiveBan>,
     /// The rejections of the last day that the ledger does not record, newest first; at most 50.
     pub rejections: Vec<NodeRejection>,
-    /// Nodes that are missing, because they are unreachable or run an older version.
+    /// Nodes that are missing, because they are unreachable.
     pub unavailable_node_ids: Vec<u64>,
 }
 

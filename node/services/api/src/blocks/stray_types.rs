@@ -138,7 +138,6 @@ pub struct Distribution {
     pub credited_atomic: Decimal,
     /// Amount that was paid to other addresses before the ledger was restored. It returns to the
     /// pool's accounts, which covered those payouts.
-    #[serde(default)]
     #[schema(required)]
     pub repaid_atomic: Decimal,
     /// The 100 largest portions.

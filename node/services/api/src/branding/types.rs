@@ -173,17 +173,6 @@ fn links_of(stored: &ledger::Branding) -> Vec<BrandLink> {
     links.collect()
 }
 
-/// Describes the changed fields and their new values, for the audit log.
-pub(crate) fn summary(change: &BrandingChanged) -> String {
-    let before = fields(change.before.as_deref().cloned().unwrap_or_default());
-    let after = fields(change.after.as_deref().cloned().unwrap_or_default());
-    let changed = after.into_iter().filter(|field| !before.contains(field));
-    let parts = changed.map(|(name, value)| {
-        if value.is_empty() { format!("{name} removed") } else { format!("{name}: {value}") }
-    });
-    parts.collect::<Vec<_>>().join("; ")
-}
-
 /// Returns the fields that have a value, before and after a change.
 pub(crate) fn labelled_values(change: &BrandingChanged) -> [Vec<(String, String)>; 2] {
     [&change.before, &change.after].map(|stored| {

@@ -48,7 +48,6 @@ pub struct DrainStatus {
     /// Whether the node is serving miners.
     pub serving: bool,
     /// Why the node rejects miners apart from a drain, for each coin whose miners it rejects.
-    #[serde(default)]
     pub rejection_reasons: Vec<String>,
 }
 

@@ -15,18 +15,14 @@ pub struct Nodes {
     /// Health of the cluster as it affects miner connections and shares.
     pub health: Health,
     /// Whether no node accepts this coin's shares, for any reason.
-    #[serde(default)]
     pub is_mining_stopped: bool,
     /// Whether the responding node lacks contact with the pool, which may be working. Use another
     /// node.
-    #[serde(default)]
     pub is_cut_off: bool,
     /// Whether payouts by any method are paused, waiting for an operator, or stuck. Balances are not
     /// affected.
-    #[serde(default)]
     pub are_payouts_delayed: bool,
     /// The methods whose payouts are delayed; without a quorum, all of them.
-    #[serde(default)]
     pub delayed_methods: Vec<PaymentMethodName>,
     /// ID of the leader, if known.
     pub leader_id: Option<u64>,
@@ -47,7 +43,6 @@ pub struct PublicNode {
     pub serving: bool,
     /// Whether new miners are sent to the node: it is ready, is not mining-only, and is not full
     /// unless all are.
-    #[serde(default)]
     pub is_offered: bool,
     /// Current drain phase, during a temporary drain or a shutdown; null if the node is not
     /// draining.
@@ -137,7 +132,6 @@ pub struct NodeInvitation {
     pub expires_at_ms: u64,
     /// The voter that the new node replaces.
     pub replaces_node_id: Option<u64>,
-    #[serde(default)]
     pub is_mining_only: bool,
 }
 
@@ -163,8 +157,7 @@ pub enum MemberChange {
         /// The voter that the new node replaces.
         #[serde(default)]
         replaces_node_id: Option<u64>,
-        /// Omitted unless it is set, because older nodes reject it.
-        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        #[serde(default)]
         is_mining_only: bool,
         /// One line, recorded in the ledger.
         reason: String,

@@ -378,6 +378,7 @@ mod tests {
         let node = json!({
             "id": id, "address": "", "reachable": true, "serving": true, "role": "follower",
             "is_voter": true, "is_mining_only": is_mining_only, "errors": [], "public": public,
+            "unreachable_ids": [],
         });
         serde_json::from_value(node).unwrap()
     }

@@ -28,8 +28,7 @@ pub struct PoolFees {
     pub retained_atomic: Decimal,
     /// The `number` of the next withdrawal.
     pub next_withdrawal: u64,
-    /// The `number` of the next move of funds; null until an upgrade from 0.9.0 is finalized.
-    #[serde(default)]
+    /// The `number` of the next move of funds; null until the node serves its ledger.
     pub next_move: Option<u64>,
     /// The addresses to which the available fees are credited once a day.
     pub recipients: Vec<FeeRecipient>,
@@ -143,7 +142,6 @@ pub struct SettingsReview {
     /// Changes that are allowed, but are likely mistakes or have an immediate effect on funds.
     pub warnings: Vec<String>,
     /// Why the change would be rejected. Only the first cause is reported.
-    #[serde(default)]
     pub errors: Vec<SettingError>,
 }
 

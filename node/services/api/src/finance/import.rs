@@ -78,7 +78,6 @@ pub struct PastPayments {
     /// The known transfers, by recipient.
     pub recipients: Vec<PastRecipient>,
     /// Number of transactions whose recipients are unknown to the wallet.
-    #[serde(default)]
     pub unexplained_transactions: u64,
 }
 

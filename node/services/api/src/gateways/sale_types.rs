@@ -62,7 +62,6 @@ pub struct PayoutMethod {
     pub effective_at_ms: Option<u64>,
     /// Whether the balance waits for that time, as after a restore. Otherwise the address is paid on
     /// chain until then.
-    #[serde(default)]
     pub is_balance_waiting: bool,
     /// Whether the address is paid on chain until its wallet signs for the destination.
     pub awaits_signature: bool,
@@ -147,7 +146,6 @@ pub struct SaleReceipt {
     /// Why the sale has its status; may be empty.
     pub reason: String,
     /// The money that has come back since the sale was paid, oldest first.
-    #[serde(default)]
     pub refunds: Vec<SaleRefund>,
 }
 

@@ -27,13 +27,10 @@ pub struct GatewayStatus {
     /// The open sales, oldest first.
     pub open_sales: Vec<SaleDetail>,
     /// The sales whose approval can still pay, oldest first.
-    #[serde(default)]
     pub approved_sales: Vec<ApprovedSale>,
     /// The paid sales whose refund waits for an operator, oldest first; at most 256.
-    #[serde(default)]
     pub refunded_sales: Vec<SaleDetail>,
     /// What the payment providers charged in the last twelve months, newest first.
-    #[serde(default)]
     pub provider_fees: Vec<ProviderFees>,
 }
 
@@ -90,7 +87,6 @@ pub struct SaleDetail {
     /// Number of approvals that it needs.
     pub approvals_needed: u32,
     /// In `open_sales`, the moved funds in a sale that awaits approval, largest first.
-    #[serde(default)]
     pub moved: Vec<MovedFunds>,
 }
 

@@ -85,8 +85,6 @@ kinds! {
     NODE_STOPPED = INTERNAL_SERVER_ERROR "node_stopped": "Node stopped";
     /// The node has no accounts key.
     ACCOUNTS_OFF = NOT_FOUND "accounts_off": "Accounts are disabled on this pool";
-    /// The cluster may still have members of a release without accounts.
-    NOT_FINALIZED = CONFLICT "not_finalized": "Upgrade not finalized";
     /// The node's accounts key does not match the ledger.
     KEY_MISSING = SERVICE_UNAVAILABLE "key_missing": "Accounts key missing on this node";
     /// Passwords and sessions are not accepted over plain HTTP.
@@ -135,10 +133,9 @@ kinds! {
     NOT_SIMULATED = SERVICE_UNAVAILABLE "not_simulated": "Cannot simulate the payout run";
     /// The cluster rejected a membership change.
     MEMBERS_REFUSED = CONFLICT "members_refused": "Membership change rejected";
+    /// The node does not drain.
+    DRAIN_REJECTED = CONFLICT "drain_rejected": "Drain rejected";
 }
-
-/// The node does not drain. Released clients know it by the code of a membership change.
-pub(crate) const DRAIN_REJECTED: Kind = Kind { title: "Drain rejected", ..MEMBERS_REFUSED };
 
 /// An error response.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -22,13 +22,10 @@ pub struct AccountsAndReserve {
     /// empty.
     pub reserve: Option<Reserve>,
     /// How the ledger differs from the chain and the wallet, according to the latest audit.
-    #[serde(default)]
     pub differences: Vec<Difference>,
     /// The main sums of the accounts; null from a node before 0.6.0.
-    #[serde(default)]
     pub totals: Option<AccountTotals>,
     /// What the payment providers charged in the last twelve months, newest first.
-    #[serde(default)]
     pub provider_fees: Vec<ProviderFees>,
 }
 

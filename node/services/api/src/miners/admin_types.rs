@@ -39,12 +39,11 @@ pub struct NextPayout {
 pub struct MinerWorkers {
     /// The workers in order of name, including connected workers without an accepted share.
     pub items: Vec<MinerWorker>,
-    /// The totals of all pages; null except on the first, and from a node before 0.10.0.
-    #[serde(default)]
+    /// The totals of all pages; null except on the first.
     pub summary: Option<WorkerSummary>,
     /// Pass this as `after` to get the next page; null on the last page.
     pub next_after: Option<String>,
-    /// Nodes whose connections are missing, because they are unreachable or run an older version.
+    /// Nodes whose connections are missing, because they are unreachable.
     pub unavailable_node_ids: Vec<u64>,
 }
 

@@ -28,16 +28,13 @@ pub struct Miner {
     /// Total amount paid to the address.
     pub paid_atomic: Decimal,
     /// Amount in a sale to the pool that is not final yet.
-    #[serde(default)]
     pub selling_atomic: Decimal,
     /// Total amount sold to the pool.
-    #[serde(default)]
     pub sold_atomic: Decimal,
     /// Total network fees that the miner has paid on payouts.
     pub network_fees_atomic: Decimal,
     /// Amount received in excess of earnings, following a correction. It is withheld from future
     /// earnings.
-    #[serde(default)]
     pub debt_atomic: Decimal,
     /// Total credited for work, rebates, commissions and bonuses.
     pub earned_atomic: Decimal,
@@ -101,7 +98,6 @@ pub struct MinerDetail {
     /// provider were stopped, for example by a password reset; null if the balance does not wait.
     pub wallet_payouts_from_ms: Option<u64>,
     /// Whether a request by an operator or the owner waives the payout threshold for the next payout.
-    #[serde(default)]
     pub is_payout_requested: bool,
     /// An estimate of the most that the balance needs beyond the payout threshold, which applies
     /// after the network fee; null if it needs nothing more.

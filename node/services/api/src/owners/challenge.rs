@@ -63,7 +63,6 @@ pub(super) struct ChallengeContext<'a> {
 /// Returns the string that identifies a cluster and a coin in a challenge.
 ///
 /// Coins may share keys and even addresses, so a signature for one must not be valid for another.
-/// The default coin is not named, for compatibility with single-coin releases.
 pub(super) fn scope(cluster_id: &str, coin: &Coin) -> String {
     let cluster = cluster_id.get(..CLUSTER_DIGITS).unwrap_or(cluster_id);
     if coin.params.id.is_default() {

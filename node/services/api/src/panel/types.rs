@@ -145,7 +145,6 @@ pub struct UserDetail {
     /// The addresses that the account tracks or owns.
     pub addresses: Vec<UserAddress>,
     /// The account's referrals in each coin; empty if it has no referral code.
-    #[serde(default)]
     pub referrals: Vec<UserReferrals>,
 }
 
@@ -171,7 +170,6 @@ pub struct UserAddress {
     /// the address, which any account can do.
     pub is_owned: bool,
     /// The PayPal or Stripe account that the account has chosen for it; null if there is none.
-    #[serde(default)]
     pub destination: Option<PaymentDestination>,
 }
 

@@ -117,10 +117,8 @@ pub struct MinerTerms {
     /// Amount in a payout that is not final yet.
     pub in_flight_atomic: Decimal,
     /// Amount received in excess of earnings. It is withheld from future earnings.
-    #[serde(default)]
     pub debt_atomic: Decimal,
     /// Expected and found blocks; null until work has been counted.
-    #[serde(default)]
     pub luck: Option<Luck>,
     /// The miner's preferences and the effective values.
     pub preferences: Preferences,
@@ -135,14 +133,11 @@ pub struct MinerTerms {
     /// The hold on the miner's payouts; null if there is none.
     pub hold: Option<Hold>,
     /// The PayPal or Stripe account that the owning account has chosen; null if there is none.
-    #[serde(default)]
     pub destination: Option<PaymentDestination>,
     /// The sale whose approval can still pay the miner; null if there is none.
-    #[serde(default)]
     pub approved_sale: Option<ApprovedSale>,
-    /// The miner's funds and payouts; null from a node before 0.6.0.
-    #[serde(default)]
-    pub funds: Option<MinerFunds>,
+    /// The miner's funds and payouts.
+    pub funds: MinerFunds,
 }
 
 /// A miner's preferences and the effective values. They are public.
@@ -181,7 +176,6 @@ pub struct Hold {
     /// Author of the hold.
     pub author: String,
     /// Whether Support placed it. Removing any other hold needs a cashier.
-    #[serde(default)]
     pub is_by_support: bool,
     /// The holds that take this one's place, in turn, when it is removed.
     #[serde(default)]
@@ -328,7 +322,7 @@ impl MinerTerms {
             hold: terms.hold.map(Hold::from),
             destination,
             approved_sale: None,
-            funds: Some(funds),
+            funds,
         }
     }
 }

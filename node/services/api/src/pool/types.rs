@@ -60,7 +60,6 @@ pub struct PoolAndNode {
     /// Numbers of online miners and workers; at most ten seconds old.
     pub active: Active,
     /// The part of the hashrate whose blocks are shared under PPLNS; at most ten seconds old.
-    #[serde(default)]
     pub pplns_hashrate: u64,
     /// The responding node.
     pub node: crate::cluster::node_types::Node,
@@ -95,16 +94,12 @@ pub struct PoolSettings {
     /// The party that pays the network fee of payouts: "miners" or "pool".
     pub network_fee_payer: FeePayer,
     /// Whether the pool offers rebates, referrals or a bonus. See `/api/v1/incentives`.
-    #[serde(default)]
     pub has_incentives: bool,
     /// Whether miners can be paid through a payment gateway.
-    #[serde(default)]
     pub has_gateways: bool,
     /// The payment providers that the pool offers.
-    #[serde(default)]
     pub providers: Vec<ProviderName>,
     /// Whether all miners are hidden from public lists.
-    #[serde(default)]
     pub miners_hidden: bool,
 }
 
@@ -158,7 +153,6 @@ pub struct Accounts {
     /// Amount by which payouts discovered after a ledger restore exceeded the restored balances.
     pub reconciled_atomic: Decimal,
     /// Amount that miners received in excess of their earnings and have not repaid yet.
-    #[serde(default)]
     pub debt_atomic: Decimal,
     /// Miner balances available for payout.
     pub balances_atomic: Decimal,
@@ -181,25 +175,18 @@ pub struct Accounts {
     /// Amount that the pool set aside for the network fee of the open payout.
     pub fee_budget_atomic: Decimal,
     /// Fees set aside until the daily incentive run has paid rebates and commissions.
-    #[serde(default)]
     pub incentives_atomic: Decimal,
     /// The bonus pool for the next bonus.
-    #[serde(default)]
     pub bonus_atomic: Decimal,
     /// Amount in sales that are not final yet.
-    #[serde(default)]
     pub selling_atomic: Decimal,
     /// Total that miners have sold to the pool through payment gateways.
-    #[serde(default)]
     pub sold_atomic: Decimal,
     /// Total that the pool has paid for in a fiat currency; the source of `bought_atomic`.
-    #[serde(default)]
     pub exchanged_atomic: Decimal,
     /// Funds that left the wallet without paying a miner.
-    #[serde(default)]
     pub losses_atomic: Decimal,
     /// Coins that the pool has bought and not withdrawn.
-    #[serde(default)]
     pub bought_atomic: Decimal,
     /// Rounding remainders.
     pub rounding_atomic: Decimal,
@@ -229,7 +216,6 @@ pub struct PayoutState {
     /// The oldest open (not yet final) payout.
     pub open: Option<PayoutSummary>,
     /// All open payouts, oldest first. Some coins have several at once.
-    #[serde(default)]
     pub open_payouts: Vec<PayoutSummary>,
     /// Time at which the latest payout was reserved.
     pub last_reserved_at_ms: Option<u64>,

@@ -82,8 +82,7 @@ pub enum PriceChange {
         /// Time for which the price is valid.
         lifetime_ms: u64,
         /// Whether to set it although it is far from the last known price, or in another currency.
-        /// Omitted if false, because older nodes reject unknown fields.
-        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        #[serde(default)]
         is_confirmed: bool,
     },
     /// Accept this held price.

@@ -21,8 +21,7 @@ pub struct SearchResults {
     pub is_email_withheld: bool,
     /// For an IP address or a network, its bans and rejections; otherwise null.
     pub blockers: Option<Blockers>,
-    /// Nodes whose connections and rejections were not searched, because they are unreachable or
-    /// run an older version.
+    /// Nodes whose connections and rejections were not searched, because they are unreachable.
     pub unavailable_node_ids: Vec<u64>,
 }
 

@@ -1,70 +1,31 @@
-//! Reads and updates the pool settings, omitting keys that older clients reject.
+//! Reads and updates the pool settings.
 
-use std::convert::Infallible;
-
-use axum::extract::{FromRequestParts, State};
-use axum::http::request::Parts;
-use raftpool_ledger::Rule;
+use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, Settings};
 
+use super::types::AdminSettings;
 use super::types::incentives::canonicalize_addresses;
-use super::types::{ALL_SETTINGS, AdminSettings, is_newer_key};
 use crate::admin::body::{AdminResult, Authored};
-use crate::admin::changes::{Admin, Peer};
+use crate::admin::changes::Admin;
 use crate::admin::types::{Changed, SettingsInForce, SettingsRequest};
 use crate::dto::enums::ChangeKind;
 use crate::http::parameters::QueryParams;
 use crate::http::problem::{self, Problem};
 use crate::http::reading::At;
 
-/// Describes which settings a client accepts. A client that does not opt in to all keys is assumed
-/// to be the 0.1.0 CLI.
-pub(crate) struct SettingsClient {
-    accepts_all_keys: bool,
-    is_panel: bool,
-}
-
-impl<S: Sync> FromRequestParts<S> for SettingsClient {
-    type Rejection = Infallible;
-
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Infallible> {
-        let is_panel = matches!(parts.extensions.get(), Some(Peer::Panel(_)));
-        let (name, all) = ALL_SETTINGS;
-        let accepts_all_keys =
-            is_panel || parts.headers.get(name).is_some_and(|value| value == all);
-        Ok(Self { accepts_all_keys, is_panel })
-    }
-}
-
-impl SettingsClient {
-    /// Removes the keys that the client cannot parse.
-    pub(crate) fn omit_unsupported(&self, settings: &mut Option<AdminSettings>) {
-        if let Some(AdminSettings(all)) = settings {
-            all.retain(|key, _| self.accepts_all_keys || !is_newer_key(key));
-        }
-    }
-}
-
 pub(crate) async fn show(
     State(admin): State<Admin>,
-    client: SettingsClient,
     params: QueryParams,
 ) -> AdminResult<At<SettingsInForce>> {
     let source = admin.source().await;
-    Ok(admin.settings(params.min_index).await?.map(|current| {
-        let mut settings = current.map(AdminSettings::from);
-        if client.is_panel {
-            settings = settings.map(AdminSettings::with_default_terms);
-        }
-        client.omit_unsupported(&mut settings);
-        SettingsInForce { source, settings }
-    }))
+    let current = admin.settings(params.min_index).await?;
+    Ok(current.map(|it| SettingsInForce { source, settings: it.map(AdminSettings::from) }))
 }
 
 pub(crate) async fn change(
     State(admin): State<Admin>,
-    Authored(mut author, request): Authored<SettingsRequest>,
+    Authored(author, request): Authored<SettingsRequest>,
 ) -> AdminResult<Changed> {
     let _lock = admin.lock_changes().await?;
     admin.catch_up().await?;
@@ -77,17 +38,10 @@ pub(crate) async fn change(
                       changed, so review the current settings and retry";
         return Err(Problem::new(problem::OVERTAKEN, detail).at_index(index));
     }
-    let has_rule = admin.reader.read(None, |view| view.has_rule(Rule::SettingsConflicts));
-    let replaces = if has_rule.await?.value {
-        value.map(Box::new)
-    } else {
-        author.seen = value;
-        None
-    };
     let body = Body::ChangeSettings(ChangeSettings {
         settings: Some(new_settings),
         reason: request.reason,
-        replaces,
+        replaces: value.map(Box::new),
     });
     admin.propose(&author, ChangeKind::SettingsChanged, body).await
 }

@@ -199,6 +199,7 @@ mod tests {
         let node = json!({
             "id": 1, "address": "", "reachable": true, "serving": true, "role": "leader",
             "is_voter": true, "errors": [], "hashrate": hashrate.to_string(), "vitals": vitals,
+            "is_mining_only": false, "unreachable_ids": [],
         });
         serde_json::from_value(node).unwrap()
     }

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use self::gateway::GatewaySection;
+use self::table::KEYS;
 use crate::dto::Decimal;
 use crate::http::problem::Problem;
 use crate::input::shorten;
@@ -25,19 +25,6 @@ pub(crate) use labelled::labelled_values;
 pub use table::SettingsSection;
 pub(crate) use table::fields;
 pub use values::{Choice, SettingField};
-
-/// Name and value of the header with which an admin socket client declares that it accepts any key.
-pub const ALL_SETTINGS: (&str, &str) = ("x-raftpool-settings", "all");
-
-/// The keys of version 0.1.0, in the order in which its CLI lists them. That CLI rejects any other
-/// key.
-#[rustfmt::skip]
-const V0_1_KEYS: [&str; 18] = [
-    "network", "pool_address", "pplns_fee_bps", "solo_fee_bps", "pplns_window_milli", "schemes",
-    "default_scheme", "payout_threshold_atomic", "payout_interval_ms", "payout_payees_max",
-    "pps_fee_bps", "fpps_fee_bps", "reserve_ruin_per_million", "reserve_floor_atomic", "donation_bps",
-    "payout_daily_limit_atomic", "payout_approval_above_atomic", "network_fee_payer",
-];
 
 /// A setting that is unknown or invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -68,7 +55,7 @@ impl AdminSettings {
                 (key.as_str(), parse_amounts(key, value).unwrap_or_else(|_| value.clone()))
             })
             .collect();
-        entries.sort_by_key(|(key, _)| V0_1_KEYS.iter().take_while(|first| *first != key).count());
+        entries.sort_by_key(|(key, _)| KEYS.iter().take_while(|known| *known != key).count());
         entries
     }
 
@@ -107,8 +94,7 @@ impl AdminSettings {
         self.without_unset_terms(self.entries().into_iter().collect())
     }
 
-    /// A pool's first terms get the default minimum, which differs from the one in the description
-    /// of a pool without terms.
+    /// The minimum of a pool's first terms stays open, because a lower `first_max_minor` lowers it.
     fn without_unset_terms(&self, mut all: Value) -> Value {
         if let Some(Value::Object(terms)) = all.get_mut("gateway")
             && self.known().gateway.is_unset()
@@ -116,14 +102,6 @@ impl AdminSettings {
             terms.remove("min_minor");
         }
         all
-    }
-
-    /// Gives a pool without gateway terms those from which an operator starts.
-    pub fn with_default_terms(mut self) -> Self {
-        if self.known().gateway.is_unset() {
-            self.0.insert("gateway".into(), json!(GatewaySection::default_terms()));
-        }
-        self
     }
 }
 
@@ -168,11 +146,6 @@ pub fn keep_omitted(new: &mut Value, current: &Value) {
             keep_omitted(value, kept);
         }
     }
-}
-
-/// Returns whether a key was introduced after 0.1.0.
-pub(crate) fn is_newer_key(key: &str) -> bool {
-    !V0_1_KEYS.contains(&key)
 }
 
 /// Parses a scheme name, ignoring case.

@@ -67,7 +67,6 @@ pub struct Token {
     pub is_expired: bool,
     /// Whether the ledger was restored to an earlier state that contains this token. If the token
     /// was revoked after that state, it is valid again.
-    #[serde(default)]
     pub is_restored: bool,
 }
 

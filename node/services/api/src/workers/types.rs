@@ -128,7 +128,6 @@ pub struct WorkerCounts {
     /// Number of workers that are not online, including banned workers.
     pub offline: u64,
     /// Number of banned workers.
-    #[serde(default)]
     pub banned: u64,
 }
 

@@ -84,7 +84,7 @@ async fn status_shows_pause_open_payout_settings_and_who_changed_them() -> anyho
     assert_eq!(status["node_id"], json!(1));
     assert_eq!(status["is_current"], json!(true));
     assert_eq!(status["payouts_paused_reason"], json!(null));
-    let payout = &status["open_payout"];
+    let payout = &status["open_payouts"][0];
     assert_eq!(payout["id"], json!(2));
     assert_eq!(payout["status"], json!("signed"));
     assert_eq!(payout["variants"][0]["tx_hash"], json!("a2".repeat(32)));

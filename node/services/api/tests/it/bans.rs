@@ -160,7 +160,7 @@ async fn addresses_and_networks_are_banned_listed_audited_and_lifted() -> anyhow
     assert_eq!(all["broad"][1]["network"], "203.0.113.0/24");
     let changes = admin.socket.get("/admin/v1/changes").await?;
     assert_eq!(changes["items"][0]["change"], "network_banned");
-    assert_eq!(changes["items"][1]["about"], ALICE);
+    assert_eq!(changes["items"][1]["address"], ALICE);
     let public = format!("/api/v1/miners/{ALICE}/workers/attic");
     assert_eq!(admin.pool.json(&public).await?["state"], "banned");
     assert_eq!(admin.socket.get(&balance).await?["balance_atomic"], before);

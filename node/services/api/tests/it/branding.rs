@@ -95,19 +95,7 @@ async fn the_largest_logo_is_served_as_an_image_until_it_is_removed() -> anyhow:
     pool.problem(path, 404).await?;
     let changes = socket.get("/admin/v1/changes").await?;
     assert_eq!(changes["items"][0]["change"], "branding_changed");
-    assert_eq!(changes["items"][0]["about"], "headline: Hello; logo removed");
-    Ok(())
-}
-
-/// An older node would halt on the unknown command.
-#[tokio::test]
-async fn nothing_is_proposed_before_the_upgrade_is_finalized() -> anyhow::Result<()> {
-    let pool = TestPool::filled().await?;
-    let socket = AdminSocket::over(&pool.cluster).await?;
-    let before = pool.cluster.proposal_count();
-    let change = by_otto(json!({"name": "Acme"}));
-    let (_, problem) = socket.try_post(ADMIN, &change).await?;
-    assert_eq!(problem["code"], "not_finalized");
-    assert_eq!(pool.cluster.proposal_count(), before);
+    let details = changes["items"][0]["details"].to_string();
+    assert!(details.contains(r#"to \"Hello\"","logo: from"#), "{details}");
     Ok(())
 }

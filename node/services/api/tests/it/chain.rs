@@ -141,7 +141,7 @@ async fn block_is_confirmed_when_daemon_and_operator_agree_on_amount() -> anyhow
     assert_eq!(admin.pool.json(&path).await?["status"], "settled");
     let changes = &admin.get("status").await?["changes"];
     assert_eq!(changes[0]["change"], "block_confirmed");
-    assert_eq!(changes[0]["about"], json!(block));
+    assert_eq!(changes[0]["details"][0], json!(block));
     Ok(())
 }
 

@@ -88,6 +88,7 @@ impl ClusterControl for TestControl {
         let node = json!({
             "id": 1, "address": "node-1.internal:5078", "reachable": true, "serving": true,
             "version": "1.2.3", "role": "leader", "is_voter": true, "term": 4,
+            "is_mining_only": false, "unreachable_ids": [],
             "applied_index": 70, "lag": 0, "digest": "ab12", "digest_index": 64,
             "database_bytes": 1000, "daemon_height": 41, "connections": 7,
             "shares_per_second": "1.500", "hashrate": "12000", "payout_status": "nothing is due",
@@ -105,6 +106,7 @@ impl ClusterControl for TestControl {
         let status = json!({
             "cluster_id": "c1", "node_id": 1, "is_member": true, "waiting_for": null,
             "health": "degraded", "leader_id": 1, "term": 4, "next_node_id": 2,
+            "round_trip_max_ms": 100,
             "problems": ["node 1: disk of 10.0.0.1 is slow"], "nodes": [node],
             "findings": [{
                 "key": "1/error", "severity": "warning", "node_id": 1,

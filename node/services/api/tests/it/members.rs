@@ -113,7 +113,7 @@ async fn drain_is_forwarded_and_rejection_is_reported() -> anyhow::Result<()> {
         fixture.socket.request_unindexed(Method::POST, &path, Some(&body)).await
     };
     let (status, problem) = post("drain", json!({"author": "otto"})).await?;
-    assert_eq!((status, &problem["code"]), (409, &json!("members_refused")));
+    assert_eq!((status, &problem["code"]), (409, &json!("drain_rejected")));
     ensure!(problem["detail"] == "node 2 is being drained", "{problem}");
 
     let forced = json!({"author": "otto", "over_ms": 1500, "is_forced": true});

@@ -67,9 +67,9 @@ async fn approval_records_author_and_rejection_pauses_payouts() -> anyhow::Resul
     let approved = fixture.done("payouts/approve", json!({"payout_id": 3})).await?;
     assert_eq!(approved["change"], json!("payout_approved"));
     let status = fixture.get("status").await?;
-    assert_eq!(status["approval"]["author"], json!("otto"));
-    assert_eq!(status["approval"]["reason"], json!("a try"));
-    assert_eq!(status["changes"][0]["about"], json!("payout 3"));
+    assert_eq!(status["open_payouts"][0]["approvals"][0]["author"], json!("otto"));
+    assert_eq!(status["open_payouts"][0]["approvals"][0]["reason"], json!("a try"));
+    assert_eq!(status["changes"][0]["details"][0], json!("payout 3"));
     let public = fixture.pool.json("/api/v1/payouts/3").await?;
     assert_eq!(public["awaits_approval"], json!(false));
     assert!(!public.to_string().contains("otto"), "{public}");

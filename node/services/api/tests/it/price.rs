@@ -52,7 +52,7 @@ async fn manual_prices_are_validated_and_audited() -> anyhow::Result<()> {
     let changes = socket.get(paths::CHANGES.path()).await?;
     assert_eq!(changes["items"][0]["change"], "price_cleared");
     assert_eq!(changes["items"][1]["change"], "price_set");
-    assert_eq!(changes["items"][1]["about"], "0.05 EUR");
+    assert_eq!(changes["items"][1]["details"][0], "0.05 EUR");
     Ok(())
 }
 

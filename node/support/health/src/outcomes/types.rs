@@ -26,8 +26,7 @@ pub struct Outcomes {
     pub vanished: Option<Loss>,
     /// The whole pool's blocks; null if the node cannot read its ledger, or is mining-only.
     pub blocks: Option<RecentBlocks>,
-    /// When the node admitted no miners; null if it runs an older version, or is mining-only.
-    #[serde(default)]
+    /// When the node admitted no miners; null if it is mining-only.
     pub downtime: Option<Downtime>,
 }
 

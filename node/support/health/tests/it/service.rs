@@ -60,13 +60,6 @@ fn stuck_payout_delays_the_wallet_and_lost_quorum_every_method() {
 }
 
 #[test]
-fn report_without_a_list_of_providers_is_readable() {
-    let mut report = json!(NodeHealth::default());
-    report.as_object_mut().unwrap().remove("delayed_providers").unwrap();
-    assert_eq!(serde_json::from_value::<NodeHealth>(report).unwrap(), NodeHealth::default());
-}
-
-#[test]
 fn backlog_of_sales_needs_reminders() {
     assert!(
         HealthFinding::new(Subject::Alarm(AlarmKind::SaleBacklog), Some(1), "").needs_reminders()

@@ -15,12 +15,14 @@ pub fn cluster(report: NodeHealth) -> ClusterStatus {
         json!({
             "id": id, "address": "node:5078", "reachable": true, "serving": true, "role": role,
             "is_voter": true, "version": "1.2.3", "digest": "ab12", "connections": 7, "errors": [],
+            "is_mining_only": false, "unreachable_ids": [],
             "vitals": vitals,
         })
     });
     let status = json!({
         "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy", "leader_id": 1,
-        "term": 4, "next_node_id": 4, "problems": [], "nodes": nodes,
+        "term": 4, "next_node_id": 4, "nodes": nodes,
+        "round_trip_max_ms": 100, "findings": [],
     });
     serde_json::from_value(status).expect("a status")
 }

@@ -212,11 +212,13 @@ fn healthy() -> Result<ClusterStatus> {
         json!({
             "id": id, "address": "node:5078", "reachable": true, "serving": true, "role": role,
             "is_voter": true, "connections": 7, "errors": [], "vitals": vitals,
+            "is_mining_only": false, "unreachable_ids": [],
         })
     });
     Ok(serde_json::from_value(json!({
         "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy", "leader_id": 1,
-        "term": 1, "next_node_id": 4, "problems": [], "nodes": nodes,
+        "term": 1, "next_node_id": 4, "nodes": nodes,
+        "round_trip_max_ms": 100, "findings": [],
     }))?)
 }
 

@@ -106,7 +106,7 @@ pub struct Transfer {
     #[serde(rename = "type")]
     pub kind: TransferKind,
     pub height: u64,
-    /// The time of its block, in seconds. Nodes up to release 0.5.0 do not pass it on.
+    /// The time of its block, in seconds.
     #[serde(rename = "timestamp")]
     pub timestamp_seconds: Option<u64>,
     /// The amount received, or the amount sent excluding change and fee.

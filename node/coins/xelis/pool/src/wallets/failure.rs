@@ -1,7 +1,6 @@
 //! Encodes wallet errors for another node, preserving their kind.
 //!
-//! A transport failure is sent as a rejection with a kind that no wallet uses. Release 0.3.0
-//! reports it like any other rejection.
+//! A transport failure is sent as a rejection with a kind that no wallet uses.
 
 use raftpool_proto::node::ChainRejection;
 use raftpool_xelis_chain::{Allowance, ChainError};

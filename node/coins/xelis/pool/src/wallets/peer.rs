@@ -161,8 +161,7 @@ impl Wallet for PeerWallet {
         Box::pin(async move {
             match response.await {
                 Err(ChainError::DailyLimit { allowance, .. }) => Ok(Some(allowance)),
-                // Releases up to 0.5.0 have no limit, and pass the estimate on to their wallet.
-                Ok(()) | Err(ChainError::Rpc { .. } | ChainError::OtherNode { .. }) => Ok(None),
+                Ok(()) => Ok(None),
                 Err(error) => Err(error),
             }
         })

@@ -217,10 +217,12 @@ mod tests {
             let voter = json!({
                 "id": 3, "address": "", "reachable": true, "serving": true, "role": "leader",
                 "is_voter": true, "connections": 0, "errors": [],
+                "is_mining_only": false, "unreachable_ids": [],
             });
             let status = json!({
                 "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy", "term": 1,
-                "leader_id": 3, "next_node_id": 4, "problems": [], "nodes": [node, voter],
+                "leader_id": 3, "next_node_id": 4, "nodes": [node, voter],
+                "round_trip_max_ms": 100, "findings": [],
             });
             let mut status: ClusterStatus = serde_json::from_value(status).unwrap();
             evaluate(&mut status, None, 1);

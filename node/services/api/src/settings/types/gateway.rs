@@ -10,9 +10,6 @@ use crate::input::trimmed;
 
 /// The default spread on a sale of this amount covers PayPal's fee.
 const DEFAULT_MIN_MINOR: u64 = 2_000;
-/// The default up to 0.8.0. On the admin socket, the default terms with this minimum mean that the
-/// pool has none, and nodes and commands of those releases would store any others.
-const RELEASED_MIN_MINOR: u64 = 500;
 
 /// `[settings.gateway]`
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -47,24 +44,19 @@ pub struct GatewaySection {
 
 impl GatewaySection {
     /// Returns whether the section describes a pool without terms.
-    pub fn is_unset(&self) -> bool {
+    pub(super) fn is_unset(&self) -> bool {
         Option::<Box<GatewaySettings>>::from(self.clone()).is_none()
-    }
-
-    pub(super) fn default_terms() -> Self {
-        Some(Box::new(default_terms())).into()
     }
 }
 
 impl Default for GatewaySection {
     fn default() -> Self {
-        let terms = Self::default_terms();
-        Self { min_minor: None, ..terms }
+        Self { min_minor: None, ..Self::from(None) }
     }
 }
 
 impl From<GatewaySection> for Option<Box<GatewaySettings>> {
-    /// The defaults are stored as `None`, so that they do not require a finalized upgrade.
+    /// A pool with the defaults has no terms.
     fn from(section: GatewaySection) -> Self {
         let mut providers: Vec<i32> = section.providers.into_iter().map(i32::from).collect();
         providers.sort_unstable();
@@ -81,13 +73,13 @@ impl From<GatewaySection> for Option<Box<GatewaySettings>> {
             daily_limit_minor: section.daily_limit_minor,
             approval_above_minor: section.approval_above_minor,
         };
-        (terms != default_terms() && terms != unset_terms()).then(|| Box::new(terms))
+        (terms != default_terms()).then(|| Box::new(terms))
     }
 }
 
 impl From<Option<Box<GatewaySettings>>> for GatewaySection {
     fn from(stored: Option<Box<GatewaySettings>>) -> Self {
-        let terms = stored.map_or_else(unset_terms, |terms| *terms);
+        let terms = stored.map_or_else(default_terms, |terms| *terms);
         let providers = terms.providers().map(Choice).collect();
         Self {
             providers,
@@ -127,10 +119,6 @@ pub(super) fn fields(group: &'static str) -> Vec<SettingField> {
     }))
 }
 
-fn unset_terms() -> GatewaySettings {
-    GatewaySettings { min_minor: RELEASED_MIN_MINOR, ..default_terms() }
-}
-
 fn default_terms() -> GatewaySettings {
     GatewaySettings {
         currency: "USD".into(),
@@ -140,5 +128,22 @@ fn default_terms() -> GatewaySettings {
         max_minor: 50_000,
         daily_limit_minor: 100_000,
         ..GatewaySettings::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn pool_without_terms_shows_the_default_minimum_and_any_other_is_stored() {
+        assert_eq!(json!(GatewaySection::from(None))["min_minor"], 2_000);
+        for (min_minor, expected) in [(2_000, None), (500, Some(500))] {
+            let section = GatewaySection::deserialize(json!({"min_minor": min_minor})).unwrap();
+            let stored = Option::<Box<GatewaySettings>>::from(section);
+            assert_eq!(stored.map(|terms| terms.min_minor), expected);
+        }
     }
 }

@@ -60,7 +60,7 @@ async fn decision_applies_to_the_named_open_payout() -> Result<()> {
     reserve_monero(&fixture.pool, 2, ALICE)?;
     let status = fixture.read("/coins/monero/status").await?;
     assert_eq!(column(&status["open_payouts"], "id"), [1, 2]);
-    assert_eq!(status["open_payout"]["id"], 1);
+    assert_eq!(status["open_payouts"][0]["id"], 1);
 
     let release = "/coins/monero/payouts/release";
     fixture.post("cashier", release, json!({}), "bad_body").await?;
@@ -77,7 +77,7 @@ async fn one_login_approves_payouts_of_both_coins_with_same_roles() -> Result<()
     for (prefix, id) in [("/coins/monero", 1), ("", 3)] {
         let status = format!("{prefix}/status");
         let before = fixture.read(&status).await?;
-        assert_eq!(before["open_payout"]["id"], id);
+        assert_eq!(before["open_payouts"][0]["id"], id);
         assert_eq!(column(&before["open_payouts"], "awaits_approval"), [true]);
         assert_eq!(column(&before["open_payouts"], "approvals_needed"), [1]);
         let approve = format!("{prefix}/payouts/approve");

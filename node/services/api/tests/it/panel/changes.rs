@@ -22,15 +22,18 @@ async fn two_approvals_require_two_distinct_operators() -> Result<()> {
     let as_another = json!({"payout_id": 3, "author": "owner"});
     fixture.post("cashier", "/payouts/approve", as_another, "bad_body").await?;
     let status = fixture.read("/status").await?;
-    assert_eq!(status["approvals_needed"], 2);
-    assert_eq!(column(&status["approvals"], "author"), ["cashier"]);
-    assert_eq!(status["approval"], Value::Null);
-    assert_eq!(status["open_payout"]["awaits_approval"], true);
+    let open = &status["open_payouts"][0];
+    assert_eq!(open["approvals_needed"], 2);
+    assert_eq!(column(&open["approvals"], "author"), ["cashier"]);
+    assert_eq!(open["awaits_approval"], true);
+    // The command line of 0.10.0 reads these instead.
+    assert_eq!((&status["open_payout"]["id"], &status["approvals_needed"]), (&json!(3), &json!(2)));
+    assert_eq!(status["approvals"], open["approvals"]);
 
     approve("owner").await?;
-    let status = fixture.read("/status").await?;
-    assert_eq!(column(&status["approvals"], "author"), ["cashier", "owner"]);
-    assert_eq!(status["open_payout"]["awaits_approval"], false);
+    let open = fixture.read("/status").await?["open_payouts"][0].take();
+    assert_eq!(column(&open["approvals"], "author"), ["cashier", "owner"]);
+    assert_eq!(open["awaits_approval"], false);
     assert_eq!(fixture.read("/payouts").await?["items"][0]["approved_by"], "cashier, owner");
     Ok(())
 }
@@ -79,7 +82,7 @@ async fn concurrently_changed_settings_are_not_overwritten() -> Result<()> {
 }
 
 #[tokio::test]
-async fn older_client_does_not_reset_unknown_settings() -> Result<()> {
+async fn socket_returns_every_setting_and_a_change_keeps_omitted_ones() -> Result<()> {
     let fixture = PanelFixture::start().await?;
     let apply = async |settings: &Value, replaces: &Value| {
         let body = by_otto(json!({"settings": settings, "replaces": replaces}));
@@ -91,10 +94,10 @@ async fn older_client_does_not_reset_unknown_settings() -> Result<()> {
     new["registration"] = json!("closed");
     new["payout_two_approvals"] = json!(true);
     assert_eq!(apply(&new, &first).await?, new);
-    let old = fixture.socket.get("/admin/v1/settings").await?["settings"].take();
-    assert_eq!(old.get("registration"), None);
-    assert_eq!(apply(&old, &old).await?, new);
-    assert_eq!(apply(&old, &Value::Null).await?, new);
+    assert_eq!(fixture.socket.get("/admin/v1/settings").await?["settings"], new);
+    let partial = json!({"solo_fee_bps": new["solo_fee_bps"]});
+    assert_eq!(apply(&partial, &partial).await?, new);
+    assert_eq!(apply(&partial, &Value::Null).await?, new);
     assert_eq!(apply(&first, &new).await?, first);
     new["registration"] = json!("invited");
     fixture.post("owner", "/settings", json!({"settings": new}), "bad_body").await?;

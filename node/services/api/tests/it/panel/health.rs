@@ -42,7 +42,7 @@ pub fn with_fault(kind: &str) -> NodeHealth {
 }
 
 #[tokio::test]
-async fn health_shows_pause_runbook_and_errors_of_older_node() -> anyhow::Result<()> {
+async fn health_shows_pause_runbook_and_errors() -> anyhow::Result<()> {
     let fixture = PanelFixture::start().await?;
     fixture.post("support", "/payouts/pause", json!({}), "ok").await?;
     let found = fixture.read("/health").await?["findings"].take();

@@ -91,7 +91,7 @@ async fn each_role_can_make_only_its_permitted_changes() -> anyhow::Result<()> {
             changes(&fixture.read("/settings").await?["settings"], deposit_index)
         {
             if let Some(id) = body["payout_id"].as_u64()
-                && fixture.read("/status").await?["open_payout"].is_null()
+                && fixture.read("/status").await?["open_payouts"][0].is_null()
             {
                 fixture.pool.reserve(id, &[(ALICE, 100_000)])?;
             }
@@ -240,7 +240,7 @@ async fn approval_fails_if_session_or_role_is_revoked_before_commit() -> anyhow:
         fixture.pool.reserve(3, &[(ALICE, 100_000)])?;
         fixture.inject_before_next(manage_user(CASHIER_ID, action));
         fixture.post("cashier", "/payouts/approve", json!({"payout_id": 3}), expected).await?;
-        assert_eq!(fixture.read("/status").await?["open_payout"]["awaits_approval"], true);
+        assert_eq!(fixture.read("/status").await?["open_payouts"][0]["awaits_approval"], true);
     }
     Ok(())
 }

@@ -79,13 +79,13 @@ async fn audit_log_is_searchable_and_hides_deleted_account_name() -> anyhow::Res
         .await?;
     fixture.post("support", "/holds", json!({"address": BOB, "is_held": true}), "ok").await?;
     let search = "/changes?search=Suspended%20SUPPORT";
-    assert_eq!(column(&fixture.read(search).await?["items"], "about"), ["ann"]);
+    assert_eq!(column(&fixture.read(search).await?["items"], "details"), [&json!(["ann"])]);
     let bob_changes = fixture.read("/changes?search=xet:bob").await?;
     assert_eq!(column(&bob_changes["items"], "change"), ["address_held"]);
     fixture.post("owner", "/users/delete", json!({"name": "ann"}), "ok").await?;
     assert_eq!(
-        column(&fixture.read(search).await?["items"], "about"),
-        ["account 0000000000000005"]
+        column(&fixture.read(search).await?["items"], "details"),
+        [&json!(["account 0000000000000005"])]
     );
     Ok(())
 }
