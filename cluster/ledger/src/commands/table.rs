@@ -355,7 +355,8 @@ commands! { (draft, settings, it)
             notifications::contacts::count_message(with_accounts(draft)?, it);
         rule: Accounts; scope: Coin; access: Public, Neutral; approvals: Usual; credits: [];
     RaiseNotifications "raise_notices" => notifications::reports::raise(with_accounts(draft)?, it);
-        rule: Accounts, StaffChanges if notifications::kinds::has_staff_event(it);
+        rule: Accounts, StaffChanges if notifications::kinds::has_staff_event(it),
+            TypedAlarms if notifications::kinds::has_typed_alarm(it);
         scope: Coin; access: Node, Neutral; approvals: Usual; credits: [];
     ClaimNotifications "claim_notices" => notifications::delivery::claim(with_accounts(draft)?, it);
         rule: Accounts; scope: Coin; access: Node, Neutral; approvals: Usual; credits: [];

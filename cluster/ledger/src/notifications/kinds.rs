@@ -79,6 +79,11 @@ pub(crate) fn has_staff_event(command: &crate::command::RaiseNotifications) -> b
         .any(|event| matches!(event.security(), ApproverAwaited | SchemeSet | TokensRevoked))
 }
 
+/// Returns whether a command carries an alarm's details, which nodes before version 19 would drop.
+pub(crate) fn has_typed_alarm(command: &crate::command::RaiseNotifications) -> bool {
+    command.findings.iter().flat_map(|finding| &finding.fact).any(|event| event.alarm.is_some())
+}
+
 /// Builds the payload of a security event that concerns an address.
 pub(crate) fn address_security_payload(
     event: SecurityEvent,

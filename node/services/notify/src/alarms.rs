@@ -6,17 +6,18 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `timers` | How long each alarm has been present or absent |
-//! | `series` | Whether a problem recurs |
-//! | `changes` | Which alarms to raise, repeat and resolve |
-//! | `event` | An alarm's form in the ledger |
+//! | `life` | An alarm's states, and the transitions between them |
+//! | `timers` | How long each problem has been present or absent |
+//! | `changes` | The leader's evidence for a transition, and the resulting reports |
+//! | `alarm`, `migrate` | An alarm and its event in the ledger; the event's earlier form |
 //! | `text` | The subject and body of a message |
 //! | `quorum` | The message of a voter that cannot use the ledger |
 
+pub(crate) mod alarm;
 mod changes;
-pub(crate) mod event;
+mod life;
+pub(crate) mod migrate;
 mod quorum;
-mod series;
 pub(crate) mod text;
 mod timers;
 
@@ -25,15 +26,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use raftpool_health::recurrence::QUIET_MS;
 use raftpool_health::{Assessment, HealthFinding};
+use raftpool_ledger::Rule;
 use raftpool_ledger::coin::{Coin, CoinId};
-use raftpool_ledger::view::{self, LedgerView};
+use raftpool_ledger::command::{AlarmState, Finding};
+use raftpool_ledger::view::{self, LedgerView, Report};
 use tokio::time::timeout;
 
 use crate::service::log_failure;
 use crate::{NotifyError, Service};
+use alarm::{Alarm, report_key, resolution_key};
 use changes::changes;
-use event::{OpenAlarm, report_key, resolution_key};
 pub use quorum::NotifiedContacts;
 use quorum::QuorumAlarm;
 use timers::Timers;
@@ -65,9 +69,9 @@ struct Operator {
     user_id: u64,
     /// When the newest contact was verified. It has received none of the earlier alarms.
     contact_since_ms: u64,
-    alarms: Vec<OpenAlarm>,
-    /// The keys of the resolutions whose quiet hour has not passed.
-    resolutions: Vec<Vec<u8>>,
+    alarms: Vec<Alarm>,
+    /// All reports that have not expired.
+    reports: Vec<Report>,
 }
 
 impl AlarmWatcher {
@@ -122,12 +126,12 @@ impl CoinAlarms {
         let Some(term) = self.service.term() else {
             return Ok(());
         };
-        let findings: Vec<_> = operators
+        let findings = operators
             .iter()
             .flat_map(|it| changes(it, &assessment, &self.timers, now_ms))
             .collect();
         // The next poll repeats whatever was not stored.
-        timeout(STEP_TIMEOUT, self.service.raise(term, &findings)).await.unwrap_or(Ok(()))
+        timeout(STEP_TIMEOUT, store(&self.service, term, findings)).await.unwrap_or(Ok(()))
     }
 }
 
@@ -142,7 +146,22 @@ impl Operator {
 
     /// Returns whether the problem had an alarm, and ended less than an hour ago.
     fn has_recently_resolved(&self, finding: &HealthFinding) -> bool {
-        self.resolutions.contains(&resolution_key(finding))
+        self.reported_at_ms(&resolution_key(finding)).is_some()
+    }
+
+    /// Returns the report that tells any later leader that a problem's quiet hour has not passed.
+    fn remember_resolution(&self, finding: &HealthFinding, quiet_ms: u64) -> Option<Finding> {
+        let keep_ms = QUIET_MS.saturating_sub(quiet_ms);
+        (keep_ms > 0).then(|| Finding { keep_ms, ..self.report(resolution_key(finding), None) })
+    }
+
+    fn reported_at_ms(&self, key: &[u8]) -> Option<u64> {
+        self.reports.iter().find(|it| it.key == key).map(|it| it.raised_at_ms)
+    }
+
+    fn report(&self, key: Vec<u8>, alarm: Option<&Alarm>) -> Finding {
+        let fact = alarm.map(Alarm::to_event);
+        Finding { user_id: self.user_id, key, fact, keep_ms: 0, is_end: false }
     }
 }
 
@@ -153,7 +172,7 @@ impl Operator {
 /// Fails if the ledger cannot be read.
 pub fn recurring_problems(view: &LedgerView<'_>) -> view::Result<Vec<HealthFinding>> {
     let alarms = operators(view, view.time_ms()?)?.into_iter().flat_map(|it| it.alarms);
-    Ok(alarms.filter(OpenAlarm::is_recurring).map(|alarm| alarm.finding).collect())
+    Ok(alarms.filter(|it| it.state == AlarmState::Recurring).map(|it| it.finding).collect())
 }
 
 fn operators(view: &LedgerView<'_>, now_ms: u64) -> view::Result<Vec<Operator>> {
@@ -164,9 +183,21 @@ fn operators(view: &LedgerView<'_>, now_ms: u64) -> view::Result<Vec<Operator>> 
         operators.push(Operator {
             user_id,
             contact_since_ms: since.max().unwrap_or(0),
-            resolutions: event::resolutions(&reports, now_ms),
-            alarms: event::open_alarms(reports),
+            alarms: reports.iter().filter_map(Alarm::from_report).collect(),
+            reports: reports.into_iter().filter(|it| now_ms < it.until_ms).collect(),
         });
     }
     Ok(operators)
+}
+
+/// Proposes changes to the reports, in a form that every node can apply.
+async fn store(
+    service: &Service,
+    term: u64,
+    mut findings: Vec<Finding>,
+) -> Result<(), NotifyError> {
+    if !findings.is_empty() && !service.read(|view, _| view.has_rule(Rule::TypedAlarms)).await? {
+        findings.iter_mut().flat_map(|it| &mut it.fact).for_each(migrate::downgrade);
+    }
+    service.raise(term, &findings).await
 }

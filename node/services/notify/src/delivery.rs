@@ -8,13 +8,14 @@ use raftpool_base::time::{HOUR_MS, MINUTE_MS};
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    Channel, Delivery, NotificationEvent, NotificationKind, NotificationResult, RecordDeliveries,
+    Channel, Delivery, NotificationKind, NotificationResult, RecordDeliveries,
 };
 use raftpool_ledger::notifications::all_contacts;
 use raftpool_ledger::view::{self, LedgerView, Notification, NotificationSettings, User};
 use raftpool_secrets::Purpose;
 
-use crate::alarms::event::open_alarms;
+use crate::alarms::alarm::Alarm;
+use crate::alarms::migrate;
 use crate::local_time::Zone;
 use crate::service::log_failure;
 use crate::{Contact, Failure, FailureKind, Service, Transport, order, texts};
@@ -46,7 +47,7 @@ pub(crate) struct Recipient {
     contact: Contact,
     pool_name: Option<String>,
     /// For an alarm, the user's open alarms of all coins.
-    pub(crate) open_alarms: Vec<NotificationEvent>,
+    pub(crate) open_alarms: Vec<Alarm>,
 }
 
 pub(crate) fn schedule(
@@ -111,13 +112,14 @@ pub(crate) fn prepare(
     claimed: &Notification,
     mut to: Recipient,
 ) -> view::Result<Result<(Notification, Recipient), NotificationResult>> {
-    let Some(notification) = order::update(view, claimed)? else {
+    let Some(mut notification) = order::update(view, claimed)? else {
         return Ok(Err(result(claimed, Delivery::Failed, 0, "replaced by a later message")));
     };
+    notification.facts.iter_mut().for_each(migrate::upgrade);
     if notification.kind() == NotificationKind::Alarm {
         for coin in view.coins()? {
             let reports = view.in_coin(coin.params.id, |view| view.reports(claimed.user_id))?;
-            to.open_alarms.extend(open_alarms(reports).into_iter().map(|alarm| alarm.event));
+            to.open_alarms.extend(reports.iter().filter_map(Alarm::from_report));
         }
     }
     Ok(Ok((notification, to)))

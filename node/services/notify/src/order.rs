@@ -8,7 +8,7 @@ use raftpool_ledger::command::NotificationKind::{Alarm, WorkerBack, WorkerSilent
 use raftpool_ledger::command::{NotificationEvent, NotificationKind, NotificationResult};
 use raftpool_ledger::view::{self, LedgerView, Notification, NotificationState};
 
-use crate::alarms::event::keep_latest;
+use crate::alarms::alarm::keep_latest;
 use crate::delivery::postponed;
 
 /// Number of an account's newest notifications that are considered.

@@ -16,6 +16,7 @@ use raftpool_ledger::view::{Notification, NotificationSettings, User};
 use raftpool_secrets::{Keyring, Purpose};
 use serde_json::{Value, json};
 
+use crate::alarms::alarm::Alarm;
 use crate::delivery::transport_for;
 use crate::local_time::Zone;
 use crate::{Contact, Host, Message, Service, alarms, links};
@@ -39,7 +40,7 @@ pub(crate) fn message(
     coin: &Coin,
     coins: &[Coin],
     notification: &Notification,
-    open_alarms: &[NotificationEvent],
+    open_alarms: &[Alarm],
 ) -> Message {
     let writer = Writer {
         user,
@@ -440,11 +441,6 @@ fn fact_json(fact: &NotificationEvent) -> Value {
         "is_resolved": fact.is_resolved,
         "ban_reason": is_ban(fact).then_some(&fact.text),
     });
-    if fact.kind() == NotificationKind::Alarm {
-        // These hold its severity and stage, which are no part of the interface.
-        fields["observed"] = 0.into();
-        fields["expected"] = 0.into();
-    }
     if is_sale(fact) {
         fields["transaction"] = Value::Null;
         fields["provider"] = provider_name(fact.provider()).into();

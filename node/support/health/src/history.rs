@@ -4,28 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raftpool_alarms::{AlarmKind, Alert, Check, Outage, Subject};
-use raftpool_base::time::HOUR_MS;
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::checks::{derive_health, findings, mark_recovery};
 use crate::outcomes::{Admission, Downtime, interrupted_mining};
+use crate::recurrence::{Episodes, Threshold};
 use crate::{ClusterNode, ClusterStatus, HealthFinding, Service};
 
-const INTERRUPTIONS_MIN: u64 = 3;
-/// Resetting each of three hosts in turn causes one less.
-const ELECTIONS_MIN: u64 = 4;
 /// Longer than a node needs to check its daemons again.
 const APART_MS_MIN: u64 = 15_000;
-
-/// A series of episodes of one fault, each within an hour of the one before.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Episodes {
-    /// Number of episodes.
-    pub count: u64,
-    /// Time of the latest episode.
-    pub last_at_ms: u64,
-}
 
 /// Counts how often a node has stopped storing shares without being told to. The node keeps it on
 /// disk, so that its next start notices a crash.
@@ -66,21 +53,6 @@ struct Leader {
     id: u64,
     term: u64,
     has_drained: bool,
-}
-
-impl Episodes {
-    /// The quiet time that ends a series.
-    pub const QUIET_MS: u64 = HOUR_MS;
-
-    /// Counts an episode that begins now.
-    pub fn add(&mut self, now_ms: u64) {
-        *self = Self { count: self.count_at(now_ms).saturating_add(1), last_at_ms: now_ms };
-    }
-
-    /// Returns 0 once the series has ended. A clock that was set back must not prolong it.
-    pub fn count_at(self, now_ms: u64) -> u64 {
-        if now_ms.abs_diff(self.last_at_ms) < Self::QUIET_MS { self.count } else { 0 }
-    }
 }
 
 impl Interruptions {
@@ -166,8 +138,8 @@ impl History {
             }
         }
         for (id, episodes) in &self.interruptions {
-            let count = episodes.count_at(now_ms);
-            if count >= INTERRUPTIONS_MIN {
+            if episodes.recur(Threshold::INTERRUPTIONS, now_ms) {
+                let count = episodes.count;
                 let summary =
                     format!("crashed or lost the cluster {count} times, less than an hour apart");
                 cluster.findings.push(HealthFinding::new(Check::Interrupted, Some(*id), summary));
@@ -192,12 +164,12 @@ impl History {
         // A node's interruptions explain the elections, which follow them. These must not outlast
         // their cause, or they would be a new problem an hour after the fault.
         let causes =
-            self.interruptions.values().filter(|it| it.count_at(now_ms) >= INTERRUPTIONS_MIN);
+            self.interruptions.values().filter(|it| it.recur(Threshold::INTERRUPTIONS, now_ms));
         if let Some(at_ms) = causes.map(|it| it.last_at_ms).max() {
             self.elections.last_at_ms = self.elections.last_at_ms.min(at_ms);
         }
-        let count = self.elections.count_at(now_ms);
-        if count >= ELECTIONS_MIN {
+        if self.elections.recur(Threshold::ELECTIONS, now_ms) {
+            let count = self.elections.count;
             let summary = format!("{count} elections were held, less than an hour apart");
             cluster.findings.push(HealthFinding::new(Alert::LeaderChangesOften, None, summary));
         }

@@ -11,6 +11,7 @@
 //! | `finding` | One thing that is wrong |
 //! | `checks`, `links`, `losses` | Derive one coin's findings |
 //! | `history` | Amends them with what earlier surveys showed |
+//! | [`recurrence`] | When a fault that comes and goes counts as recurring |
 //! | `coins` | Merges the findings of all coins |
 //! | `causes`, `problems` | Reduce findings to their causes; group those, and add the next step |
 //! | `service` | The verdict: whether mining and payouts work |
@@ -39,6 +40,7 @@ mod losses;
 mod offer;
 pub mod outcomes;
 mod problems;
+pub mod recurrence;
 mod report;
 mod service;
 
@@ -50,9 +52,10 @@ pub use checks::{
 pub use cluster::{ClusterNode, ClusterStatus, Endpoint, Health, PublicInfo, is_open_phase};
 pub use coins::{merge_coin_findings, qualify_commands};
 pub use finding::{HealthFinding, Severity};
-pub use history::{Episodes, History, Interruptions, LedgerReport};
+pub use history::{History, Interruptions, LedgerReport};
 pub use losses::WalletAudit;
 pub use offer::{MinerAccess, Offer, PoolAddress};
 pub use problems::{Problem, problems};
+pub use recurrence::Episodes;
 pub use report::{Certificate, Daemon, DnsReport, Fault, Gauges, NodeHealth};
 pub use service::{DelayedMethods, Service, Verdict};

@@ -3,12 +3,15 @@
 use std::collections::BTreeSet;
 
 use raftpool_alarms::{Outage, Scope, Subject};
-use raftpool_health::{HealthFinding, Severity};
+use raftpool_health::Severity;
 use raftpool_ledger::coin::{Coin, CoinId};
+use raftpool_ledger::command::AlarmState::{
+    Lasting, NodeRemoved, Recurring, Resolved, Subsided, Unreported,
+};
 use raftpool_ledger::command::NotificationEvent;
 use raftpool_ledger::view::Notification;
 
-use super::event::{REMOVED, is_recurring, is_same_alarm, to_finding};
+use super::alarm::Alarm;
 use crate::local_time::Zone;
 
 const RECURRENCE_NOTE: &str = "A problem that recurs may be absent at the moment. It stays open \
@@ -16,8 +19,8 @@ const RECURRENCE_NOTE: &str = "A problem that recurs may be absent at the moment
 
 /// The alarms that have the same title.
 struct Paragraph<'a> {
-    event: &'a NotificationEvent,
-    finding: HealthFinding,
+    /// The first of them, with the highest severity among them.
+    alarm: Alarm,
     title: String,
     /// The coin that it concerns, unless that is the notification's.
     coin: Option<&'a Coin>,
@@ -31,30 +34,29 @@ struct Paragraph<'a> {
 /// Returns the subject and the lines of the body. `open` has the alarms of all coins.
 pub(crate) fn compose(
     notification: &Notification,
-    open: &[NotificationEvent],
+    open: &[Alarm],
     coins: &[Coin],
     zone: &Zone,
 ) -> (String, Vec<String>) {
-    let ended = notification
-        .facts
-        .iter()
-        .filter(|event| event.is_resolved && !open.iter().any(|it| is_same_alarm(it, event)));
-    let ended = paragraphs(ended, notification, coins);
-    let open = paragraphs(open.iter(), notification, coins);
+    let changed = Vec::from_iter(notification.facts.iter().map(Alarm::from_event));
+    let ended =
+        changed.iter().filter(|it| it.is_closed() && !open.iter().any(|open| open.is_same(it)));
+    let ended = paragraphs(ended, &changed, notification.coin, coins);
+    let open = paragraphs(open.iter(), &changed, notification.coin, coins);
     let mut lines = Vec::new();
     for paragraph in open.iter().chain(&ended) {
-        let (event, heading) = (paragraph.event, paragraph.heading());
-        let (since, end) = (zone.format_time(event.since_ms), zone.format_time(event.time_ms));
+        let (alarm, heading) = (&paragraph.alarm, paragraph.heading());
+        let (since, end) = (zone.format_time(alarm.since_ms), zone.format_time(alarm.time_ms));
         lines.extend((!lines.is_empty()).then(String::new));
-        if event.is_resolved {
+        if alarm.is_closed() {
             lines.push(format!("Resolved on {end}: {heading}."));
-            lines.extend((event.since_ms > 0).then(|| format!("The problem began on {since}.")));
+            lines.extend((alarm.since_ms > 0).then(|| format!("The problem began on {since}.")));
         } else {
-            lines.push(format!("{} since {since}: {heading}.", label(paragraph.finding.severity)));
+            lines.push(format!("{} since {since}: {heading}.", label(alarm.finding.severity)));
         }
         lines.extend(paragraph.details.iter().cloned());
     }
-    if open.iter().any(|it| is_recurring(it.event)) {
+    if open.iter().any(|it| it.alarm.state == Recurring) {
         lines.extend([String::new(), RECURRENCE_NOTE.into()]);
     }
     (subject(&open, &ended), lines)
@@ -63,19 +65,18 @@ pub(crate) fn compose(
 /// Returns one event by itself.
 pub(crate) fn line(event: &NotificationEvent, zone: &Zone) -> String {
     let state = if event.is_resolved { "Resolved" } else { "Reported" };
-    let (at, finding) = (zone.format_time(event.time_ms), to_finding(event));
-    let title = title(event, &finding);
+    let (at, title) = (zone.format_time(event.time_ms), title(&Alarm::from_event(event)));
     format!("{state} on {at}: {title}. {}", event.text)
 }
 
 /// An outage always comes first. Only a critical problem precedes the end of one.
 fn subject(open: &[Paragraph<'_>], ended: &[Paragraph<'_>]) -> String {
-    let has_outage_ended = ended.iter().any(|it| it.finding.is_outage());
+    let has_outage_ended = ended.iter().any(|it| it.alarm.finding.is_outage());
     let (news, rest): (Vec<_>, Vec<_>) = open.iter().partition(|it| {
-        let is_urgent = it.finding.severity == Severity::Critical || !has_outage_ended;
-        it.finding.is_outage() || it.is_new && is_urgent
+        let is_urgent = it.alarm.finding.severity == Severity::Critical || !has_outage_ended;
+        it.alarm.finding.is_outage() || it.is_new && is_urgent
     });
-    let severity = |list: &[&Paragraph<'_>]| list.first().map(|it| it.finding.severity);
+    let severity = |list: &[&Paragraph<'_>]| list.first().map(|it| it.alarm.finding.severity);
     let is_rest_worse = severity(&news).is_none_or(|it| severity(&rest) < Some(it));
     let parts = [
         severity(&news).and_then(|it| summary(label(it), &news)),
@@ -89,10 +90,11 @@ fn subject(open: &[Paragraph<'_>], ended: &[Paragraph<'_>]) -> String {
 fn summary(label: &str, paragraphs: &[&Paragraph<'_>]) -> Option<String> {
     let first = paragraphs.first()?.heading();
     let (outages, others) =
-        paragraphs.split_at(paragraphs.partition_point(|it| it.finding.is_outage()));
+        paragraphs.split_at(paragraphs.partition_point(|it| it.alarm.finding.is_outage()));
     // Among several warnings, the first need not be the cause.
     let cause = others.first().filter(|it| {
-        !it.event.is_resolved && (others.len() == 1 || it.finding.severity == Severity::Critical)
+        !it.alarm.is_closed()
+            && (others.len() == 1 || it.alarm.finding.severity == Severity::Critical)
     });
     let headings: Vec<_> = outages.iter().chain(cause).map(|it| it.heading()).collect();
     Some(match (outages, others.len()) {
@@ -110,58 +112,56 @@ fn label(severity: Severity) -> &'static str {
     }
 }
 
-/// Groups the events, most urgent first.
-fn paragraphs<'a>(
-    events: impl Iterator<Item = &'a NotificationEvent>,
-    notification: &Notification,
+/// Groups the alarms, most urgent first. The notification is about `own_coin`.
+fn paragraphs<'a, 'b>(
+    alarms: impl Iterator<Item = &'b Alarm>,
+    changed: &[Alarm],
+    own_coin: u32,
     coins: &'a [Coin],
 ) -> Vec<Paragraph<'a>> {
     let mut all: Vec<Paragraph<'_>> = Vec::new();
-    for event in events {
-        let finding = to_finding(event);
-        let (title, detail) = (title(event, &finding), detail(event, &finding));
-        let is_new = notification.facts.iter().any(|it| is_same_alarm(it, event));
+    for alarm in alarms {
+        let (finding, title, detail) = (&alarm.finding, title(alarm), detail(alarm));
+        let is_new = changed.iter().any(|it| it.is_same(alarm));
         if let Some(same) =
-            all.iter_mut().find(|it| it.title == title && it.event.coin == event.coin)
+            all.iter_mut().find(|it| it.title == title && it.alarm.coin == alarm.coin)
         {
-            same.finding.severity = same.finding.severity.min(finding.severity);
+            let first = &mut same.alarm.finding;
+            first.severity = first.severity.min(finding.severity);
+            same.details.extend(detail.filter(|_| finding.node_id == first.node_id));
             same.node_ids.extend(finding.node_id);
-            same.details.extend(detail.filter(|_| event.number == same.event.number));
             same.is_new |= is_new;
             continue;
         }
-        let is_foreign = event.coin != notification.coin && finding.subject.scope() == Scope::Coin;
-        let coin = coins.iter().find(|it| is_foreign && it.params.id == CoinId::new(event.coin));
+        let is_foreign = alarm.coin != own_coin && finding.subject.scope() == Scope::Coin;
+        let coin = coins.iter().find(|it| is_foreign && it.params.id == CoinId::new(alarm.coin));
         let (node_ids, details) = (finding.node_id.into_iter().collect(), Vec::from_iter(detail));
-        all.push(Paragraph { event, finding, title, coin, node_ids, details, is_new });
+        all.push(Paragraph { alarm: alarm.clone(), title, coin, node_ids, details, is_new });
     }
-    all.sort_by_key(|it| it.finding.urgency());
+    all.sort_by_key(|it| it.alarm.finding.urgency());
     all
 }
 
-fn title(event: &NotificationEvent, finding: &HealthFinding) -> String {
-    let recurs = is_recurring(event) && !event.is_resolved;
-    match finding.subject {
-        _ if finding.stage == REMOVED => "A node was removed from the cluster".into(),
-        Subject::Outage(outage) if event.is_resolved => outage.resolved_title().into(),
-        Subject::Outage(outage) if recurs => outage.recurring_title().into(),
-        Subject::Outage(Outage::Quorum) if finding.stage > 0 => {
+fn title(alarm: &Alarm) -> String {
+    match (alarm.state, alarm.finding.subject) {
+        (NodeRemoved, _) => "A node was removed from the cluster".into(),
+        (Resolved | Subsided, Subject::Outage(outage)) => outage.resolved_title().into(),
+        (Recurring, Subject::Outage(outage)) => outage.recurring_title().into(),
+        (Recurring, subject) => format!("Recurring: {}", subject.title()),
+        (_, Subject::Outage(Outage::Quorum)) if alarm.finding.stage > 0 => {
             Subject::Outage(Outage::Mining).title().into()
         }
-        subject if recurs => format!("Recurring: {}", subject.title()),
-        subject => subject.title().into(),
+        (_, subject) => subject.title().into(),
     }
 }
 
-fn detail(event: &NotificationEvent, finding: &HealthFinding) -> Option<String> {
-    match (event.is_resolved, is_recurring(event)) {
-        _ if finding.stage == REMOVED => {
-            Some(format!("This alarm was closed with it: {}.", finding.subject.title()))
-        }
-        (false, false) => Some(event.text.clone()),
-        (false, true) => Some(format!("Latest report: {}", event.text)),
-        (true, false) => None,
-        (true, true) => (!event.text.is_empty()).then(|| event.text.clone()),
+fn detail(Alarm { state, finding, text, .. }: &Alarm) -> Option<String> {
+    match state {
+        Unreported | Lasting => Some(text.clone()),
+        Recurring => Some(format!("Latest report: {text}")),
+        Resolved => None,
+        Subsided => (!text.is_empty()).then(|| text.clone()),
+        NodeRemoved => Some(format!("This alarm was closed with it: {}.", finding.subject.title())),
     }
 }
 

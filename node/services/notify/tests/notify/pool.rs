@@ -16,7 +16,7 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::testing::{self, MemoryCluster};
 use raftpool_ledger::view::{self, LedgerView, Notification, NotificationState};
-use raftpool_ledger::{Clock, Cluster, Outcome, compose};
+use raftpool_ledger::{COMMAND_VERSION, Clock, Cluster, Outcome, compose};
 use raftpool_notify::{
     Config, Contact, Host, Metrics, Mining, NotifiedContacts, Sender, Service, Transport,
     Transports,
@@ -78,6 +78,10 @@ pub struct Pool {
 
 impl Pool {
     pub async fn new(config: Config) -> Self {
+        Self::at_version(config, COMMAND_VERSION).await
+    }
+
+    pub async fn at_version(config: Config, version: u32) -> Self {
         let (internet, registry) = (FakeInternet::start().await, Registry::new());
         let pool = Self {
             cluster: Arc::default(),
@@ -88,7 +92,7 @@ impl Pool {
             registry,
         };
         pool.apply(testing::change_settings(testing::sample_settings()));
-        pool.apply(testing::finalize_version(1));
+        pool.apply(testing::finalize_at(version, 1));
         pool
     }
 

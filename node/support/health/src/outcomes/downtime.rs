@@ -6,20 +6,17 @@
 use std::collections::BTreeMap;
 
 use raftpool_alarms::Alert;
-use raftpool_base::time::{DAY_MS, MINUTE_MS};
+use raftpool_base::time::DAY_MS;
 use raftpool_ledger::text::duration;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{Episodes, HealthFinding};
+use crate::HealthFinding;
+use crate::recurrence::{Series, Threshold, is_quiet};
 
 /// Bounds a node's report, whose older gaps are dropped.
 const GAPS_MAX: usize = 256;
 const GAP_AGE_MS_MAX: u64 = DAY_MS;
-/// Two outages are enough if they cost more than this, which is 5 % of an hour.
-const PAIR_LOSS_MS_MAX: u64 = 3 * MINUTE_MS;
-/// Each must last this long, so that a glitch after a repair does not reopen the alarm.
-const PAIR_OUTAGE_MS_MIN: u64 = MINUTE_MS;
 
 /// The recent times at which a node admitted none of a coin's miners.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -92,7 +89,7 @@ impl Downtime {
     pub fn longest_recent_failure_ms(&self, now_ms: u64) -> u64 {
         let (mut next_at_ms, mut longest_ms) = (now_ms, 0);
         for (age, gap) in self.gaps.iter().rev().enumerate() {
-            if gap.until_ms.abs_diff(next_at_ms) >= Episodes::QUIET_MS {
+            if is_quiet(gap.until_ms, next_at_ms) {
                 break;
             }
             next_at_ms = gap.since_ms;
@@ -112,36 +109,22 @@ impl Downtime {
     }
 }
 
-impl PoolOutage {
-    fn length_ms(&self) -> u64 {
-        self.until_ms - self.since_ms
-    }
-}
-
 /// Returns the finding about outages that keep returning, from the records of all nodes.
 pub(crate) fn interrupted_mining(records: &[&Downtime], now_ms: u64) -> Option<HealthFinding> {
     let outages = pool_outages(records);
-    let is_series = |a: &PoolOutage, b: &PoolOutage| b.since_ms - a.until_ms < Episodes::QUIET_MS;
-    let series = outages.chunk_by(is_series).next_back()?;
-    let (first, last) = (series.first()?, series.last()?);
-    let lost_ms: u64 = series.iter().map(PoolOutage::length_ms).sum();
-    let recurs = match series {
-        [_] => false,
-        [_, _] => {
-            lost_ms > PAIR_LOSS_MS_MAX
-                && first.length_ms().min(last.length_ms()) >= PAIR_OUTAGE_MS_MIN
-        }
-        _ => true,
-    };
-    if !recurs || now_ms.abs_diff(last.until_ms) >= Episodes::QUIET_MS {
+    let latest = outages.chunk_by(|a, b| !is_quiet(a.until_ms, b.since_ms)).next_back()?;
+    let (first, last) = (latest.first()?, latest.last()?);
+    let lengths = latest.iter().map(|it| it.until_ms - it.since_ms);
+    let series = lengths.fold(Series::default(), Series::with);
+    if !series.recurs(Threshold::MINING) || is_quiet(last.until_ms, now_ms) {
         return None;
     }
     // The node that failed last began the outage.
     let cause = records.iter().filter_map(|record| record.cause_of(*last)).max();
     let cause = cause.map_or_else(String::new, |(_, cause)| format!("; latest cause: {cause}"));
-    let (lost, span) = (duration(lost_ms), duration(last.until_ms - first.since_ms));
+    let (lost, span) = (duration(series.total_ms), duration(last.until_ms - first.since_ms));
     let summary =
-        format!("{} outages within {span} cost {lost} of mining time{cause}", series.len());
+        format!("{} outages within {span} cost {lost} of mining time{cause}", series.count);
     Some(HealthFinding::new(Alert::MiningInterrupted, None, summary))
 }
 

@@ -40,7 +40,7 @@ fn cause_is_that_of_the_node_that_failed_last() {
 }
 
 #[test]
-fn surveys_stand_in_for_the_record_of_an_earlier_release() {
+fn surveys_stand_in_for_a_record_that_a_node_does_not_report() {
     let (status, _) = replay([".x.x.x."; 3], [true, false, false]);
     assert!(summary(&status).is_some_and(|it| it.starts_with(THREE)));
     let (status, _) = replay([".x.x.x.", ".x.x.x.", "......."], [true, true, false]);

@@ -4,12 +4,13 @@ use raftpool_alarms::AlarmKind;
 use raftpool_health::{
     ClusterNode, ClusterStatus, Daemon, Fault, History, LedgerReport, NodeHealth, evaluate,
 };
-use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
+use raftpool_ledger::{COMMAND_VERSION, Cluster};
 use raftpool_notify::{AlarmWatcher, Transport, recurring_problems};
 use serde_json::{Value, json};
 
+use crate::internet::{config, contact};
 use crate::pool::Pool;
 use crate::watcher::grant_operator_role;
 
@@ -28,7 +29,12 @@ pub struct Fixture {
 
 impl Fixture {
     pub async fn new() -> Self {
-        let pool = Pool::with_account(Transport::Webhook).await;
+        Self::at_version(COMMAND_VERSION).await
+    }
+
+    pub async fn at_version(version: u32) -> Self {
+        let pool = Pool::at_version(config(), version).await;
+        pool.account(1, &contact(Transport::Webhook));
         grant_operator_role(&pool);
         let watcher = AlarmWatcher::new(pool.service().into());
         Self {
@@ -115,13 +121,15 @@ pub fn reports(leadership: Leadership, node_count: u64, now_ms: u64) -> ClusterS
         json!({
             "id": id, "address": format!("node-{id}:5078"), "reachable": true, "serving": true,
             "role": role, "is_voter": true, "version": "1.0.0", "connections": 7, "errors": [],
+            "is_mining_only": false, "unreachable_ids": [],
             "vitals": report,
         })
     };
     let status = json!({
         "cluster_id": "c1", "node_id": 1, "is_member": true, "health": "healthy",
         "leader_id": leadership.leader_id, "term": leadership.term, "next_node_id": 4,
-        "problems": [], "nodes": Vec::from_iter((1..=node_count).map(node)),
+        "round_trip_max_ms": 100, "findings": [],
+        "nodes": Vec::from_iter((1..=node_count).map(node)),
     });
     serde_json::from_value(status).unwrap()
 }

@@ -6,7 +6,7 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::{ChangeContact, NotificationKind, Role};
 use raftpool_ledger::testing;
-use raftpool_notify::Transport;
+use raftpool_notify::{Host, Transport};
 use serde_json::json;
 
 use super::OUTAGE_S;
@@ -15,6 +15,7 @@ use crate::internet::{Reply, contact};
 use crate::pool::session;
 
 const LOST: &str = "CRITICAL: The pool may be down: a node has no quorum";
+const RESTORED: &str = "Resolved: The quorum is restored";
 
 fn isolate(nodes: &mut [ClusterNode]) {
     nodes[0].serving = false;
@@ -45,7 +46,7 @@ async fn last_voter_sends_one_message_per_outage_even_across_restarts() {
         assert_eq!(fixture.pool.cluster.proposal_count(), proposals);
 
         fixture.pool.elect(1);
-        assert_eq!(fixture.run(3_600, healthy).await, ["Resolved: The quorum is restored"]);
+        assert_eq!(fixture.run(3_600, healthy).await, [RESTORED]);
         fixture.restart();
     }
 }
@@ -53,7 +54,6 @@ async fn last_voter_sends_one_message_per_outage_even_across_restarts() {
 #[tokio::test]
 async fn quorum_that_keeps_failing_is_open_until_a_quiet_hour_unless_it_stays_lost() {
     let mut fixture = Fixture::new().await;
-    let restored = "Resolved: The quorum is restored";
     let recurs = "CRITICAL: A node keeps losing its quorum";
     let cut_off = |nodes: &mut [ClusterNode]| {
         isolate(nodes);
@@ -65,15 +65,47 @@ async fn quorum_that_keeps_failing_is_open_until_a_quiet_hour_unless_it_stays_lo
             received.extend(fixture.run(240, cut_off).await);
             received.extend(fixture.run(360, healthy).await);
         }
-        assert_eq!(received, [LOST, restored, recurs]);
+        assert_eq!(received, [LOST, RESTORED, recurs]);
         if stays_lost {
             assert_eq!(fixture.run(660, cut_off).await, [LOST]);
         } else {
             fixture.restart();
             fixture.run_silently(3_500, healthy).await;
         }
-        assert_eq!(fixture.run(200, healthy).await, [restored]);
+        assert_eq!(fixture.run(200, healthy).await, [RESTORED]);
     }
+}
+
+#[tokio::test]
+async fn restarted_voter_does_not_repeat_an_end_that_was_reported_but_reports_the_next() {
+    for (losses, quiet_s) in [(1, 600), (2, 4_200)] {
+        let mut fixture = Fixture::new().await;
+        for _ in 1..losses {
+            assert_eq!(fixture.run(OUTAGE_S, isolate).await, [LOST]);
+            assert_eq!(fixture.run(600, healthy).await, [RESTORED]);
+        }
+        assert_eq!(fixture.run(OUTAGE_S, isolate).await.len(), 1);
+        // A second voter has the same record, and is down while this one reports the end.
+        let host = fixture.pool.host.clone();
+        let record = host.load_notified();
+        assert_eq!(fixture.run(quiet_s, healthy).await, [RESTORED]);
+        host.store_notified(record).await;
+        fixture.restart();
+        fixture.run_silently(4_200, healthy).await;
+
+        assert_eq!(fixture.run(OUTAGE_S, isolate).await, [LOST]);
+        fixture.restart();
+        assert_eq!(fixture.run(600, healthy).await, [RESTORED]);
+    }
+}
+
+#[tokio::test]
+async fn loss_that_the_previous_release_recorded_is_not_sent_again_and_is_resolved() {
+    let mut fixture = Fixture::new().await;
+    fixture.pool.host.store_notified([(0, 0), (1, 1)].into()).await;
+    fixture.restart();
+    fixture.run_silently(600, isolate).await;
+    assert_eq!(fixture.run(600, healthy).await, [RESTORED]);
 }
 
 #[tokio::test]
