@@ -66,8 +66,3 @@ pub(crate) fn check_hash(field: &'static str, bytes: &[u8]) -> Result<(), Reject
 pub(crate) fn invalid(field: &'static str, problem: impl Into<String>) -> Rejection {
     Rejection::Invalid { field, problem: problem.into() }
 }
-
-/// Encodes bytes as lower-case hex, as block explorers display hashes.
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}

@@ -8,7 +8,7 @@ use raftpool_proto::ledger::audit::Change;
 use raftpool_proto::ledger::{NodeInvitation, NodeInvitationAudit, NodeInvitations};
 
 use crate::audits::audit;
-use crate::check::{check_hash, check_reason, hex, invalid};
+use crate::check::{check_hash, check_reason, invalid};
 use crate::command::{CancelNodeInvitation, InviteNode, RedeemNodeInvitation};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -98,7 +98,7 @@ pub(crate) fn cancel(
 
 /// Returns the ID under which operators see the invitation with this hash.
 pub fn invitation_id(hash: &[u8]) -> String {
-    hex(hash).chars().take(8).collect()
+    hex::encode(hash).chars().take(8).collect()
 }
 
 /// Returns the position of the invitation with this hash. Until it expires, a redeemed invitation

@@ -6,7 +6,6 @@ use std::ops::ControlFlow;
 
 use raftpool_proto::ledger::Reference;
 
-use crate::check::hex;
 use crate::invariant::INVARIANTS;
 use crate::key::{Key, Range};
 use crate::record::{Record, each, each_key, load};
@@ -67,11 +66,11 @@ impl Scan<'_> {
             })?;
         }
         for (key, number) in expected {
-            let label = || format!("index key {}", hex(key.as_bytes()));
+            let label = || format!("index key {}", hex::encode(key.as_bytes()));
             self.check_equal("L10", label, found.remove(key.as_bytes()), Some(number));
         }
         for key in found.keys() {
-            self.report("L10", format!("index key {} has no record", hex(key)));
+            self.report("L10", format!("index key {} has no record", hex::encode(key)));
         }
         Ok(())
     }

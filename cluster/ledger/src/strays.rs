@@ -19,7 +19,7 @@ use row::block::End;
 
 use crate::arithmetic::{add, subtract};
 use crate::audits::audit;
-use crate::check::{check_hash, check_reason, hex, invalid};
+use crate::check::{check_hash, check_reason, invalid};
 use crate::command::{AcknowledgeBlock, ReportBlock};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -110,7 +110,7 @@ pub(crate) fn acknowledge(
     check_reason(&command.reason)?;
     let stray_key = key::stray_block(&command.hash);
     let Some(mut stray) = draft.get(&stray_key)? else {
-        return Err(Rejection::UnknownStrayBlock(hex(&command.hash)).into());
+        return Err(Rejection::UnknownStrayBlock(hex::encode(&command.hash)).into());
     };
     if stray.acknowledgement.is_some() {
         return Ok(Outcome::Done);

@@ -14,7 +14,7 @@ use raftpool_proto::ledger as row;
 
 use crate::arithmetic::{add, subtract};
 use crate::audits::audit;
-use crate::check::{check_address, check_hash, check_names, hex, invalid};
+use crate::check::{check_address, check_hash, check_names, invalid};
 use crate::command::{CreateToken, RequireToken, RevokeToken};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -132,7 +132,7 @@ pub(crate) fn revoke(
     }
     let token_key = key::token(&command.miner, &command.token_id);
     let Some(token) = draft.get(&token_key)? else {
-        return Err(Rejection::UnknownToken(hex(&command.token_id)).into());
+        return Err(Rejection::UnknownToken(hex::encode(&command.token_id)).into());
     };
     change_rule(draft, &command.miner, |rule| {
         rule.tokens = subtract(rule.tokens, 1, "number of tokens")?;

@@ -12,7 +12,6 @@ use super::table::Value::{Bytes, Text, Unsigned, Wide};
 use super::table::{Row, Table, Value};
 use crate::StateError;
 use crate::blocks::weights;
-use crate::check::hex;
 use crate::command::SegmentRange;
 use crate::incentives::start_ms;
 use crate::key::{self, Range};
@@ -173,7 +172,7 @@ impl Source<'_> {
             if let Some(settled) = settled_in(self.range, &found) {
                 page.offer(vec![
                     Unsigned(found.number),
-                    Text(hex(&found.hash)),
+                    Text(hex::encode(&found.hash)),
                     Unsigned(found.height),
                     Text(scheme_name(found.scheme()).to_owned()),
                     Text(found.miner.clone()),
@@ -210,7 +209,7 @@ impl Source<'_> {
         self.each(page, self.payout_range(), |page, _, record| {
             let (status, tx_hash) = match &record.end {
                 Some(payout::End::Confirmed(end)) if end.confirmed_at_ms < end_ms => {
-                    ("confirmed", hex(&end.tx_hash))
+                    ("confirmed", hex::encode(&end.tx_hash))
                 }
                 Some(payout::End::Released(_)) => ("released", String::new()),
                 // A confirmation after the segment's end is that of an abandoned payout.
@@ -240,7 +239,7 @@ impl Source<'_> {
                 page.offer(vec![
                     Unsigned(record.id),
                     Unsigned(key::number_at_end(key).ok_or_else(|| damaged("variant"))?),
-                    Text(hex(&variant.tx_hash)),
+                    Text(hex::encode(&variant.tx_hash)),
                     Unsigned(variant.fee_atomic),
                     Bytes(variant.tx),
                 ]);

@@ -180,7 +180,7 @@ impl Table {
 }
 
 /// The columns of a table that a scan decodes. Its rows contain only these, in the table's order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Projection {
     table: Table,
     /// One bit for each column.

@@ -93,7 +93,7 @@ pub enum ArchiveStep {
 /// Returns the month of a segment, such as `2026-01`.
 pub fn month_name(range: &SegmentRange) -> String {
     match date_of(range.end_day.saturating_sub(1)) {
-        Some(date) => format!("{:04}-{:02}", date.year(), u8::from(date.month())),
+        Some(date) => date.strftime("%Y-%m").to_string(),
         None => format!("day-{}", range.end_day),
     }
 }

@@ -13,7 +13,6 @@ use row::block::End;
 use crate::arithmetic::{add, add_wide, share_of, subtract};
 use crate::blocks::settlement::{expire_weights_if_old, find_block};
 use crate::blocks::weights::{self, MINERS_PER_STEP, Weight};
-use crate::check::hex;
 use crate::command::{Account, DistributeBlock, DistributeBlocks, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -122,7 +121,7 @@ fn advance(
     let mut steps = Vec::new();
     for (indexes_back, mut block) in (0..blocks.len() as u64).rev().zip(blocks) {
         let Some(End::Settled(settled)) = block.end.take() else {
-            return Err(Rejection::BlockNotSettled(hex(&block.hash)).into());
+            return Err(Rejection::BlockNotSettled(hex::encode(&block.hash)).into());
         };
         if settled.next_miner == 0 {
             continue;

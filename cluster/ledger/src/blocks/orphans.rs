@@ -13,7 +13,7 @@ use crate::arithmetic::subtract;
 use crate::audits::audit;
 use crate::blocks::settlement::{close, find_block, open_block};
 use crate::blocks::weights::{self, BLOCKS_KEPT};
-use crate::check::{check_reason, hex};
+use crate::check::check_reason;
 use crate::command::{Account, OrphanBlock, ReopenBlock};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -59,11 +59,11 @@ pub(crate) fn reopen(
     check_reason(&command.reason)?;
     let mut block = find_block(draft, &command.hash)?;
     let Some(End::Orphaned(orphaned)) = block.end.take() else {
-        return Err(Rejection::BlockNotOrphaned(hex(&command.hash)).into());
+        return Err(Rejection::BlockNotOrphaned(hex::encode(&command.hash)).into());
     };
     let totals = draft.get_or_default(&key::totals())?;
     if !has_weights(&block, orphaned.keeps_weights, totals.blocks)? {
-        return Err(Rejection::BlockWeightsGone(hex(&command.hash)).into());
+        return Err(Rejection::BlockWeightsGone(hex::encode(&command.hash)).into());
     }
     let subject = Subject::Block(block.number);
     draft.begin_entry(EntryKind::BlockReopened, subject, &command.reason);

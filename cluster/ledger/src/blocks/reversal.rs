@@ -11,7 +11,7 @@ use row::block::End;
 use crate::accounts::funds::debit;
 use crate::arithmetic::subtract;
 use crate::blocks::settlement::{close, find_block};
-use crate::check::{hex, invalid};
+use crate::check::invalid;
 use crate::command::Account;
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -38,7 +38,7 @@ pub(crate) fn reverse(
     let mut block = find_block(draft, hash)?;
     let settled = match block.end.take() {
         Some(End::Settled(settled)) if settled.next_miner == 0 => settled,
-        _ => return Err(Rejection::BlockNotSettled(hex(hash)).into()),
+        _ => return Err(Rejection::BlockNotSettled(hex::encode(hash)).into()),
     };
     if block.number < draft.view().first_reversible_block()? {
         return Err(invalid("hash", "belongs to an archived block").into());

@@ -10,7 +10,7 @@ use crate::arithmetic::{add, basis_points};
 use crate::audits::audit;
 use crate::blocks::weights::{self, BLOCKS_KEPT};
 use crate::blocks::{distribution, is_done};
-use crate::check::{check_hash, check_reason, hex, invalid};
+use crate::check::{check_hash, check_reason, invalid};
 use crate::command::{Account, Scheme, Settings, SettleBlock};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -146,7 +146,7 @@ fn check_amount(draft: &mut Draft<'_>, amount_atomic: u64) -> Result<(), Command
 pub(crate) fn find_block(draft: &Draft<'_>, hash: &[u8]) -> Result<row::Block, CommandError> {
     check_hash("hash", hash)?;
     let Some(reference) = draft.get(&key::block_number(hash))? else {
-        return Err(Rejection::UnknownBlock(hex(hash)).into());
+        return Err(Rejection::UnknownBlock(hex::encode(hash)).into());
     };
     let block = draft.get(&key::block(reference.number))?;
     Ok(block.ok_or_else(|| damaged("block"))?)
@@ -157,7 +157,7 @@ pub(crate) fn open_block(draft: &Draft<'_>, hash: &[u8]) -> Result<row::Block, C
     let block = find_block(draft, hash)?;
     match block.end {
         None => Ok(block),
-        Some(_) => Err(Rejection::BlockFinal(hex(hash)).into()),
+        Some(_) => Err(Rejection::BlockFinal(hex::encode(hash)).into()),
     }
 }
 

@@ -5,7 +5,6 @@ use std::ops::ControlFlow;
 
 use raftpool_proto::ledger::block;
 
-use crate::check::hex;
 use crate::coin::Currency;
 use crate::command::{Difference, DifferenceKind};
 use crate::key;
@@ -30,7 +29,7 @@ pub struct FinalEntry {
 /// Describes a difference in one line for an operator.
 pub fn describe(difference: &Difference, currency: Currency) -> String {
     let amount = currency.amount(difference.amount_atomic);
-    let hash = hex(&difference.hash);
+    let hash = hex::encode(&difference.hash);
     let id = difference.number;
     match difference.kind() {
         DifferenceKind::LostBlock if id == 0 => {

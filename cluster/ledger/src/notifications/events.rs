@@ -10,7 +10,6 @@ use raftpool_proto::ledger as row;
 use super::outbox::{change_totals, notify_user};
 use super::switch;
 use crate::Rule;
-use crate::check::hex;
 use crate::coin::CoinId;
 use crate::command::{NotificationEvent, NotificationKind, Payee};
 use crate::draft::Draft;
@@ -61,7 +60,7 @@ fn announce_payout(
 ) -> Result<(), CommandError> {
     let transaction = match confirmation(payout) {
         Some(confirmed) if draft.has_rule(Rule::PayoutHashNotifications)? => {
-            hex(&confirmed.tx_hash)
+            hex::encode(&confirmed.tx_hash)
         }
         _ => String::new(),
     };

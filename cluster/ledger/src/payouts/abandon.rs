@@ -13,7 +13,7 @@ use row::payout::End;
 
 use crate::arithmetic::add;
 use crate::audits::audit;
-use crate::check::{check_hash, check_reason, hex, invalid};
+use crate::check::{check_hash, check_reason, invalid};
 use crate::command::AbandonPayout;
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -68,7 +68,7 @@ pub(crate) fn abandon(
 /// payouts.
 pub(super) fn record_executed(draft: &mut Draft<'_>, tx_hash: &[u8]) -> Result<(), CommandError> {
     check_hash("executed_tx_hash", tx_hash)?;
-    let unknown = || Rejection::UnknownVariant(hex(tx_hash));
+    let unknown = || Rejection::UnknownVariant(hex::encode(tx_hash));
     let owner = draft.get(&key::variant_owner(tx_hash))?;
     let mut payout = find(draft, owner.ok_or_else(unknown)?.number)?;
     let Some(End::Abandoned(end)) = &mut payout.end else {

@@ -5,7 +5,7 @@ use row::EntryKind;
 use row::payout::End;
 
 use crate::arithmetic::{add, share_of, subtract};
-use crate::check::{check_hash, hex};
+use crate::check::check_hash;
 use crate::command::{Account, ConfirmPayout, Payee};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -44,7 +44,7 @@ pub(crate) fn confirm(
         }
     };
     let Some(variant) = find_variant(draft, &payout, &command.tx_hash)? else {
-        return Err(Rejection::UnknownVariant(hex(&command.tx_hash)).into());
+        return Err(Rejection::UnknownVariant(hex::encode(&command.tx_hash)).into());
     };
     if is_abandoned {
         late::charge(draft, &mut payout, variant.fee_atomic)?

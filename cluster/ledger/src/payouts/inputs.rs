@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 use raftpool_proto::ledger as row;
 
-use crate::check::{check_hash, hex, invalid};
+use crate::check::{check_hash, invalid};
 use crate::command::{ExecutedSpend, ReservePayout};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -141,7 +141,7 @@ fn check_inputs(draft: &Draft<'_>, inputs: &[Vec<u8>]) -> Result<(), Rejection> 
 fn check_disjoint(command: &ReservePayout, other: &row::Payout) -> Result<(), Rejection> {
     match command.inputs.iter().find(|it| other.inputs.contains(it)) {
         Some(input) => {
-            let problem = format!("{} belongs to payout {}", hex(input), other.id);
+            let problem = format!("{} belongs to payout {}", hex::encode(input), other.id);
             Err(invalid("inputs", problem))
         }
         None => Ok(()),
@@ -180,7 +180,7 @@ pub(super) fn end_conflicting_payout(
         return Err(invalid("inputs", problem).into());
     }
     if let Some(payout) = spent.pop() {
-        let reason = format!("transaction {} has spent its anchor", hex(&spend.tx_hash));
+        let reason = format!("transaction {} has spent its anchor", hex::encode(&spend.tx_hash));
         withdraw(draft, payout, &reason)?;
     }
     record_spent(draft, &spend.inputs)?;

@@ -22,7 +22,7 @@ use row::payout::End;
 use crate::accounts::funds::remaining_supply_atomic;
 use crate::arithmetic::{add, subtract};
 use crate::audits::audit;
-use crate::check::{check_address, check_hash, check_reason, hex, invalid};
+use crate::check::{check_address, check_hash, check_reason, invalid};
 use crate::command::{
     Account, ConfirmPayout, ExecutedSpend, PaidTo, Payee, ReconcilePayouts, Settings,
 };
@@ -106,7 +106,7 @@ fn check_blocks(draft: &Draft<'_>, stable_height: u64) -> Result<(), CommandErro
             let problem = format!(
                 "is {stable_height}, but block {} at height {} is not settled yet: wait until it \
                  is settled, or its miners would be paid twice",
-                hex(&block.hash),
+                hex::encode(&block.hash),
                 block.height
             );
             return Err(invalid("stable_height", problem).into());
@@ -209,7 +209,7 @@ fn matching_payout(
     if find_variant(draft, &payout, &spend.tx_hash)?.is_some() {
         return Ok(Some(confirmation(payout.id)));
     }
-    let reason = format!("transaction {} has used its nonce", hex(&spend.tx_hash));
+    let reason = format!("transaction {} has used its nonce", hex::encode(&spend.tx_hash));
     withdraw(draft, payout, &reason)?;
     Ok(None)
 }

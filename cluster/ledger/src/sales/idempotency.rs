@@ -8,7 +8,6 @@ use std::ops::ControlFlow;
 use prost::Message;
 
 use super::Sale;
-use crate::check::hex;
 use crate::command::Settings;
 use crate::draft::Draft;
 use crate::key;
@@ -26,18 +25,18 @@ pub fn key_prefix(settings: &Settings) -> String {
 
 fn prefix_of(first_address: &str) -> String {
     let hash = blake3::derive_key("raftpool sale key: pool", first_address.as_bytes());
-    format!("rp-{}-", hex(&hash[..4]))
+    format!("rp-{}-", hex::encode(&hash[..4]))
 }
 
 fn address_tag(address: &[u8]) -> String {
-    hex(&blake3::derive_key("raftpool sale key: address", address)[..8])
+    hex::encode(&blake3::derive_key("raftpool sale key: address", address)[..8])
 }
 
 /// Derives the key for a new sale. It includes the ledger digest because sale IDs repeat after a
 /// restore, whereas the digest covers the restore itself.
 pub(super) fn new_key(ledger: &Draft<'_>, sale: &Sale) -> Result<String> {
     let input = [&ledger.view().digest()?[..], &sale.encode_to_vec()[..]].concat();
-    let unique = hex(&blake3::derive_key("raftpool sale key: unique", &input)[..8]);
+    let unique = hex::encode(&blake3::derive_key("raftpool sale key: unique", &input)[..8]);
     let prefix = ledger.view().sale_key_prefix()?;
     let address = address_tag(sale.miner.as_bytes());
     Ok(format!("{prefix}{address}-{:x}-{unique}", sale.amount_atomic))

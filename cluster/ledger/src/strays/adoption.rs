@@ -11,7 +11,7 @@ use crate::arithmetic::{add, subtract};
 use crate::audits::audit;
 use crate::blocks::settlement::find_block;
 use crate::blocks::weights;
-use crate::check::{check_address, check_hash, check_reason, hex, invalid};
+use crate::check::{check_address, check_hash, check_reason, invalid};
 use crate::command::{AdoptBlock, Scheme, Settings};
 use crate::draft::Draft;
 use crate::error::CommandError;
@@ -28,7 +28,7 @@ pub(crate) fn adopt(
 ) -> Result<Outcome, CommandError> {
     check(draft, settings, command)?;
     let Some(stray) = draft.get(&key::stray_block(&command.hash))? else {
-        return Err(Rejection::UnknownStrayBlock(hex(&command.hash)).into());
+        return Err(Rejection::UnknownStrayBlock(hex::encode(&command.hash)).into());
     };
     let mut block = row::Block {
         hash: stray.hash.clone(),
