@@ -1,23 +1,24 @@
 //! An LRU cache with a size limit in bytes.
 
-use std::collections::VecDeque;
+use std::hash::Hash;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 
+use lru::LruCache;
 use parking_lot::Mutex;
 
-/// Bounds the cost of the linear lookup.
-const ENTRIES_MAX: usize = 256;
+/// Bounds the cost of adding up the sizes.
+const ENTRIES_MAX: NonZeroUsize = NonZeroUsize::new(256).expect("not zero");
 
 pub(crate) struct Cache<K, V> {
     bytes_max: usize,
-    /// Entries with their sizes, most recently used first.
-    entries: Mutex<VecDeque<(K, Arc<V>, usize)>>,
+    /// Values with their sizes.
+    entries: Mutex<LruCache<K, (Arc<V>, usize)>>,
 }
 
-impl<K: PartialEq, V> Cache<K, V> {
+impl<K: Hash + Eq, V> Cache<K, V> {
     pub(crate) fn new(bytes_max: usize) -> Self {
-        let entries = Mutex::new(VecDeque::new());
-        Self { bytes_max, entries }
+        Self { bytes_max, entries: Mutex::new(LruCache::new(ENTRIES_MAX)) }
     }
 
     /// Returns the cached value, or calls `load` for the value and its size.
@@ -35,25 +36,16 @@ impl<K: PartialEq, V> Cache<K, V> {
         let (value, size_bytes) = load()?;
         let value = Arc::new(value);
         let mut entries = self.entries.lock();
-        entries.retain(|entry| entry.0 != key);
-        let mut total_bytes = size_bytes;
-        let fitting = entries.iter().take(ENTRIES_MAX - 1).take_while(|entry| {
-            total_bytes += entry.2;
-            total_bytes <= self.bytes_max
-        });
-        let kept = fitting.count();
-        entries.truncate(kept);
-        entries.push_front((key, value.clone(), size_bytes));
+        entries.put(key, (value.clone(), size_bytes));
+        let mut total_bytes: usize = entries.iter().map(|(_, (_, bytes))| bytes).sum();
+        while total_bytes > self.bytes_max && entries.len() > 1 {
+            total_bytes -= entries.pop_lru().map_or(0, |(_, (_, bytes))| bytes);
+        }
         Ok(value)
     }
 
     fn get(&self, key: &K) -> Option<Arc<V>> {
-        let mut entries = self.entries.lock();
-        let position = entries.iter().position(|entry| entry.0 == *key)?;
-        let entry = entries.remove(position)?;
-        let value = entry.1.clone();
-        entries.push_front(entry);
-        Some(value)
+        self.entries.lock().get(key).map(|(value, _)| value.clone())
     }
 }
 
