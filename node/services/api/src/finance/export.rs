@@ -1,9 +1,13 @@
 //! Exports of a calendar month as CSV: the parts that they share, and the export of payouts.
 
+use std::fmt;
+
 use axum::Json;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::Payout;
 use serde::{Deserialize, Serialize};
@@ -44,8 +48,9 @@ pub struct ExportPart {
     pub next_before: Option<u64>,
 }
 
-/// A calendar month in UTC, such as "2026-11".
-pub(crate) struct Month(String);
+/// A calendar month in UTC, by its first day. It is displayed as "2026-11".
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Month(Date);
 
 /// The rows of one part, and the cursor of the next.
 pub(crate) struct Table<const COLUMNS: usize> {
@@ -135,37 +140,38 @@ impl<const COLUMNS: usize> Table<COLUMNS> {
 
 impl Month {
     pub(crate) fn of(at_ms: u64) -> Self {
-        Self(time(at_ms).chars().take("2026-11".len()).collect())
+        Self(TimeZone::UTC.to_datetime(timestamp(at_ms)).date().first_of_month())
     }
 
     pub(crate) fn parse_or_current(input: Option<&str>, now_ms: u64) -> AdminResult<Self> {
         let Some(input) = input else {
             return Ok(Self::of(now_ms));
         };
-        let month = trimmed(input)
+        let first_day = trimmed(input)
             .split_once(['-', '/'])
-            .and_then(|(year, month)| Some((year.parse::<u16>().ok()?, month.parse::<u8>().ok()?)));
-        match month {
-            Some((year @ 1970..=9999, month @ 1..=12)) => Ok(Self(format!("{year}-{month:02}"))),
-            _ => {
-                let detail = "invalid month: expected a year and a month, such as 2026-11";
-                Err(Problem::new(problem::BAD_PARAMETER, detail))
-            }
-        }
+            .and_then(|(year, month)| Date::new(year.parse().ok()?, month.parse().ok()?, 1).ok());
+        first_day.filter(|day| day.year() >= 1970).map(Self).ok_or_else(|| {
+            let detail = "invalid month: expected a year and a month, such as 2026-11";
+            Problem::new(problem::BAD_PARAMETER, detail)
+        })
     }
 
-    pub(crate) fn contains(&self, at_ms: u64) -> bool {
-        time(at_ms).starts_with(&self.0)
-    }
-
-    pub(crate) fn as_str(&self) -> &str {
-        &self.0
+    pub(crate) fn contains(self, at_ms: u64) -> bool {
+        Self::of(at_ms) == self
     }
 }
 
-/// Formats a time as RFC 3339 in UTC. The result starts with the year and month.
+impl fmt::Display for Month {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}", self.0.strftime("%Y-%m"))
+    }
+}
+
+/// Formats a time as RFC 3339 in UTC, to the second.
 pub(crate) fn time(at_ms: u64) -> String {
-    let second = i64::try_from(at_ms / 1_000).ok();
-    let time = second.and_then(|second| Timestamp::from_second(second).ok());
-    time.unwrap_or(Timestamp::MAX).to_string()
+    timestamp(at_ms).to_string()
+}
+
+fn timestamp(at_ms: u64) -> Timestamp {
+    Timestamp::from_second((at_ms / 1_000).cast_signed()).unwrap_or(Timestamp::MAX)
 }

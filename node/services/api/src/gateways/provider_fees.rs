@@ -48,12 +48,12 @@ impl Admin {
 
 fn scan(view: &LedgerView<'_>) -> Result<Vec<ProviderFees>, StateError> {
     let since_ms = view.time_ms()?.saturating_sub(PERIOD_MS);
-    let incomplete_month = Month::of(since_ms).as_str().to_owned();
+    let incomplete_month = Month::of(since_ms);
     let mut sums_minor = BTreeMap::new();
     let mut sales = view.sales(None, BATCH_SALES)?;
     while sales.iter().any(|sale| sale.changed_at_ms >= since_ms) {
         for sale in sales.iter().filter(|sale| sale.attempts > 0 || sale.paid_at_ms > 0) {
-            let month = Month::of(sale.paid_at_ms.max(sale.reserved_at_ms)).as_str().to_owned();
+            let month = Month::of(sale.paid_at_ms.max(sale.reserved_at_ms));
             let sum_minor =
                 sums_minor.entry((month, sale.provider(), sale.currency.clone())).or_default();
             *sum_minor = sale.provider_fee_minor.saturating_add(*sum_minor);
@@ -63,12 +63,12 @@ fn scan(view: &LedgerView<'_>) -> Result<Vec<ProviderFees>, StateError> {
     Ok(sums_minor
         .into_iter()
         .rev()
+        .filter(|((month, ..), _)| *month > incomplete_month)
         .map(|((month, provider, currency), sum_minor)| ProviderFees {
-            month,
+            month: month.to_string(),
             provider: provider.into(),
             amount: fiat_value(sum_minor, &currency),
             currency,
         })
-        .filter(|fees| fees.month > incomplete_month)
         .collect())
 }

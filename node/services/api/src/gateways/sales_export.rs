@@ -53,7 +53,7 @@ pub(crate) async fn export(
     admin.source().await;
     let read = admin.reader.read(params.min_index, move |view| view.sales(before, SALES_READ_MAX));
     let read = read.await?;
-    let csv = table(&read.value, &month, coin, before.is_none()).map_err(|error| {
+    let csv = table(&read.value, month, coin, before.is_none()).map_err(|error| {
         let detail = format!("cannot write the export: {error}");
         Problem::new(problem::LEDGER_UNREADABLE, detail)
     })?;
@@ -67,7 +67,7 @@ pub(crate) async fn export(
 
 fn table(
     sales: &[Sale],
-    month: &Month,
+    month: Month,
     coin: Currency,
     has_header: bool,
 ) -> Result<String, csv::Error> {
@@ -76,14 +76,17 @@ fn table(
         table.write_record(HEADER)?;
     }
     for sale in sales.iter().filter(|sale| sale.paid_at_ms > 0) {
-        let is_reversed = sale.state() != SaleState::Paid;
+        let refunds = sale
+            .refunds
+            .iter()
+            .rev()
+            .filter(|refund| refund.settled_at_ms > 0 && month.contains(refund.settled_at_ms))
+            .map(|refund| refund_row(sale, coin, refund));
+        let is_reversed = sale.state() != SaleState::Paid && month.contains(sale.changed_at_ms);
         let reversal = is_reversed.then(|| row(sale, coin, true));
-        let settled = sale.refunds.iter().rev().filter(|it| it.settled_at_ms > 0);
-        let refunds = settled.map(|refund| refund_row(sale, coin, refund));
-        for cells in refunds.chain(reversal).chain([row(sale, coin, false)]) {
-            if cells[0].starts_with(month.as_str()) {
-                table.write_record(cells.iter().map(String::as_str))?;
-            }
+        let payment = month.contains(sale.paid_at_ms).then(|| row(sale, coin, false));
+        for cells in refunds.chain(reversal).chain(payment) {
+            table.write_record(cells.iter().map(String::as_str))?;
         }
     }
     Ok(String::from_utf8_lossy(&table.finish()?).into_owned())
