@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::ValueEnum;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use raftpool_api::ProblemBody;
 use raftpool_api::cluster::types::{MemberChange, MemberRequest};
 use raftpool_api::coins::types::CoinSummary;
@@ -386,11 +387,8 @@ pub fn url<T>(server: &str, endpoint: &Get<T>) -> anyhow::Result<Url> {
 
 /// Percent-encodes user input as a single path segment.
 pub fn encode_path_segment(input: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b':';
-    let escaped = |byte: u8| {
-        if is_plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") }
-    };
-    input.trim().bytes().map(escaped).collect()
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b':');
+    utf8_percent_encode(input.trim(), ESCAPED).to_string()
 }
 
 /// Returns the underlying I/O error kind of a connection failure.
