@@ -19,7 +19,7 @@ pub const PASSWORD: &str = "seven rigs hum in the cellar";
 /// Creates [`KEY_FILE`] in `directory` through the CLI. Fails if it already exists.
 pub fn create_key_file(directory: &Path) -> Result<()> {
     let file = directory.join(KEY_FILE).display().to_string();
-    run_cli(&["account", "key", &file]).map(drop)
+    run_cli(&["account", "create-key", &file]).map(drop)
 }
 
 /// An HTTP response from a node.

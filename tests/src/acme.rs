@@ -107,7 +107,7 @@ impl AcmeServer {
     /// Returns the keys of an `[api.tls.acme]` section that uses this server, on one line.
     pub fn section(&self, names: &[&str]) -> String {
         format!(
-            "names = {names:?}, agrees_to_terms = true, directory = \"https://{}/dir\", trust = {:?}",
+            "names = {names:?}, agrees_to_terms = true, directory = \"https://{}/dir\", ca_file = {:?}",
             self.address,
             self.certificate_path(),
         )

@@ -187,7 +187,7 @@ fn dns(options: &PoolOptions, settings: &MemberSettings) -> String {
     format!(
         "[dns]\nlisten = \"{}\"\nzone = \"pool.example\"\n\
          name_servers = [\"node-1.pool.example\", \"node-2.pool.example\"]\n\
-         answers_per_second_max = 100\n[dns.nodes]\n{nodes}",
+         responses_per_second_max = 100\n[dns.nodes]\n{nodes}",
         listen(settings.ip(), DNS_PORT)
     )
 }
@@ -231,7 +231,7 @@ connections_per_network_max = {connections}
 step_interval_ms = 100
 resend_interval_ms = 500
 retry_interval_ms = 300
-sighting_gap_ms = 200
+observation_interval_ms = 200
 [api]
 listen = "{api}"
 # Tests ask far more often than people do.

@@ -51,7 +51,7 @@ impl ClusterPool {
         let (id, out) = (member.id.to_string(), member.certificates());
         let out = out.display().to_string();
         let mut arguments = vec!["cluster", "issue", &id, "--ca", &authority, "--out", &out];
-        arguments.extend(self.options.renews_certificates.then_some("--with-authority"));
+        arguments.extend(self.options.renews_certificates.then_some("--with-ca"));
         self.run_checked(&arguments).await
     }
 

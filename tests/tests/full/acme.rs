@@ -163,7 +163,7 @@ async fn built_in_name_server_passes_dns_challenge() -> Result<()> {
     let authority = AcmeServer::start(Some(dns)).await?;
     let names = ["pool.example", "*.pool.example"];
     let section = authority.section(&names);
-    let section = format!("{{ acme = {{ {section}, proof = \"dns\" }} }}");
+    let section = format!("{{ acme = {{ {section}, challenge = \"dns\" }} }}");
     let variables = [
         (VARIABLE, section.as_str()),
         ("RAFTPOOL__DNS__LISTEN", &format!("\"{dns}\"")),

@@ -98,7 +98,7 @@ async fn responses_match_openapi_schema() -> Result<()> {
 fn options() -> PoolOptions {
     PoolOptions {
         has_accounts: true,
-        sections: format!("[notices]\nwebhooks = false\n{INCENTIVES}"),
+        sections: format!("[notifications]\nwebhooks = false\n{INCENTIVES}"),
         ..hashing_options()
     }
 }

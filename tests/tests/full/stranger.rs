@@ -109,7 +109,7 @@ async fn failing_services(root: &Path) -> Result<String> {
     let mail_port = serve_error(MAIL, MAIL_RESPONSE).await?.port();
     Ok(format!(
         "[accounts]\nkey_file = {key_file:?}\nurl = \"https://pool.example\"\nhashing_nice = 0\n\
-         [notices.mail]\nhost = \"{MAIL}\"\nport = {mail_port}\nfrom = \"pool@pool.example\"\n\
+         [notifications.mail]\nhost = \"{MAIL}\"\nport = {mail_port}\nfrom = \"pool@pool.example\"\n\
          username = \"canary-user\"\npassword_file = {secret:?}\n\
          [backup]\ndirectory = \"backups\"\n\
          [backup.remote]\nurl = \"http://{bucket}\"\nbucket = \"canary-bucket\"\n\

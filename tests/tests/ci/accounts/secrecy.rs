@@ -165,7 +165,7 @@ async fn wallet_password_is_never_sent_to_mail_server() -> Result<()> {
     let pool = Pool::start(PoolOptions {
         has_accounts: true,
         sections: format!(
-            "[notices.mail]\nhost = \"127.0.0.1\"\nport = {}\nfrom = \"pool@pool.example\"\n\
+            "[notifications.mail]\nhost = \"127.0.0.1\"\nport = {}\nfrom = \"pool@pool.example\"\n\
              username = \"pool\"\npassword_file = \"wallet-password\"\n",
             server.local_addr()?.port()
         ),
@@ -178,7 +178,7 @@ async fn wallet_password_is_never_sent_to_mail_server() -> Result<()> {
     for args in [
         &["config", "check", &file][..],
         &["doctor", &file],
-        &["notice", "test", &file, "--to=miner@example.org"],
+        &["notification", "test", &file, "--to=miner@example.org"],
     ] {
         let output = run(args)?;
         ensure!(!output.status.success(), "{args:?} succeeded");

@@ -25,6 +25,5 @@ fn help_lists_and_wraps_every_page_and_runbook() -> Result<()> {
             ensure!(shown.contains(&code.replace("\\|", "|")), "{topic} lacks `{code}`");
         }
     }
-    ensure!(run_cli(&["help", "groups"])? == run_cli(&["help", "miner-account"])?);
     Ok(())
 }

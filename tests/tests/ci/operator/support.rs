@@ -81,7 +81,7 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
     pool.network.produce_blocks(2).await?;
     pool.node.wait_for_probe("/readyz", 200).await?;
     find_block(&pool).await?;
-    let created = pool.node.run_cli(&["token", "make"], &[MINERS[0], "--label", "garage"])?;
+    let created = pool.node.run_cli(&["token", "create"], &[MINERS[0], "--label", "garage"])?;
     let token = created.split_whitespace().find(|word| word.starts_with("rpt_"));
     let token = token.context("no token was printed")?;
     let reason = "reported by carol@mail.example from 203.0.113.7 and 2001:db8::7";

@@ -16,7 +16,7 @@ use crate::fixtures::health::{alert, run_command, wait_until_alert_clears};
 
 fn issue(pool: &ClusterPool, member: &Member) -> Result<()> {
     let issued = Command::new(executable()?)
-        .args(["cluster", "issue", &member.id.to_string(), "--with-authority"])
+        .args(["cluster", "issue", &member.id.to_string(), "--with-ca"])
         .args(["--ca".as_ref(), pool.root().join("authority").as_os_str()])
         .args(["--out".as_ref(), member.certificates().as_os_str()])
         .env(CLOCK_FILE_VARIABLE, pool.network.clock_file())

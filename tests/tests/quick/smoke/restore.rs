@@ -73,7 +73,7 @@ impl Credentials {
         let owner = Owner::with_work(stratum, 9).await?;
         let session = owner.session(addresses.api).await?;
         let label = ["--label", "lost rig"];
-        node.run_cli(&["token", "make"], &[&[MINERS[0]], &label[..]].concat())?;
+        node.run_cli(&["token", "create"], &[&[MINERS[0]], &label[..]].concat())?;
         let tokens = node.run_cli_json(&["token", "list"], &[MINERS[0]])?;
         let token = tokens["items"][0]["id"].as_str().context("an id")?;
         Ok(Self { token: token.to_owned(), owner, session })
