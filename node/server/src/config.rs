@@ -13,7 +13,6 @@
 
 mod accounts;
 mod acme;
-mod aliases;
 mod api;
 mod archive;
 mod backup;
@@ -24,7 +23,6 @@ mod coins;
 mod dns;
 mod document;
 mod environment;
-mod example_address;
 mod gateways;
 mod health;
 mod init;
@@ -67,7 +65,6 @@ pub use cluster::{ClusterSection, StorageSection};
 pub use coins::{CoinConfig, CoinSections};
 pub use dns::DnsSection;
 pub use environment::environment;
-pub use example_address::{example_address_problem, has_example_address};
 pub use gateways::GatewaysSection;
 pub use health::HealthSection;
 pub use init::{Membership, NewNode, NewWallet};
@@ -201,7 +198,6 @@ impl Config {
         };
         let warnings = addresses.map(not_a_host_name);
         warnings
-            .chain(self.coins().iter().filter_map(CoinConfig::example_address_warning))
             .chain(self.coins().iter().filter_map(Self::password_warning))
             .chain((self.coins().iter()).filter_map(CoinConfig::gateway_price_warning))
             .chain(self.tls_warnings())

@@ -3,7 +3,6 @@
 mod bad_input;
 mod binary;
 mod empty_directory;
-mod example_address;
 mod https;
 mod process;
 mod test_modes;

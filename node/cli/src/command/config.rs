@@ -6,8 +6,7 @@ use std::process::ExitCode;
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand, ValueEnum};
 use raftpool_server::config::{
-    CERTIFICATES_DIRECTORY, Config, Membership, NewNode, NewWallet, environment, example,
-    has_example_address, reference,
+    CERTIFICATES_DIRECTORY, Config, Membership, NewNode, NewWallet, environment, example, reference,
 };
 use raftpool_server::host::service;
 use raftpool_server::host::unix_user::NodeUser;
@@ -186,7 +185,7 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         print!("{text}");
         return Ok(());
     };
-    if is_service && raftpool_base::text::read(file).is_ok_and(|text| has_example_address(&text)) {
+    if is_service && raftpool_base::text::read(file).is_ok_and(|text| is_example(&text)) {
         service::create_directory(&data_directory)?;
         NodeUser::of(&data_directory)?.replace_config(file, &text)?;
     } else {
@@ -197,6 +196,12 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
     }
     print_next_steps(arguments, file, is_service);
     Ok(())
+}
+
+/// Returns whether a configuration is the installed example, whose pool address is empty.
+fn is_example(text: &str) -> bool {
+    let table = text.parse::<toml::Table>().unwrap_or_default();
+    table.get("pool").and_then(|pool| pool.get("address")?.as_str()) == Some("")
 }
 
 fn print_next_steps(arguments: &InitArgs, file: &Path, is_service: bool) {
@@ -237,7 +242,15 @@ fn print_next_steps(arguments: &InitArgs, file: &Path, is_service: bool) {
 mod tests {
     use clap::Parser;
 
+    use super::is_example;
     use crate::command::Cli;
+
+    #[test]
+    fn only_an_empty_address_of_the_default_coin_identifies_the_example() {
+        assert!(is_example(raftpool_server::config::EXAMPLE));
+        assert!(!is_example("[pool]\naddress = 'own'\n[coins.monero.pool]\naddress = ''"));
+        assert!(!is_example("not TOML"));
+    }
 
     #[test]
     fn rehearsal_commands_parse() {

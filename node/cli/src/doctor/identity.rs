@@ -3,7 +3,7 @@
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::view::LedgerView;
-use raftpool_server::config::{CoinConfig, Config, example_address_problem};
+use raftpool_server::config::{CoinConfig, Config};
 use raftpool_server::finding::Finding;
 use raftpool_store::OfflineLedger;
 
@@ -22,9 +22,7 @@ pub(super) async fn examine(
             settings_on_disk(config, &coin)
         };
         let mismatch = stored.as_ref().and_then(|it| coin.identity_mismatch(it));
-        if let Some(finding) = check_example_address(&coin, stored.as_ref()) {
-            findings.push(finding);
-        } else if let Some((key, configured, stored)) = mismatch {
+        if let Some((key, configured, stored)) = mismatch {
             let message = format!("{configured} is configured, but the ledger has {stored}");
             let advice = "correct the configuration and restart the node, or change the ledger's \
                           value with `raftpool pool move-wallet` (see `raftpool help coins`)";
@@ -38,23 +36,6 @@ pub(super) async fn examine(
         }
     }
     findings
-}
-
-/// The ledger keeps the address of the first start, even after the file has been corrected.
-fn check_example_address(coin: &CoinConfig, stored: Option<&Settings>) -> Option<Finding> {
-    let (address, advice) = match stored {
-        Some(stored) => (
-            &stored.pool_address,
-            "the ledger has this address: if nobody has mined yet, stop the node, move its data \
-             and backup directories away, and start it with your wallet's address; otherwise use \
-             `raftpool pool move-wallet` (see `raftpool help coins`)",
-        ),
-        None => (
-            &coin.sections.pool.address,
-            "enter your wallet's address, or create the configuration with `raftpool config init`",
-        ),
-    };
-    Some(Finding::problem(&coin.key("pool.address"), example_address_problem(address)?, advice))
 }
 
 async fn settings_of_node(client: &AdminClient, coin: &CoinConfig) -> Option<Settings> {

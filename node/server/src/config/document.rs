@@ -10,9 +10,9 @@ use serde::Deserialize;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue, Deserializer, Error};
 
-use super::environment::{Override, check_distinct};
+use super::environment::Override;
 use super::sections::RawConfig;
-use super::{aliases, coin_defaults, settings};
+use super::{coin_defaults, settings};
 
 /// A parse error and its source.
 pub(super) enum ParseError {
@@ -24,16 +24,11 @@ pub(super) enum ParseError {
 
 /// Deserializes the sections. Overrides take precedence over the file.
 pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, ParseError> {
-    check_distinct(overrides)?;
     // A value such as 3 is parsed as a number first, and retried as a string if the key rejects it.
     let mut as_string = vec![false; overrides.len()];
     let mut typed_error = None;
     loop {
         let mut document = DeTable::parse(text).map_err(|error| file_error(text, &error))?;
-        aliases::rename(document.get_mut(), "").map_err(|conflict| {
-            let offset = line_and_column(text, conflict.offset);
-            ParseError::InFile(format!("{offset}: {}", conflict.message))
-        })?;
         for (number, entry) in overrides.iter().enumerate() {
             let offset = text.len() + 1 + number;
             apply_override(document.get_mut(), entry, as_string[number], offset)?;
@@ -71,10 +66,9 @@ pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Pars
     }
 }
 
-/// Returns the keys that are set, under their current names, without validating them.
+/// Returns the keys that are set, without validating them.
 pub(super) fn table(text: &str, overrides: &[Override]) -> Result<toml::Table, ParseError> {
     let mut document = DeTable::parse(text).map_err(|error| file_error(text, &error))?;
-    aliases::rename(document.get_mut(), "").map_err(|it| ParseError::InFile(it.message))?;
     for entry in overrides {
         apply_override(document.get_mut(), entry, false, text.len())?;
     }
@@ -100,12 +94,8 @@ fn apply_override<'t>(
         };
         table = inner;
     }
-    let mut value =
+    let value =
         if as_string { DeValue::String(entry.value.as_str().into()) } else { entry.typed_value() };
-    if let DeValue::Table(inner) = &mut value {
-        let section = aliases::dotted(&sections.join("."), key);
-        aliases::rename(inner, &section).map_err(|conflict| entry.error(conflict.message))?;
-    }
     table.remove(key);
     table.insert(spanned_at(offset, key.into()), spanned_at(offset, with_offset(value, offset)));
     Ok(())
@@ -202,7 +192,7 @@ fn with_unit_hint(reason: String, key: &str, currency: Currency) -> String {
 }
 
 /// Formats the line and column of a byte offset.
-pub(super) fn line_and_column(text: &str, byte: usize) -> String {
+fn line_and_column(text: &str, byte: usize) -> String {
     let before = text.get(..byte).unwrap_or(text);
     let line = before.matches('\n').count() + 1;
     let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;

@@ -2,8 +2,8 @@
 
 use toml::de::DeValue;
 
+use super::ConfigError;
 use super::document::ParseError;
-use super::{ConfigError, aliases};
 
 const PREFIX: &str = "RAFTPOOL__";
 
@@ -28,7 +28,7 @@ pub fn environment() -> Result<Vec<(String, String)>, ConfigError> {
 /// An environment variable that overrides a key.
 pub(super) struct Override {
     pub(super) variable: String,
-    /// The section names followed by the key, with aliases resolved.
+    /// The section names followed by the key.
     names: Vec<String>,
     pub(super) value: String,
 }
@@ -40,26 +40,11 @@ pub(super) fn overrides(environment: impl IntoIterator<Item = (String, String)>)
         .into_iter()
         .filter_map(|(variable, value)| {
             let path = variable.strip_prefix(PREFIX)?.to_lowercase();
-            Some(Override { names: aliases::current_path(path.split("__")), variable, value })
+            Some(Override { names: path.split("__").map(str::to_owned).collect(), variable, value })
         })
         .collect();
     overrides.sort_by(|a, b| (&a.names, &a.variable).cmp(&(&b.names, &b.variable)));
     overrides
-}
-
-/// Fails if two variables set the same key under its current name and its alias. `overrides` must
-/// be sorted.
-pub(super) fn check_distinct(overrides: &[Override]) -> Result<(), ParseError> {
-    for (entry, next) in overrides.iter().zip(overrides.iter().skip(1)) {
-        if entry.names == next.names && !entry.variable.eq_ignore_ascii_case(&next.variable) {
-            return Err(entry.error(format!(
-                "{} also sets `{}`; use only one of them",
-                next.variable,
-                entry.names.join(".")
-            )));
-        }
-    }
-    Ok(())
 }
 
 impl Override {

@@ -127,10 +127,8 @@ impl NewNode {
     }
 
     fn sections(&self, kind: &dyn CoinKind, network: &str) -> String {
-        let coin = kind.coin();
-        // Releases before 0.4.0 reject the key, so it is omitted where it is not needed.
-        let name = (!coin.params.is_implicit()).then(|| ("coin", coin.name.as_str().into()));
         let pool = [
+            ("coin", kind.coin().name.as_str().into()),
             ("network", self.network.as_str().into()),
             ("address", self.pool_address.as_str().into()),
         ];
@@ -141,7 +139,7 @@ impl NewNode {
                 explorer.origin
             )
         });
-        text += &section("pool", &comment, name.into_iter().chain(pool));
+        text += &section("pool", &comment, pool);
         let directory = self.data_directory.as_str().into();
         let id = i64::from(self.id).into();
         text += &section("node", "", [("id", id), ("data_directory", directory)]);
@@ -243,7 +241,7 @@ mod tests {
         assert_eq!(config.wallet.unwrap().username.as_deref(), Some("payer"));
         let text = member.to_text(Path::new("raftpool.toml")).unwrap();
         assert!(text.lines().count() < 40 && text.contains("config reference"), "{text}");
-        assert!(!text.contains("coin ="), "{text}");
+        assert!(text.contains("coin = \"xelis\""), "{text}");
     }
 
     #[test]

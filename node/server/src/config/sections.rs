@@ -30,7 +30,7 @@ use super::public::PublicSection;
 /// The whole file. Every section rejects unknown keys.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("x-aliases" = super::aliases::schema(), "x-coins" = super::coins::schema()))]
+#[schemars(extend("x-coins" = super::coins::schema()))]
 pub struct RawConfig {
     /// The pool's default coin, network and wallet address.
     pub pool: PoolSection,

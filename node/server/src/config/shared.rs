@@ -300,7 +300,7 @@ fn listen_address(address: &str) -> SocketAddr {
     }
 }
 
-/// Parses a file, which may be missing, with current key names and the overrides applied.
+/// Parses a file, which may be missing, with the overrides applied.
 fn read_table(file: &Path, variables: Vec<(String, String)>) -> anyhow::Result<Table> {
     let text = match raftpool_base::text::read(file) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => String::new(),
@@ -326,7 +326,7 @@ fn remove_unshared(table: &mut Table, keeps_settings: bool) {
 fn file_keys<'a>(table: &'a mut Table, section: &str) -> Vec<(String, &'a mut String)> {
     let mut found = Vec::new();
     for (name, value) in table.iter_mut() {
-        let key = super::aliases::dotted(section, name);
+        let key = dotted(section, name);
         let is_file = [".tls.certificate", ".tls.key", "_file"].iter().any(|it| key.ends_with(it));
         match value {
             Value::Table(inner) if name != "headers" => found.extend(file_keys(inner, &key)),
@@ -335,6 +335,14 @@ fn file_keys<'a>(table: &'a mut Table, section: &str) -> Vec<(String, &'a mut St
         }
     }
     found
+}
+
+/// Returns the dotted path of a key or subsection.
+fn dotted(section: &str, name: &str) -> String {
+    match section {
+        "" => name.to_owned(),
+        _ => format!("{section}.{name}"),
+    }
 }
 
 fn get<'a>(table: &'a Table, section: &str, key: &str) -> Option<&'a Value> {
@@ -369,7 +377,7 @@ mod tests {
         [cluster]
         address = "first:5078"
         certificates = "/srv/certificates"
-        authority = "/srv/authority"
+        ca_directory = "/srv/authority"
         connect_from = "10.0.0.1"
         election_timeout_ms = 900
     "#;

@@ -2,7 +2,6 @@
 //! one error each.
 
 mod accounts;
-mod aliases;
 mod coins;
 mod forms;
 mod gateways;

@@ -33,8 +33,7 @@ const SECRET_BYTES_MIN: usize = 4;
 
 /// Redacts configurations, and remembers the removed values.
 pub(super) struct Redactor {
-    /// Names of all valid keys and sections, including the aliases that the schema lists under
-    /// `x-aliases`.
+    /// Names of all valid keys and sections.
     known: BTreeSet<String>,
     /// Tables whose keys are chosen by the operator.
     free_form_tables: BTreeSet<String>,
@@ -284,11 +283,11 @@ directory = "/var/backups/raftpool"
 copy_command = ["curl", "--user", "backup:hunter10", "--upload-file", "{path}", "ftp://b/"]
 [dns.nodes]
 1 = ["192.0.2.1"]
-[notices.mail]
+[notifications.mail]
 password = "hunter11"
-[notices.telegram]
+[notifications.telegram]
 token_file = "123:hunter12"
-[notices.sms.gateway]
+[notifications.sms.gateway]
 url = "https://sms.example/send?key=hunter13&to={to}"
 headers = { Authorization = "Bearer hunter14" }
 body = "key=hunter15&text={text}"
@@ -318,20 +317,6 @@ body = "key=hunter15&text={text}"
         let cleaned = configuration(text).expect("TOML");
         assert!(!cleaned.contains("hunter"), "{cleaned}");
         assert!(cleaned.contains("http://127.0.0.1:1"), "{cleaned}");
-    }
-
-    #[test]
-    fn aliased_keys_are_kept() {
-        let (known, reference) = (Redactor::new().known, raftpool_server::config::reference());
-        let notes = reference.split("Alias: `").skip(1);
-        let aliases: Vec<_> = notes.filter_map(|note| note.split('`').next()).collect();
-        assert!(aliases.len() >= 10, "{aliases:?}");
-        for alias in aliases {
-            assert!(known.contains(alias), "{alias}");
-        }
-        let cleaned =
-            configuration("[notices]\nrefused_networks = [\"192.0.2.0/24\"]").expect("TOML");
-        assert!(cleaned.contains("192.0.2.0/24"), "{cleaned}");
     }
 
     #[test]

@@ -7,8 +7,7 @@ use raftpool_raft::certificates::self_signed;
 use reqwest::Url;
 use toml::{Table, Value};
 
-use super::{SharedConfig, get, read_table, remove, set};
-use crate::config::aliases::dotted;
+use super::{SharedConfig, dotted, get, read_table, remove, set};
 use crate::config::environment;
 
 /// The keys that are inherited, by section, also under `[coins.NAME]`. Any other is withheld.
@@ -187,7 +186,7 @@ mod tests {
         new_section.key = "SECRET"
         [stratum]
         tls = { certificate = "SECRET", key = "SECRET" }
-        bans.bad_percent = 40
+        bans.invalid_percent = 40
         listener = [{ address = "0.0.0.0:5079", dialect = "xatum", new_key = "SECRET" }]
     "#;
 

@@ -82,21 +82,6 @@ fn unsupported_monero_settings_are_rejected() {
 }
 
 #[test]
-fn coin_section_accepts_top_level_aliases() {
-    let interval_ms = |more: &str, environment: &[(&str, &str)]| {
-        let config = parse(&file(more), environment).unwrap();
-        let coin = config.coin(Some("monero")).unwrap();
-        coin.sections.payout.observation_gap.as_millis()
-    };
-    let section = "[coins.monero.payout]\nsighting_gap_ms = 71";
-    assert_eq!(interval_ms(section, &[]), 71);
-    let variable = ("RAFTPOOL__COINS__MONERO__PAYOUT__SIGHTING_GAP_MS", "72");
-    assert_eq!(interval_ms(section, &[variable]), 72);
-    let both = file(&format!("{section}\nobservation_interval_ms = 73"));
-    check_error(&both, &[], "`coins.monero.payout.sighting_gap_ms` is an alias");
-}
-
-#[test]
 fn default_coin_takes_the_top_level_sections_and_its_own_defaults() {
     let text = format!(
         "[pool]\ncoin = \"Monero\"\nnetwork = \"regtest\"\naddress = \"{}\"\n\
