@@ -98,7 +98,7 @@ enum Command {
     Token(token::TokenCommand),
     #[command(subcommand)]
     Account(account::AccountCommand),
-    #[command(subcommand, alias = "notice")]
+    #[command(subcommand)]
     Notification(notification::NotificationCommand),
     #[command(subcommand)]
     Ban(ban::BanCommand),
@@ -246,27 +246,6 @@ mod tests {
                 command.get_long_about().is_some(),
                 "`raftpool {name} --help` says no more than the list of commands"
             );
-        }
-    }
-
-    #[test]
-    fn legacy_aliases_parse_to_the_same_commands() {
-        let parse = |line: &str| {
-            let args = std::iter::once("raftpool").chain(line.split(' '));
-            let parsed = Cli::try_parse_from(args);
-            format!("{:?}", parsed.unwrap_or_else(|error| panic!("{line}: {error}")))
-        };
-        for (old, new, arguments) in [
-            ("token make", "token create", "c xel:a"),
-            ("notice test", "notification test", "c --to 1"),
-            ("notice test --way", "notification test --channel", "sms c --to 1"),
-            ("payout release", "payout cancel", "c"),
-            ("account key", "account create-key", "file"),
-            ("account reset-factors", "account reset-2fa", "c name"),
-            ("account reseal", "account reencrypt", "c"),
-            ("cluster issue --with-authority", "cluster issue --with-ca", "1 --ca a --out b"),
-        ] {
-            assert_eq!(parse(&format!("{old} {arguments}")), parse(&format!("{new} {arguments}")));
         }
     }
 

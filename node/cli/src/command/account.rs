@@ -31,13 +31,11 @@ pub(crate) enum AccountCommand {
     /// Generate the key file that encrypts passwords, 2FA secrets and contacts
     ///
     /// Generate the file once and copy it to every node. Backups do not include it.
-    #[command(alias = "key")]
     CreateKey(key::KeyArgs),
     /// Re-encrypt all accounts with the first key in the key file
     ///
     /// Afterwards, the other keys can be removed. Every node must already have the first key. See
     /// `raftpool help accounts`.
-    #[command(alias = "reseal")]
     Reencrypt(ConfigArgs),
     /// Create an account, such as the first owner, even while registration is closed
     #[command(after_help = examples::ACCOUNT_CREATE)]
@@ -58,7 +56,7 @@ pub(crate) enum AccountCommand {
     /// Removes its authenticator app, passkeys and recovery codes, and revokes its sessions, tokens
     /// and links. The password alone is then enough to log in, so verify the identity of the person
     /// who requests the reset.
-    #[command(name = "reset-2fa", alias = "reset-factors")]
+    #[command(name = "reset-2fa")]
     ResetFactors(AccountArgs),
     /// Set a new password for an account
     ///

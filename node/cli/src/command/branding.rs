@@ -54,7 +54,7 @@ pub(crate) struct SetArgs {
     #[arg(long, value_name = "FILE", group = "change")]
     logo: Option<PathBuf>,
     /// Colour of links and buttons, such as 1d4ed8
-    #[arg(long, alias = "accent-color", value_name = "HEX", group = "change")]
+    #[arg(long, value_name = "HEX", group = "change")]
     accent_colour: Option<String>,
     /// Heading of the home page of the coin that --coin selects
     #[arg(long, value_name = "TEXT", group = "change")]

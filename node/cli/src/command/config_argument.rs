@@ -217,9 +217,9 @@ impl<'a> Line<'a> {
 
 /// Returns whether `flag` names this option, and its value is the next argument.
 fn expects_value(option: &Arg, flag: &OsStr) -> bool {
-    let longs = option.get_long().into_iter().chain(option.get_all_aliases().unwrap_or_default());
+    let long = option.get_long().map(|long| format!("--{long}"));
     let short = option.get_short().map(|short| format!("-{short}"));
-    let mut spellings = longs.map(|long| format!("--{long}")).chain(short);
+    let mut spellings = long.into_iter().chain(short);
     option.get_action().takes_values() && spellings.any(|spelling| flag == spelling.as_str())
 }
 

@@ -24,7 +24,6 @@ pub(crate) enum GatewayCommand {
     /// Show the terms, how much of today's limit is used, and what the providers charged
     Budget(QueryArgs),
     /// List sales, newest first
-    #[command(alias = "sales")]
     List(reports::ListArgs),
     /// Approve a sale, so that it is sent to the provider
     ///

@@ -14,9 +14,6 @@ use raftpool_server::embedded::{self, Embedded};
 
 use super::{Cli, config_argument};
 
-/// Former names of pages, with their current ones.
-const PAGE_ALIASES: [(&str, &str); 2] = [("groups", "miner-account"), ("notices", "notifications")];
-
 /// Columns of a page that is not written to a terminal.
 const WIDTH_DEFAULT: usize = 80;
 /// Longer lines are hard to read. The help of commands has the same limit.
@@ -78,8 +75,6 @@ fn help(args: &[String], embedded: &Embedded, width: usize) -> Option<String> {
         return Some(found.render_long_help().to_string());
     }
     let [topic] = args else { return None };
-    let alias = PAGE_ALIASES.iter().find(|(old, _)| old == topic);
-    let topic = alias.map_or(topic.as_str(), |(_, new)| new);
     let pages = Vec::from_iter(embedded.manual.iter().chain(&embedded.runbooks));
     let page = pages.iter().find(|page| page.topic.eq_ignore_ascii_case(topic))?;
     Some(markdown::render(page, &pages, width))
@@ -132,8 +127,6 @@ mod tests {
         let page = |name| help(&args(name)).unwrap();
         assert_eq!(page("mining"), "mining\n");
         assert_eq!(page("noleader"), "NoLeader\n");
-        assert_eq!(page("notices"), page("notifications"));
-        assert_eq!(page("notice test"), page("notification test"));
         assert!(help(&[]).unwrap().contains("notifications        a summary"));
         assert_eq!(help(&args("nonsense")), None);
         assert_eq!(help(&args("mining twice")), None);

@@ -36,7 +36,7 @@ pub(crate) struct TestArgs {
     #[arg(long, value_name = "RECIPIENT", allow_negative_numbers = true)]
     to: String,
     /// Channel to use; required if it cannot be inferred from the recipient
-    #[arg(long, alias = "way", value_parser = transport(), ignore_case = true)]
+    #[arg(long, value_parser = transport(), ignore_case = true)]
     channel: Option<Transport>,
     /// File containing the webhook signing secret or the ntfy access token
     #[arg(long, value_name = "FILE")]

@@ -56,7 +56,6 @@ pub(crate) enum PayoutCommand {
     ///
     /// The request is rejected once a transaction is signed, because it may have been sent. Pause
     /// payouts first, or the next payout may be created immediately.
-    #[command(alias = "release")]
     #[command(after_help = examples::PAYOUT_CANCEL)]
     Cancel(DecideArgs),
     /// Approve a payout that is waiting for approval

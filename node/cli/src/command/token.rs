@@ -32,7 +32,6 @@ pub(crate) enum TokenCommand {
     /// The pool stores only a hash of the token. Give the token to the person who mines to the
     /// address. It goes in the miner's password, either alone or as `token=...` next to other
     /// options. Creating a token does not restrict access by itself: see `raftpool token require`.
-    #[command(alias = "make")]
     #[command(after_help = examples::TOKEN_CREATE)]
     Create(CreateTokenArgs),
     /// List the tokens of an address, or all addresses that have or require tokens

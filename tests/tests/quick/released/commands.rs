@@ -15,22 +15,15 @@ use super::list::{Surface, add, compare, released};
 /// flags and positional arguments.
 ///
 /// `--output=` denotes a flag that takes a value, `--output=json` one of its values, and `$1` a
-/// positional argument. An alias counts as a separate command or flag.
+/// positional argument.
 fn commands(page: &str) -> Surface {
     let mut commands = Surface::new();
-    // The current command's name and aliases.
-    let (mut names, mut arguments) = (Vec::new(), 0);
+    let (mut command, mut arguments) = (None, 0);
     for line in page.lines().flat_map(|line| expand_common_arguments(page, line)) {
         let heading = line.trim_start_matches('#').trim().strip_prefix("`raftpool ");
-        let heading = heading.filter(|_| line.starts_with('#'));
-        if heading.is_some() {
-            names.clear();
-            arguments = 0;
-        }
-        if let Some(name) = heading.or(line.strip_prefix("Alias: `raftpool ")) {
-            let command = format!("command raftpool {}", name.trim_end_matches('`'));
-            commands.entry(command.clone()).or_default();
-            names.push(command);
+        if let Some(name) = heading.filter(|_| line.starts_with('#')) {
+            let name = format!("command raftpool {}", name.trim_end_matches('`'));
+            (command, arguments) = (Some(commands.entry(name).or_default()), 0);
         }
         let row = line.strip_prefix("| `").and_then(|row| row.split_once("` | "));
         let Some((form, help_text)) = row else {
@@ -44,9 +37,8 @@ fn commands(page: &str) -> Surface {
                 format!("${arguments}")
             }
         };
-        let forms = spellings(&argument, help_text.trim_end_matches(" |"));
-        for name in &names {
-            commands.entry(name.clone()).or_default().extend(forms.clone());
+        if let Some(forms) = &mut command {
+            forms.extend(with_choices(&argument, help_text.trim_end_matches(" |")));
         }
     }
     commands
@@ -63,24 +55,16 @@ fn expand_common_arguments<'a>(page: &'a str, line: &'a str) -> Vec<&'a str> {
         .collect()
 }
 
-/// Returns a flag or argument and its aliases, each alone and with every value listed in its
-/// description.
-fn spellings(argument: &str, description: &str) -> Vec<String> {
-    let mut parts = description.split(" Alias: ");
-    let help_text = parts.next().unwrap_or_default().trim_end_matches('.');
-    let choices = help_text.split("; ");
-    let choices = choices.filter(|part| part.starts_with('`') && part.ends_with('`'));
-    let choices: Vec<_> = choices.flat_map(|part| part.split(", ")).collect();
+/// Returns a flag or argument, alone and with every value listed in its description.
+fn with_choices(argument: &str, description: &str) -> Vec<String> {
     let name = argument.trim_end_matches('=');
-    let ending = &argument[name.len()..];
-    let mut forms = Vec::new();
-    for name in parts.map(|alias| alias.trim_matches(['`', '.'])).chain([name]) {
-        forms.push(format!("{name}{ending}"));
-        for choice in &choices {
-            forms.push(format!("{name}={}", choice.trim_matches('`')));
-        }
-    }
-    forms
+    description
+        .split("; ")
+        .filter(|part| part.starts_with('`') && part.ends_with('`'))
+        .flat_map(|part| part.split(", "))
+        .map(|choice| format!("{name}={}", choice.trim_matches('`')))
+        .chain([argument.to_owned()])
+        .collect()
 }
 
 #[test]

@@ -44,7 +44,7 @@ pub fn compare(kind: &str, current: Surface) -> Result<()> {
     }
     ensure!(
         missing.is_empty(),
-        "this was released, and is not there any more:\n{missing}Keep it, or let an alias stand for it"
+        "this was released, and is not there any more:\n{missing}Keep it, or list its removal in the changelog"
     );
     Ok(())
 }

@@ -78,7 +78,7 @@ pub(crate) struct IssueArgs {
         value_parser = clap::value_parser!(u32).range(1..=i64::from(CertificateOptions::DAYS_MAX)))]
     days: u32,
     /// Also write ca.key, so that this node can renew all certificates automatically
-    #[arg(long, alias = "with-authority")]
+    #[arg(long)]
     with_ca: bool,
 }
 

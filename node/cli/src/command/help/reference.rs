@@ -49,37 +49,28 @@ fn reference() -> String {
     let mut root = config_argument::documented();
     root.build();
     for command in root.get_subcommands() {
-        write_command(&mut text, &["raftpool".into()], command);
+        write_command(&mut text, "raftpool", command);
     }
     text
 }
 
-/// `parents` lists the parent command's name, followed by its aliases.
-fn write_command(text: &mut String, parents: &[String], command: &Command) {
+fn write_command(text: &mut String, parent: &str, command: &Command) {
     if command.get_name() == "help" {
         return;
     }
-    let mut names = Vec::new();
-    for parent in parents {
-        let own = std::iter::once(command.get_name()).chain(command.get_all_aliases());
-        names.extend(own.map(|own| format!("{parent} {own}")));
-    }
-    let name = &names[0];
+    let name = format!("{parent} {}", command.get_name());
     let about = command.get_long_about().or(command.get_about());
     let about = about.map(ToString::to_string).unwrap_or_default();
     let about = about.replace(&format!("{SOCKET_NOTE} "), "").replace(SOCKET_NOTE, "");
     let depth = name.split(' ').count();
     let _ = writeln!(text, "\n{} `{name}`", "#".repeat(depth));
-    for alias in &names[1..] {
-        let _ = writeln!(text, "\nAlias: `{alias}`");
-    }
     let _ = writeln!(text, "\n{}", about.trim());
     write_arguments(text, command);
     if let Some(examples) = command.get_after_help() {
         write_examples(text, &examples.to_string());
     }
     for subcommand in command.get_subcommands() {
-        write_command(text, &names, subcommand);
+        write_command(text, &name, subcommand);
     }
 }
 
@@ -153,15 +144,7 @@ fn describe(argument: &Arg) -> (String, String) {
     if !defaults.is_empty() && argument.get_action().takes_values() {
         about.push(format!("default `{}`", defaults.join(" ")));
     }
-    let mut about = about.join("; ");
-    let aliases = argument.get_all_aliases().unwrap_or_default();
-    if !aliases.is_empty() {
-        about.push('.');
-    }
-    for alias in aliases {
-        let _ = write!(about, " Alias: `--{alias}`.");
-    }
-    (form, about)
+    (form, about.join("; "))
 }
 
 #[cfg(test)]
