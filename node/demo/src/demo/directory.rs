@@ -13,9 +13,6 @@ use super::network::NODES;
 const MARKER: &str = ".raftpool-demo";
 const MARKER_TEXT: &str =
     "`raftpool demo --fresh` removes only the files that the demo created here.\n";
-/// First line of the generated configuration files. It identifies directories from earlier
-/// releases, which have no marker file.
-pub(super) const CONFIGURATION_HEADER: &str = "# Written by `raftpool demo`.";
 
 /// Top-level files and directories, excluding the logs.
 const NAMES: [&str; 15] = [
@@ -99,12 +96,7 @@ fn is_harmless(reason: ErrorKind) -> bool {
 }
 
 fn is_demo_directory(directory: &Path) -> bool {
-    let configuration = directory.join("node-1").join("raftpool.toml");
-    let is_legacy = || {
-        let text = fs::read_to_string(configuration);
-        text.is_ok_and(|text| text.starts_with(CONFIGURATION_HEADER))
-    };
-    directory.join(MARKER).exists() || is_legacy()
+    directory.join(MARKER).exists()
 }
 
 /// Returns every path that the demo may create, whether or not it exists.
@@ -166,16 +158,5 @@ mod tests {
             assert!(error.contains("was not created by the demo"), "{error}");
             assert!(directory.path().join(name).exists(), "{name}");
         }
-    }
-
-    #[test]
-    fn directory_without_marker_is_recognized_by_config_header() {
-        let directory = tempfile::tempdir().unwrap();
-        let file = directory.path().join("node-1/raftpool.toml");
-        write(&file);
-        fs::write(&file, format!("{CONFIGURATION_HEADER}\n[pool]\n")).unwrap();
-        claim(directory.path()).unwrap();
-        clear(directory.path()).unwrap();
-        assert!(!file.exists());
     }
 }

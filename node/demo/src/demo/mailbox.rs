@@ -40,10 +40,8 @@ pub(super) struct Email {
 
 /// Returns whether any of these environment variables configures email for the nodes.
 pub(super) fn is_overridden(environment: &[(String, String)]) -> bool {
-    let sections = ["RAFTPOOL__NOTIFICATIONS__MAIL", "RAFTPOOL__NOTICES__MAIL"];
     environment.iter().any(|(variable, _)| {
-        let variable = variable.to_ascii_uppercase();
-        sections.iter().any(|section| variable.starts_with(section))
+        variable.to_ascii_uppercase().starts_with("RAFTPOOL__NOTIFICATIONS__MAIL")
     })
 }
 
@@ -213,7 +211,7 @@ mod tests {
     fn mail_environment_variables_override_mailbox() {
         let overrides = |variable: &str| is_overridden(&[(variable.into(), "x".into())]);
         assert!(overrides("RAFTPOOL__NOTIFICATIONS__MAIL"));
-        assert!(overrides("RAFTPOOL__notices__mail__host"));
+        assert!(overrides("RAFTPOOL__notifications__mail__host"));
         assert!(!overrides("RAFTPOOL__NOTIFICATIONS__CA_FILE"));
     }
 }

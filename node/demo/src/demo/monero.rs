@@ -10,8 +10,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use raftpool_api::cluster::types::MemberChange;
-use raftpool_client::admin_client::AdminClient;
 use raftpool_monero_chain::Address;
 use raftpool_monero_chain::regtest::{self, RegtestDaemon, RegtestWallet};
 use raftpool_monero_mining::miner::Miner;
@@ -71,13 +69,6 @@ pub(super) fn check_programs() -> anyhow::Result<()> {
         );
     }
     Ok(())
-}
-
-/// Finalizes the command version. A pool created by an earlier release accepts a new coin only
-/// after that.
-pub(super) async fn allow_coins(client: &AdminClient) -> anyhow::Result<()> {
-    let finalize = MemberChange::Finalize { is_check: false, reason: "demo setup".into() };
-    client.change_members(finalize, |_| {}).await
 }
 
 impl DemoMonero {

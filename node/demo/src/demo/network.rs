@@ -12,7 +12,6 @@ use raftpool_server::system::now_ms;
 use raftpool_xelis_devnet::Dialect;
 use serde::{Deserialize, Serialize};
 
-use super::directory::CONFIGURATION_HEADER;
 use super::monero::DemoMonero;
 use super::{DEFAULT_DIRECTORY, balancer, history};
 
@@ -49,11 +48,9 @@ pub(super) struct NodePorts {
     /// Port for the other nodes.
     pub(super) peer: u16,
     stratum: u16,
-    /// Port of the site. Missing in directories created by an earlier release.
-    #[serde(default)]
+    /// Port of the site.
     pub(super) api: u16,
-    /// Port of the admin panel. Missing in directories created by an earlier release.
-    #[serde(default)]
+    /// Port of the admin panel.
     panel: u16,
 }
 
@@ -300,7 +297,7 @@ fn configuration(shared: &SharedConfig<'_>, node: u64, ports: &NodePorts) -> Str
     let (daemon, wallet) = shared.network.urls_for_node(node);
     let payout_interval_ms = if shared.has_history { 600_000 } else { 20_000 };
     format!(
-        r#"{CONFIGURATION_HEADER}
+        r#"# Written by `raftpool demo`.
 [pool]
 network = "devnet"
 address = "{pool}"

@@ -4,7 +4,6 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::Context;
-use raftpool_api::cluster::types::MemberChange;
 use raftpool_api::panel::types::CreateUserRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
@@ -32,10 +31,6 @@ impl Operator {
             return serde_json::from_slice(&text)
                 .with_context(|| format!("cannot read {}", file.display()));
         }
-        // The ledger of a demo from an earlier release does not support accounts until it is
-        // finalized.
-        let finalize = MemberChange::Finalize { is_check: false, reason: REASON.into() };
-        client.change_members(finalize, |_| {}).await?;
         // An earlier attempt may have created its account without receiving the response.
         let earlier = client.get(paths::USERS.with("search", NAME)).await?;
         let operator = Self {

@@ -21,7 +21,7 @@ use tokio::task::JoinSet;
 use super::account::SampleAccount;
 use super::mailbox::{self, Email, Mailbox};
 use super::miners::{BASIC_WORKERS, SAMPLE_WORKERS, Speed, Worker};
-use super::monero::{self, DemoMonero};
+use super::monero::DemoMonero;
 use super::network::{
     BalancerPorts, FOREIGN_BLOCK_EVERY_MS, Layout, NETWORK_DIFFICULTY, NODES, NodePorts,
     SharedConfig, write,
@@ -143,12 +143,7 @@ impl DemoPool {
             self.wait_until_serving(id).await?;
         }
         self.write_process_ids()?;
-        let operator = self.find_operator().await?;
-        if self.monero.is_some() {
-            let finalize = async || monero::allow_coins(&client).await;
-            retry(&mut self.servers(), "finalization", finalize).await?;
-        }
-        Ok(operator)
+        self.find_operator().await
     }
 
     /// The account is set up in the background, because it may have to wait for the first shares.

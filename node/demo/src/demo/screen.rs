@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn long_legacy_passwords_leave_room_for_four_events() {
+    fn long_passwords_leave_room_for_four_events() {
         let events = vec!["event".to_owned(); 30];
         let rows = rows(&access(&"p".repeat(27)), &events);
         assert_eq!(rows.len(), 24);
