@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::Args;
 use raftpool_api::input::{first_invisible, trimmed, without_whitespace};
@@ -9,6 +10,9 @@ use raftpool_client::admin_client::AdminClient;
 pub(crate) use raftpool_client::admin_client::OutputFormat;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_raft::PeerAddress;
+
+/// Describes what [`duration`] accepts.
+pub(crate) const DURATION: &str = "a duration such as 30m, 1h30m or 7d";
 
 /// The node that a command applies to.
 #[derive(Debug, Args)]
@@ -113,6 +117,15 @@ pub(crate) fn name(input: &str) -> Result<String, String> {
     }
 }
 
+/// Parses a duration whose units are in any letter case, except for `M`.
+pub(crate) fn duration(input: &str) -> Result<Duration, String> {
+    if input.split(|character: char| !character.is_alphabetic()).any(|unit| unit == "M") {
+        return Err("the unit `M` is ambiguous: write `m` for minutes, or `months`".into());
+    }
+    humantime::parse_duration(&trimmed(input).to_lowercase())
+        .map_err(|error| format!("expected {DURATION}: {error}"))
+}
+
 fn non_empty(text: String) -> Result<String, String> {
     if text.is_empty() { Err("the value must not be empty".into()) } else { Ok(text) }
 }
@@ -127,5 +140,25 @@ mod tests {
         assert_eq!(name(" rig 1 ").as_deref(), Ok("rig 1"));
         assert!(name("rig\u{200b}1").unwrap_err().contains("U+200B"));
         assert!(address(" ").is_err());
+    }
+
+    #[test]
+    fn duration_ignores_letter_case_but_rejects_a_capital_m() {
+        for (text, seconds) in
+            [("2D", 172_800), ("1m", 60), ("1 Hour 30 MIN", 5_400), ("\u{feff}1.5h ", 5_400)]
+        {
+            assert_eq!(duration(text), Ok(Duration::from_secs(seconds)), "{text}");
+        }
+        for (text, cause) in [
+            ("1M", "ambiguous"),
+            ("1H30M", "ambiguous"),
+            ("1 M 2d", "ambiguous"),
+            ("30", "unit needed"),
+            ("2 fortnights", "unknown time unit"),
+            ("1,5h", "invalid character"),
+        ] {
+            let error = duration(text).unwrap_err();
+            assert!(error.contains(cause), "{text}: {error}");
+        }
     }
 }

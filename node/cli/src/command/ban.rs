@@ -55,7 +55,7 @@ pub(crate) struct AddArgs {
     worker: Option<String>,
     /// Duration of the ban, such as 90m or 7d; at most one year
     #[arg(long = "for", value_name = "TIME", default_value = "24h")]
-    #[arg(value_parser = humantime::parse_duration)]
+    #[arg(value_parser = crate::arguments::duration)]
     duration: Duration,
     /// Reason for the ban: one line, shown to the miner and stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]

@@ -49,7 +49,7 @@ pub(crate) struct DrainArgs {
     node: ConfigArgs,
     /// Period over which miners are disconnected, such as 90s or 2m; defaults to
     /// `node.drain_over_ms`
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "TIME", value_parser = crate::arguments::duration)]
     over: Option<Duration>,
     /// Drain even if another member is draining or not responding
     #[arg(long)]

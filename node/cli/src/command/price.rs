@@ -150,7 +150,7 @@ fn parse_currency(input: &str) -> Result<String, String> {
 }
 
 fn parse_lifetime(input: &str) -> Result<Duration, String> {
-    let lifetime = humantime::parse_duration(trimmed(input)).map_err(|error| error.to_string())?;
+    let lifetime = crate::arguments::duration(input)?;
     match lifetime.as_secs() {
         0 => Err("expected at least 1 second".into()),
         _ => Ok(lifetime),

@@ -161,7 +161,7 @@ fn create_certificates(
 }
 
 fn lifetime_ms(text: &str) -> Result<u64, String> {
-    let lifetime = humantime::parse_duration(text).map_err(|error| error.to_string())?;
+    let lifetime = crate::arguments::duration(text)?;
     let lifetime_ms = u64::try_from(lifetime.as_millis()).ok();
     let valid = lifetime_ms.filter(|it| (1..=NODE_INVITATION_MS_MAX).contains(it));
     valid.ok_or_else(|| "expected a positive duration of at most 24h".to_owned())

@@ -4,25 +4,16 @@ use anyhow::{Context, bail, ensure};
 use raftpool_api::admin::types::AdminSettings;
 use raftpool_api::input::{ParsedNumber, number, trimmed};
 use raftpool_api::settings::types::keep_omitted;
+use raftpool_base::decimal::Decimal;
 use raftpool_base::time::DAY_MS;
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::sales::fiat_decimals;
 use serde_json::{Map, Value, json};
 
+use crate::arguments::{DURATION, duration};
 use crate::command::pool::units::{fiat_of, suffix_of, without_suffix};
 
-const DURATION: &str = "a duration such as 30m, 1h30m or 7d";
 const TOO_LARGE: &str = "the number is too large";
-
-/// The names of each time unit, with its length in milliseconds.
-const TIME_UNITS: [(&[&str], u64); 6] = [
-    (&["ms"], 1),
-    (&["s", "sec", "secs", "second", "seconds"], 1_000),
-    (&["m", "min", "mins", "minute", "minutes"], 60_000),
-    (&["h", "hr", "hrs", "hour", "hours"], 3_600_000),
-    (&["d", "day", "days"], DAY_MS),
-    (&["w", "week", "weeks"], 7 * DAY_MS),
-];
 
 /// Words that other pools use for parts of the keys.
 const SYNONYMS: [(&str, &str); 4] =
@@ -81,7 +72,7 @@ impl Assignment {
             ("true" | "yes" | "on", _, Value::Bool(_)) => Ok(true.into()),
             ("false" | "no" | "off", _, Value::Bool(_)) => Ok(false.into()),
             (_, _, Value::Number(_) | Value::Null) if text.starts_with(char::is_numeric) => {
-                scaled(text, 1).map(Value::from)
+                scaled(text, 0).map(Value::from)
             }
             _ => Ok(text.trim_matches('"').into()),
         };
@@ -181,29 +172,28 @@ fn parse_quantity(
     let is_unit = |character: char| character.is_alphabetic() || character == '%';
     let (digits, unit) = text.split_at(text.find(is_unit).unwrap_or(text.len()));
     let (unit, symbol) = (unit.to_lowercase(), coin.currency.symbol());
-    let factor_if = |name: &str, factor: u64| name.eq_ignore_ascii_case(&unit).then_some(factor);
-    let (factor, example) = match suffix {
-        "_bps" => (factor_if("%", 100), "a percentage such as 1.5%".into()),
-        "_per_million" => (factor_if("%", 10_000), "a percentage such as 0.1%".into()),
+    let places_if = |name: &str, places: u32| name.eq_ignore_ascii_case(&unit).then_some(places);
+    let (places, example) = match suffix {
+        "_bps" => (places_if("%", 2), "a percentage such as 1.5%".into()),
+        "_per_million" => (places_if("%", 4), "a percentage such as 0.1%".into()),
         "_atomic" => (
-            factor_if(symbol, coin.currency.one_atomic()),
+            places_if(symbol, coin.currency.decimals()),
             format!("an amount such as \"0.5 {symbol}\""),
         ),
-        "_minor" => (
-            factor_if(fiat, 10_u64.pow(fiat_decimals(fiat))),
-            format!("an amount such as \"5 {fiat}\""),
-        ),
+        "_minor" => {
+            (places_if(fiat, fiat_decimals(fiat)), format!("an amount such as \"5 {fiat}\""))
+        }
         "_ms" if !unit.is_empty() => return parse_duration_ms(text),
         "_ms" => (None, DURATION.into()),
         _ => (
-            factor_if("block", 1_000).or(factor_if("blocks", 1_000)),
+            places_if("block", 3).or(places_if("blocks", 3)),
             "a length such as \"2.5 blocks\"".to_owned(),
         ),
     };
-    match factor {
-        Some(factor) if !unit.is_empty() => scaled(digits, factor),
+    match places {
+        Some(places) if !unit.is_empty() => scaled(digits, places),
         _ => {
-            let plain = scaled(text, 1).ok().filter(|plain| is_suffix_given || *plain == 0);
+            let plain = scaled(text, 0).ok().filter(|plain| is_suffix_given || *plain == 0);
             plain.with_context(|| format!("expected {example}"))
         }
     }
@@ -237,36 +227,24 @@ fn parse_entries(
     }
 }
 
-/// Adds up one or more numbers that each have a time unit.
 fn parse_duration_ms(text: &str) -> anyhow::Result<u64> {
-    let expected = || format!("expected {DURATION}");
-    let text = text.to_lowercase();
-    let mut rest = text.as_str();
-    let mut total_ms: u64 = 0;
-    while !rest.is_empty() {
-        let (digits, tail) = rest.split_at(rest.find(char::is_alphabetic).with_context(expected)?);
-        rest = tail.trim_start_matches(char::is_alphabetic);
-        let name = &tail[..tail.len() - rest.len()];
-        let unit = TIME_UNITS.iter().find(|(names, _)| names.contains(&name));
-        let (_, unit_ms) = unit.with_context(expected)?;
-        total_ms = total_ms.checked_add(scaled(digits, *unit_ms)?).context(TOO_LARGE)?;
-    }
-    Ok(total_ms)
+    let duration = duration(text).map_err(anyhow::Error::msg)?;
+    ensure!(duration.subsec_nanos().is_multiple_of(1_000_000), "expected whole milliseconds");
+    u64::try_from(duration.as_millis()).ok().context(TOO_LARGE)
 }
 
 fn parse_days(text: &str) -> anyhow::Result<u64> {
-    let duration_ms = parse_duration_ms(text).ok().filter(|it| it.is_multiple_of(DAY_MS));
-    Ok(duration_ms.context("expected whole days, such as 365 or 365d")? / DAY_MS)
+    let duration_ms = parse_duration_ms(text)?;
+    ensure!(duration_ms.is_multiple_of(DAY_MS), "expected whole days, such as 365 or 365d");
+    Ok(duration_ms / DAY_MS)
 }
 
-/// Multiplies a decimal number by `factor`. Fails instead of rounding.
-fn scaled(text: &str, factor: u64) -> anyhow::Result<u64> {
+/// Multiplies a decimal number by 10^`places`. Fails instead of rounding.
+fn scaled(text: &str, places: u32) -> anyhow::Result<u64> {
     let ParsedNumber { whole, fraction } = number(text)?;
-    let digits: u128 = format!("{whole}{fraction}").parse().ok().context(TOO_LARGE)?;
-    let product = digits.checked_mul(factor.into()).context(TOO_LARGE)?;
-    let divisor = 10_u128.pow(fraction.len().try_into()?);
-    ensure!(product.is_multiple_of(divisor), "`{}` has too many decimal places", trimmed(text));
-    u64::try_from(product / divisor).ok().context(TOO_LARGE)
+    let is_exact = fraction.trim_end_matches('0').len() <= places as usize;
+    ensure!(is_exact, "`{}` has too many decimal places", trimmed(text));
+    Decimal::from_parts(&whole, &fraction).and_then(|it| it.exact(places)).context(TOO_LARGE)
 }
 
 #[cfg(test)]
@@ -306,6 +284,7 @@ mod tests {
             ("payout_interval", "1h30m", "payout_interval_ms = 5400000"),
             ("payout_interval", "1 hour 30 Mins", "payout_interval_ms = 5400000"),
             ("payout_interval", "2hrs", "payout_interval_ms = 7200000"),
+            ("payout_interval", "2D", "payout_interval_ms = 172800000"),
             ("history_days", "365d", "history_days = 365"),
             ("history_days", "52 weeks", "history_days = 364"),
             ("pplns_window", "2.5 blocks", "pplns_window_milli = 2500"),
@@ -368,7 +347,10 @@ mod tests {
             ("payout_threshold", "999999999999 XEL", "too large"),
             ("payout_interval", "30", "a duration"),
             ("payout_interval", "1h30", "a duration"),
-            ("payout_interval", "1 month", "a duration"),
+            ("payout_interval", "1M", "ambiguous"),
+            ("payout_interval", "1500us", "whole milliseconds"),
+            ("payout_interval", "999999999 years", "too large"),
+            ("history_days", "1M", "ambiguous"),
             ("history_days", "36h", "whole days"),
             ("pplns_fee", "1 5%", "invalid"),
             ("fee", "0.9%", "did you mean `pplns_fee`"),
