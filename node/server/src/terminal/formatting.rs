@@ -1,7 +1,6 @@
 //! Formats times, errors, tables and untrusted text for the terminal.
 
-use std::fmt::Write;
-
+use comfy_table::{Table, presets};
 pub use raftpool_ledger::text::{ago, duration, pluralize};
 
 /// Sanitizes untrusted text, such as a message from a wallet or daemon, so that it cannot control
@@ -24,24 +23,27 @@ pub fn size(bytes: u64) -> String {
 }
 
 /// Formats rows with aligned columns.
-pub fn table<const COLUMNS: usize>(rows: &[[String; COLUMNS]]) -> String {
-    let width = |column: usize| {
-        let cells = rows.iter().map(|row| row[column].chars().count());
-        cells.max().unwrap_or(0)
-    };
-    let mut text = String::new();
-    for row in rows {
-        let mut line = String::new();
-        for (column, cell) in row.iter().enumerate() {
-            let _ = write!(line, "{cell:<width$}  ", width = width(column));
-        }
-        text.push_str(line.trim_end());
-        text.push('\n');
+pub fn table(rows: &[impl AsRef<[String]>]) -> String {
+    let mut table = Table::new();
+    table.load_style(presets::NOTHING).add_rows(rows.iter().map(AsRef::<[String]>::as_ref));
+    for column in table.column_iter_mut() {
+        column.set_padding((0, 2));
     }
-    text
+    table.lines().map(|line| format!("{}\n", line.trim_end())).collect()
 }
 
 /// Formats an error and its causes on one line.
 pub fn error_chain(error: &anyhow::Error) -> String {
     raftpool_base::error::chain(&**error)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn table_aligns_wide_characters_by_their_columns() {
+        let rows = [["NAME", "ID"], ["東京", "1"], ["Köln", ""]].map(|row| row.map(String::from));
+        assert_eq!(table(&rows), "NAME  ID\n東京  1\nKöln\n");
+    }
 }

@@ -2,44 +2,42 @@
 //!
 //! Code is never wrapped, so that it can be pasted. Links become numbered notes at the end.
 
-use std::iter::{from_fn, once};
+use std::mem::take;
 use std::path::Path;
 
+use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Options, Parser, Tag, TagEnd};
 use raftpool_server::embedded::ManualPage;
+use raftpool_server::terminal::formatting;
 
 /// Formats `page` for `width` columns. A link to one of `pages` becomes the command that shows it.
 pub(super) fn render(page: &ManualPage, pages: &[&ManualPage], width: usize) -> String {
     let mut links = Links { page, pages, notes: Vec::new() };
-    let mut text = String::new();
-    let mut lines = page.text.lines().peekable();
-    while let Some(line) = lines.next() {
-        match kind(line) {
-            Line::Blank if text.ends_with("\n\n") => {}
-            Line::Blank => text.push('\n'),
-            Line::Heading => text += &heading(line),
-            Line::Fence => {
-                let code = lines.by_ref().take_while(|line| kind(line) != Line::Fence);
-                let code = String::from_iter(code.map(|line| format!("{line}\n")));
-                if line.ends_with("mermaid") {
-                    text += &format!("(See the diagram in {}.)\n", page.path.display());
-                } else {
-                    text += &code;
-                }
+    let mut layout = Layout { width, ..Layout::default() };
+    let mut note = None;
+    let mut events = Parser::new_ext(page.text, Options::ENABLE_TABLES).into_offset_iter();
+    while let Some((event, range)) = events.next() {
+        match event {
+            Event::Text(text) | Event::InlineHtml(text) => layout.inline += &text,
+            Event::Code(code) => layout.inline += &format!("`{code}`"),
+            Event::SoftBreak | Event::HardBreak => layout.inline.push(' '),
+            Event::Start(Tag::Strong) | Event::End(TagEnd::Strong) => layout.inline += "**",
+            Event::Start(Tag::Emphasis) | Event::End(TagEnd::Emphasis) => layout.inline.push('*'),
+            Event::Start(Tag::Link { dest_url, .. }) => note = links.note(&dest_url),
+            Event::End(TagEnd::Link) => layout.inline.extend(note.map(|it| format!("[{it}]"))),
+            Event::Start(Tag::Image { .. }) => {
+                events.find(|(event, _)| *event == Event::End(TagEnd::Image));
             }
-            Line::Row => {
-                let rest = from_fn(|| lines.next_if(|line| kind(line) == Line::Row));
-                // The second row only separates the header from the body.
-                let rows = once(line).chain(rest.skip(1)).map(|row| cells(&links.plain(row)));
-                text += &table(&Vec::from_iter(rows), width);
+            Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(name))) if &*name == "mermaid" => {
+                events.find(|(event, _)| *event == Event::End(TagEnd::CodeBlock));
+                layout.start(&Tag::Paragraph, page.text.split_at(range.start));
+                layout.text += &format!("(See the diagram in {}.)\n", page.path.display());
             }
-            Line::Item | Line::Text => {
-                let (marker, first) = split_marker(line);
-                let rest = from_fn(|| lines.next_if(|line| kind(line) == Line::Text));
-                let parts = once(first).chain(rest).map(|line| line.trim_start_matches([' ', '>']));
-                text += &wrap(marker, &links.plain(&Vec::from_iter(parts).join(" ")), width);
-            }
+            Event::Start(block) => layout.start(&block, page.text.split_at(range.start)),
+            Event::End(block) => layout.end(block),
+            _ => {}
         }
     }
+    let mut text = layout.text;
     if !links.notes.is_empty() {
         text.push('\n');
     }
@@ -70,70 +68,85 @@ pub(super) fn wrap(marker: &str, text: &str, width: usize) -> String {
     format!("{marker}{}\n", lines.join(&format!("\n{:indent$}", "")))
 }
 
-#[derive(PartialEq)]
-enum Line {
-    /// An empty line, or a picture.
-    Blank,
-    Heading,
-    Fence,
-    Row,
-    Item,
-    Text,
+/// Arranges the blocks of a page.
+#[derive(Default)]
+struct Layout {
+    width: usize,
+    /// The finished lines.
+    text: String,
+    /// The content of the current block or cell.
+    inline: String,
+    /// The bullet or number of each open list item, or as many spaces once it has been written.
+    markers: Vec<String>,
+    cells: Vec<String>,
+    rows: Vec<Vec<String>>,
 }
 
-fn kind(line: &str) -> Line {
-    match line.trim_start() {
-        line if line.is_empty() || line.starts_with("![") => Line::Blank,
-        line if line.starts_with('#') => Line::Heading,
-        line if line.starts_with("```") => Line::Fence,
-        line if line.starts_with('|') => Line::Row,
-        line if split_marker(line).0.is_empty() => Line::Text,
-        _ => Line::Item,
+impl Layout {
+    /// Starts a block between the Markdown `before` and `after`, which decides spacing and numbering.
+    fn start(&mut self, block: &Tag<'_>, (before, after): (&str, &str)) {
+        self.end_paragraph();
+        if before.trim_end_matches(' ').ends_with("\n\n") && !self.text.ends_with("\n\n") {
+            self.text.push('\n');
+        }
+        if *block == Tag::Item {
+            self.markers.extend(after.split_whitespace().next().map(|it| format!("{it} ")));
+        }
+    }
+
+    fn end(&mut self, block: TagEnd) {
+        match block {
+            TagEnd::Heading(level) => self.text += &heading(level, &take(&mut self.inline)),
+            TagEnd::CodeBlock => {
+                for line in take(&mut self.inline).lines() {
+                    let line = self.take_prefix() + line;
+                    self.text += &format!("{}\n", line.trim_end());
+                }
+            }
+            TagEnd::TableCell => self.cells.push(take(&mut self.inline)),
+            TagEnd::TableHead | TagEnd::TableRow => self.rows.push(take(&mut self.cells)),
+            TagEnd::Table => self.text += &table(&take(&mut self.rows), self.width),
+            TagEnd::Item => {
+                self.end_paragraph();
+                self.markers.pop();
+            }
+            _ => self.end_paragraph(),
+        }
+    }
+
+    fn end_paragraph(&mut self) {
+        if !self.inline.is_empty() {
+            let prefix = self.take_prefix();
+            self.text += &wrap(&prefix, &take(&mut self.inline), self.width);
+        }
+    }
+
+    /// Returns what precedes the next line in a list.
+    fn take_prefix(&mut self) -> String {
+        let prefix = self.markers.concat();
+        for marker in &mut self.markers {
+            *marker = " ".repeat(marker.len());
+        }
+        prefix
     }
 }
 
-/// Splits a line after its indentation and its bullet or number, if it has one.
-fn split_marker(line: &str) -> (&str, &str) {
-    let text = line.trim_start();
-    let numbered = text.trim_start_matches(|c: char| c.is_ascii_digit()).strip_prefix(". ");
-    let rest = text.strip_prefix("- ").or(numbered).unwrap_or(text);
-    line.split_at(line.len() - rest.len())
-}
-
-fn heading(line: &str) -> String {
-    let (level, title) = line.split_once(' ').unwrap_or(("", line));
+fn heading(level: HeadingLevel, title: &str) -> String {
     let rule = match level {
-        "#" => "=",
-        "##" => "-",
+        HeadingLevel::H1 => "=",
+        HeadingLevel::H2 => "-",
         _ => ".",
     };
     format!("{title}\n{}\n", rule.repeat(columns(title)))
 }
 
-fn cells(row: &str) -> Vec<String> {
-    let mut previous = ' ';
-    let cells = row.trim().trim_matches('|').split(|character| {
-        let is_border = character == '|' && previous != '\\';
-        previous = character;
-        is_border
-    });
-    cells.map(|cell| cell.trim().replace("\\|", "|")).collect()
-}
-
 /// Aligns the columns if they fit, and otherwise lists each row's cells with their headers.
 fn table(rows: &[Vec<String>], width: usize) -> String {
     let Some((header, body)) = rows.split_first() else { return String::new() };
-    let widths = Vec::from_iter((0..header.len()).map(|column| {
-        let cells = rows.iter().filter_map(|row| row.get(column));
-        cells.map(|cell| columns(cell)).max().unwrap_or(0)
-    }));
-    let align = |row: &Vec<String>| {
-        let cells = row.iter().zip(&widths).map(|(cell, &width)| format!("{cell:width$}  "));
-        format!("{}\n", String::from_iter(cells).trim_end())
-    };
-    let rule = align(&widths.iter().map(|width| "-".repeat(*width)).collect());
-    if columns(rule.trim_end()) <= width {
-        return [align(header), rule].into_iter().chain(body.iter().map(align)).collect();
+    let widths = comfy_table::Table::new().add_rows(rows).column_max_content_widths();
+    let rule = Vec::from_iter(widths.into_iter().map(|width| "-".repeat(width.into())));
+    if rule.join("  ").len() <= width {
+        return formatting::table(&[&[header.clone(), rule], body].concat());
     }
     let records = body.iter().map(|row| {
         let cells = header.iter().zip(row).filter(|(_, cell)| !cell.is_empty());
@@ -157,23 +170,6 @@ struct Links<'a> {
 }
 
 impl Links<'_> {
-    /// Replaces each link with its label and the number of its note.
-    fn plain(&mut self, mut rest: &str) -> String {
-        let mut text = String::new();
-        while let Some((before, after)) = rest.split_once("](")
-            && let Some((target, after)) = after.split_once(')')
-            && let Some(start) = label_start(before)
-        {
-            text += &before[..start];
-            text += &before[start + 1..];
-            if let Some(number) = self.note(target) {
-                text += &format!("[{number}]");
-            }
-            rest = after;
-        }
-        text + rest
-    }
-
     /// Returns the number of the note for `target`, or `None` if it is on this page.
     fn note(&mut self, target: &str) -> Option<usize> {
         let file = target.split('#').next().filter(|file| !file.is_empty())?;
@@ -196,15 +192,6 @@ impl Links<'_> {
         });
         Some(index + 1)
     }
-}
-
-/// Finds the bracket that opens the label with which `text` ends; a label can contain brackets.
-fn label_start(text: &str) -> Option<usize> {
-    let mut depth = 1;
-    text.rfind(|character| {
-        depth += i32::from(character == ']') - i32::from(character == '[');
-        depth == 0
-    })
 }
 
 #[cfg(test)]
