@@ -36,7 +36,6 @@ const RECORDED_NAMES: &[(&str, &str)] = &[
     ("RecordFailedLogin", "NoteFailedLogIn"),
     ("RecordRestore", "BeginAnew"),
     ("RecordSaleResult", "NoteSale"),
-    ("RejectedShare", "RefusedShare"),
     ("SetNotificationRules", "SetNoticeRules"),
     ("SubmitBlockReply", "SubmitBlockAnswer"),
     ("SubmitTransactionReply", "SubmitTransactionAnswer"),

@@ -92,12 +92,12 @@ impl Route {
         Self { origin: own_id, hops: 0 }
     }
 
-    /// Returns the route of a request that `caller` sent. An `origin` of 0 means the caller itself.
+    /// Returns the route of a request that `caller` sent.
     ///
     /// A request that may travel further has come straight from its origin, whatever it claims. The
     /// leader therefore learns who sent it, even through a node that trusts the sender.
     pub(crate) fn from_peer(hops: u32, origin: u64, caller: u64) -> Self {
-        let origin = if origin == 0 || hops < HOPS_MAX { caller } else { origin };
+        let origin = if hops < HOPS_MAX { caller } else { origin };
         Self { origin, hops: hops.max(1) }
     }
 

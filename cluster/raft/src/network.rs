@@ -26,8 +26,6 @@ pub(crate) mod snapshot;
 
 mod convert;
 
-mod outcome;
-
 mod pipeline;
 
 mod transport;
@@ -44,7 +42,6 @@ pub(crate) use dial::Dialer;
 pub use dial::{InvalidAddress, PeerAddress, ResolvePeerError, resolve_peer};
 pub(crate) use envelope::ANY_NODE;
 pub(crate) use listener::{Listener, bind};
-pub(crate) use outcome::outcome_message;
 pub(crate) use peer::peer_client::PeerClient;
 pub(crate) use pipeline::Sent;
 pub(crate) use service::Service;

@@ -28,7 +28,7 @@ use tokio::time::Instant;
 use crate::admission::{Permit, Source};
 use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
 use crate::mining_only::check_command;
-use crate::network::{PeerClient, outcome_message, peer};
+use crate::network::{PeerClient, peer};
 use crate::node::RaftNode;
 
 /// Maximum time by which a proposer's clock may be ahead of the leader's.
@@ -108,15 +108,7 @@ impl RaftNode {
         let permit = Arc::new(self.admission.admit(source, command.encoded_len())?);
         let proposal = Proposal::new(command);
         let position = self.attempt(&proposal, &permit, deadline, route).await?;
-        let mut committed =
-            peer::Committed { index: position.index, term: position.term, outcome: None };
-        // Only version 0.1.0 omits the origin.
-        if request.origin == 0 {
-            let outcome = self.wait_for_outcome(position, deadline).await?.outcome;
-            let body = proposal.command().body.as_ref();
-            committed.outcome = Some(outcome_message(body, &outcome));
-        }
-        Ok(committed)
+        Ok(peer::Committed { index: position.index, term: position.term })
     }
 
     /// Proposes a command if this node is the leader. Does not forward it or check that its version
@@ -225,7 +217,7 @@ impl RaftNode {
         };
         let call = self.forward(leader, timeout, message, PeerClient::propose);
         match self.await_while_leader(leader.0, call).await?.result {
-            Some(Proposed::Committed(peer::Committed { index, term, .. })) => {
+            Some(Proposed::Committed(peer::Committed { index, term })) => {
                 Ok(LogPosition { index, term })
             }
             Some(Proposed::NotLeader(reason)) => Err(ChangeError::NotLeader(reason)),

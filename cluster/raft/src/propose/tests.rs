@@ -5,7 +5,6 @@ use raftpool_ledger::testing::{change_settings, credit_shares, sample_settings, 
 use raftpool_ledger::{Outcome, compose};
 
 use super::*;
-use crate::network::peer::outcome::Kind;
 use crate::testing;
 
 async fn start(directory: &Path) -> Arc<RaftNode> {
@@ -50,28 +49,5 @@ async fn outcome_is_unknown_unless_applied_locally_at_that_position() {
     assert!(matches!(unknown, Err(ChangeError::Unknown(_))));
     let again = node.propose_command(batch()).await.unwrap();
     assert_eq!(again.outcome, Outcome::AlreadyCredited);
-    node.shutdown().await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn outcome_is_returned_only_to_peers_that_omit_the_origin() {
-    let directory = tempfile::tempdir().unwrap();
-    let node = start(directory.path()).await;
-    let request = |command: &Command, origin| peer::ProposeRequest {
-        command: command.encode_to_vec().into(),
-        hops: 1,
-        timeout_ms: 10_000,
-        origin,
-    };
-    let settings = command(change_settings(sample_settings()));
-    let old = node.propose_for_peer(request(&settings, 0), 2).await;
-    let outcome = old.unwrap().outcome.unwrap();
-    assert_eq!(outcome.kind(), Kind::SettingsChanged);
-    let old = node.propose_for_peer(request(&batch(), 0), 2).await;
-    let outcome = old.unwrap().outcome.unwrap();
-    assert_eq!((outcome.kind(), outcome.credited), (Kind::SharesCredited, 1));
-    assert_eq!(outcome.refused[0].position, 1);
-    let new = node.propose_for_peer(request(&batch(), 2), 2).await;
-    assert_eq!(new.unwrap().outcome, None);
     node.shutdown().await;
 }

@@ -17,8 +17,6 @@ pub const SERVICE: &str = "raftpool.peer.v1.Peer";
 pub const COMMAND: &str = "raftpool.command.v1.Command";
 pub const NODE_REQUEST: &str = "raftpool.node.v1.NodeRequest";
 pub const NODE_RESPONSE: &str = "raftpool.node.v1.NodeResponse";
-/// Current nodes write this message for 0.1.0 and never read it.
-const OUTCOME: &str = "raftpool.peer.v1.Outcome";
 const FIXTURE: &str = "peer-schema.pb";
 
 #[derive(Clone)]
@@ -151,10 +149,6 @@ struct Comparison {
 
 impl Comparison {
     fn compare(&mut self, writer: &MessageDescriptor, reader: &MessageDescriptor) {
-        let (writer, reader) = match writer.full_name() {
-            OUTCOME => (reader, writer),
-            _ => (writer, reader),
-        };
         let names = (writer.full_name().into(), reader.full_name().into());
         if !self.visited.insert(names) {
             return;
@@ -165,7 +159,7 @@ impl Comparison {
                     == (read.is_list(), read.supports_presence())
                     && self.is_readable(&written.kind(), &read.kind())
             });
-            if !is_read {
+            if !is_read && !is_retired(reader, written.number()) {
                 self.losses.push(written.full_name().into());
             }
         }
@@ -184,6 +178,12 @@ impl Comparison {
             _ => written == read,
         }
     }
+}
+
+/// Returns whether a call's field was removed on purpose. Those of stored messages never are.
+fn is_retired(message: &MessageDescriptor, tag: u32) -> bool {
+    message.package_name() == "raftpool.peer.v1"
+        && message.reserved_ranges().any(|tags| tags.contains(&tag))
 }
 
 pub fn check_every_released_field_is_read(release: Release) -> Result<()> {
