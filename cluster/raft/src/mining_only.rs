@@ -14,7 +14,7 @@ use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Rule, command_name, is_allowed_from_mining_node};
+use raftpool_ledger::{command_name, is_allowed_from_mining_node};
 use raftpool_store::PoolNode;
 use tokio::sync::MutexGuard;
 
@@ -59,14 +59,10 @@ impl RaftNode {
     ///
     /// Fails for a voter, and as for other membership changes.
     pub async fn restrict(&self, node_id: u64) -> Result<(), ChangeError> {
-        // Check locally first, because an older leader would not understand the request.
-        self.require_rule(Rule::MiningOnlyNodes)?;
         self.change(Change::Restrict(peer::Restrict { node_id })).await
     }
 
     pub(crate) async fn restrict_here(&self, node_id: u64) -> Result<(), ChangeError> {
-        // Older binaries would drop the restriction when writing the membership.
-        self.require_rule(Rule::MiningOnlyNodes)?;
         let stored = self.stored_membership();
         let Some(node) = stored.membership().get_node(&node_id) else {
             return rejected(format!("node {node_id} is not a member"));

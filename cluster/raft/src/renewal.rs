@@ -11,7 +11,6 @@ use std::time::Duration;
 use openraft::ChangeMembers;
 use parking_lot::Mutex;
 use raftpool_base::backoff::Backoff;
-use raftpool_ledger::Rule;
 use raftpool_store::PoolNode;
 
 use crate::certificates::{CertificateAuthority, CertificateStore, NodeKey};
@@ -197,28 +196,12 @@ impl RaftNode {
             return Err("no reachable voter holds the certificate authority".to_owned());
         };
         let dns_names = self.certificate_names(node_id, dns_names);
-        // Release 0.5.0 does not report its lineage, so a revocation would lock it out.
-        let finalized = self.finalized_version().map_err(|error| error.to_string())?;
-        let lineage = (finalized.version >= Rule::TrustAudit.version()).then_some(lineage_from_ms);
+        let lineage = Some(lineage_from_ms);
         let signed =
             authority.renew_in_lineage(node_id, public_key, dns_names, lineage, clock.now_ms());
         let certificate = signed.map_err(|error| crate::error::chain(&error))?;
         tracing::info!(for_node = node_id, "signed a certificate");
         Ok(certificate)
-    }
-
-    pub(crate) fn require_rule(&self, rule: Rule) -> Result<(), ChangeError> {
-        let version = rule.version();
-        let finalized = self.finalized_version();
-        let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
-        if finalized.version < version {
-            return rejected(format!(
-                "this requires command version {version}, but the cluster has finalized version \
-                 {}: upgrade every node, then run `raftpool cluster finalize`",
-                finalized.version
-            ));
-        }
-        Ok(())
     }
 
     /// Revokes all certificates of a member whose lineage is older than its current certificate.
@@ -229,8 +212,6 @@ impl RaftNode {
                 "node {node_id} is not a member: its certificates are already rejected"
             ));
         };
-        // Older binaries would drop revocations when writing the membership.
-        self.require_rule(Rule::CertificateRevocation)?;
         let status = if node_id == self.config.identity.node_id {
             self.status_message()
         } else {

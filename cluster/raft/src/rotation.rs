@@ -26,7 +26,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_ledger::{Cluster, Rule};
+use raftpool_ledger::Cluster;
 
 use crate::Identity;
 use crate::certificates::{
@@ -70,8 +70,8 @@ impl RaftNode {
     ///
     /// # Errors
     ///
-    /// Fails unless this node is a voter, every member responds, the upgrade is finalized, and the
-    /// node has the key or the operators' consent.
+    /// Fails unless this node is a voter, every member responds, and the node has the key or the
+    /// operators' consent.
     pub async fn prepare_rotation(
         self: &Arc<Self>,
         offline_key: Option<&str>,
@@ -93,8 +93,6 @@ impl RaftNode {
                 ));
             }
         }
-        // Older binaries check no authorization, and cannot apply the rotation's audit entries.
-        self.require_rule(Rule::TrustAudit)?;
         Rotation::new(self.clone(), offline_key).await.or_else(rejected)
     }
 
@@ -153,10 +151,7 @@ impl RaftNode {
                 let own_id = self.config.identity.node_id;
                 self.check_consent(&[own_id], coordinator, &request.authority).await
             }
-            None => Err(format!(
-                "node {coordinator} sent no proof of the CA key: upgrade every node, run `raftpool \
-                 cluster finalize`, and then rotate the CA"
-            )),
+            None => Err(format!("node {coordinator} sent no proof of the CA key")),
         }
     }
 

@@ -68,8 +68,7 @@ impl VoteFloor {
         tracing::warn!(
             acknowledged_index = acknowledged.index(),
             "this node has lost entries that it acknowledged, as if started from an older copy of \
-             its data; it catches up once the other voters are reachable, or after `raftpool \
-             cluster transfer` if the leader runs an older version"
+             its data; it catches up once the other voters are reachable"
         );
         let path = self.directory.join(FILE);
         let temporary = path.with_extension("new");

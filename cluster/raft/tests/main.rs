@@ -18,7 +18,6 @@ mod kill;
 mod links;
 mod node;
 mod outcomes;
-mod pings;
 mod reverted;
 mod stalls;
 mod succession;

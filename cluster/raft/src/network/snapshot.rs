@@ -15,10 +15,9 @@ use raftpool_store::{
 };
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
-use tonic::transport::Channel;
-use tonic::{Code, Request, Response, Status, Streaming};
+use tonic::{Code, Status, Streaming};
 
-use super::channels::{Channels, PeerRpcError, Purpose, RpcResult};
+use super::channels::{Channels, PeerRpcError, Purpose};
 use super::peer::snapshot_part::Part;
 use super::{PeerClient, convert, peer};
 use crate::error::chain;
@@ -105,7 +104,8 @@ pub(super) async fn send(
     outgoing: Outgoing,
 ) -> Result<Vote, PeerRpcError> {
     let request = peer::ListHeldFilesRequest {};
-    let held = channels.call(peer, Purpose::Snapshot, CHUNK_TIMEOUT, request, list_held_files);
+    let method = PeerClient::list_held_files;
+    let held = channels.call(peer, Purpose::Snapshot, CHUNK_TIMEOUT, request, method);
     let held = held_files_of(held.await?.files);
     let link = channels.link(peer, Purpose::Snapshot, Instant::now() + CHUNK_TIMEOUT).await?;
     let fail_stop = outgoing.fail_stop.clone();
@@ -149,18 +149,6 @@ pub(super) async fn send(
     }
 }
 
-async fn list_held_files(
-    client: &mut PeerClient<Channel>,
-    request: Request<peer::ListHeldFilesRequest>,
-) -> RpcResult<peer::ListHeldFilesResponse> {
-    match client.list_held_files(request).await {
-        Err(status) if status.code() == Code::Unimplemented => {
-            Ok(Response::new(peer::ListHeldFilesResponse::default()))
-        }
-        response => response,
-    }
-}
-
 /// Requests a snapshot that covers the entry at `index_min`.
 pub(crate) async fn fetch(
     channels: &Channels,
@@ -168,17 +156,8 @@ pub(crate) async fn fetch(
     index_min: u64,
     held: HeldFiles,
 ) -> Result<Streaming<peer::SnapshotPart>, PeerRpcError> {
-    async fn method(
-        client: &mut PeerClient<Channel>,
-        request: Request<peer::FetchSnapshotRequest>,
-    ) -> RpcResult<Streaming<peer::SnapshotPart>> {
-        client.fetch_snapshot(request).await.map_err(|status| match status.code() {
-            Code::Unimplemented => Status::failed_precondition("it must be upgraded first"),
-            _ => status,
-        })
-    }
     let request = peer::FetchSnapshotRequest { index_min, held_files: held_file_messages(held) };
-    channels.call(peer, Purpose::Snapshot, CHUNK_TIMEOUT, request, method).await
+    channels.call(peer, Purpose::Snapshot, CHUNK_TIMEOUT, request, PeerClient::fetch_snapshot).await
 }
 
 pub(crate) async fn held_files(state: &StateStore) -> Result<HeldFiles, Status> {

@@ -45,7 +45,6 @@ async fn with_learners() -> (TestCluster, Arc<RaftNode>) {
         cluster.start(id, Vec::new()).await;
         one.add_learner(id, &cluster.address(id)).await.unwrap();
     }
-    assert_contains(one.restrict(4).await.unwrap_err(), "raftpool cluster finalize");
     one.finalize(COMMAND_VERSION, "test", "all are new").await.unwrap();
     one.restrict(4).await.unwrap();
     let applied = one.linearize().await.unwrap();
@@ -91,7 +90,7 @@ async fn mining_only_node_proposes_only_its_own_shares_by_any_route() {
     let foreign = Command { author: "node 4".into(), ..batch(2, 1, 1) };
     for to in [cluster.peer(1), cluster.peer(2)] {
         for command in [&settings, &posing, &foreign] {
-            for route in [(0, 0), (0, 1), (1, 2), (1, 4), (2, 2)] {
+            for route in [(0, 4), (0, 1), (1, 2), (1, 4), (2, 2)] {
                 let denial = propose(&mining, &to, command, route).await;
                 assert_contains(denial.unwrap(), "node 4 is mining-only");
             }

@@ -2,7 +2,6 @@
 
 use std::fs;
 
-use raftpool_ledger::COMMAND_VERSION;
 use raftpool_testkit::{assert_contains, eventually_async};
 
 use super::fixture::{TestClient, TestCluster, now_ms};
@@ -40,16 +39,12 @@ async fn revocation_ends_copies_that_were_renewed_after_the_new_certificate_was_
     let cluster = TestCluster::three_nodes().await;
     let (one, two) = (&cluster.nodes[&1], &cluster.nodes[&2]);
     cluster.authority.share_key(&cluster.certificates(1)).unwrap();
-    one.finalize(13, "test", "the version of 0.5.0").await.unwrap();
     issue(&cluster, 40);
     let oldest = cluster.client(2);
-    let without_lineage = renewed_copy(&cluster, &oldest).await;
     issue(&cluster, 30);
     one.revoke(2).await.unwrap();
     assert_contains(oldest.status(&cluster.peer(1)).await.unwrap_err(), "was revoked");
-    assert_eq!(without_lineage.status(&cluster.peer(1)).await, Ok(1), "before finalization");
 
-    one.finalize(COMMAND_VERSION, "test", "upgraded").await.unwrap();
     let stolen = cluster.client(2);
     issue(&cluster, 20);
     let copy = renewed_copy(&cluster, &stolen).await;

@@ -96,7 +96,7 @@ async fn member_trusts_a_new_ca_only_with_a_proof_for_that_rotation() {
     };
     let (current, three) = (&cluster.authority, identity(3));
     for (authorization, reason) in [
-        (None, "sent no proof of the CA key: upgrade every node"),
+        (None, "sent no proof of the CA key"),
         (Some(Authorization::ByConsent(true)), "allow-rotation 3` on 1 of nodes 1, 2"),
         (Some(Authorization::Proof(Vec::new().into())), "has not proven"),
         (proof(&new, three, &new), "has not proven"),
@@ -257,12 +257,9 @@ async fn removal_exposes_the_newest_ca_until_the_next_rotation() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn rotation_needs_a_finalized_upgrade_and_a_voter() {
+async fn rotation_needs_a_voter() {
     let mut cluster = cluster_with_key_on(&[1]).await;
     let one = cluster.nodes[&1].clone();
-    one.finalize(13, "test", "the version of 0.5.0").await.unwrap();
-    assert_contains(one.prepare_rotation(None).await.err().unwrap(), "cluster finalize");
-    one.finalize(COMMAND_VERSION, "test", "upgraded").await.unwrap();
     one.prepare_rotation(None).await.unwrap();
 
     cluster.start(4, Vec::new()).await;

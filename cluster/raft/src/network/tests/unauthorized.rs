@@ -131,9 +131,6 @@ async fn revoked_certificates_are_rejected_everywhere_and_after_restart() {
     let mut fixture = TestCluster::three_nodes().await;
     let one = fixture.nodes[&1].clone();
     one.transfer(1).await.unwrap();
-    let early = one.revoke(2).await.unwrap_err();
-    assert_contains(early, "raftpool cluster finalize");
-    one.finalize(raftpool_ledger::COMMAND_VERSION, "test", "all are new").await.unwrap();
 
     // The attacker holds the old certificate, and the node gets a new one.
     let stolen = fixture.client(2);
