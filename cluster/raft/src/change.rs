@@ -10,7 +10,7 @@ use std::time::Duration;
 use openraft::ChangeMembers;
 use openraft::raft::Precondition;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
-use raftpool_ledger::{COMMAND_FORMAT, Rule};
+use raftpool_ledger::COMMAND_FORMAT;
 use raftpool_store::{PoolNode, StoredMembership};
 use tokio::time::Instant;
 
@@ -21,6 +21,7 @@ use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
 use crate::membership::{Change, Member};
 use crate::network::{PeerAddress, PeerClient, peer};
 use crate::node::RaftNode;
+use crate::outdated::outdated_reason;
 
 /// Timeout for a whole change, including retries.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -148,10 +149,6 @@ impl RaftNode {
     async fn add_here(&self, add: peer::AddLearner) -> Result {
         let peer::AddLearner { node_id, address, is_invited, replaces_node_id, is_mining_only } =
             add;
-        if is_mining_only {
-            // Older binaries would drop the restriction when writing the membership.
-            self.require_rule(Rule::MiningOnlyNodes)?;
-        }
         if let Err(error) = address.parse::<PeerAddress>() {
             return rejected(error.to_string());
         }
@@ -354,6 +351,7 @@ impl RaftNode {
                 peer.0, status.command_format
             ));
         }
+        outdated_reason(peer.0, status.command_version).map_or(Ok(()), rejected)?;
         self.check_joining_version(&status)?;
         Ok(status)
     }

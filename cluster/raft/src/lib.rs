@@ -20,6 +20,7 @@
 //! | `failover` | Decides whether this node gives way or stands for election; `failover::rules` has the rules |
 //! | `peers` | One record for each other member: the results of pings, and its report |
 //! | `peer_contact` | Keeps connections open, tests them, and logs when a peer goes and returns |
+//! | `outdated` | Rejects peers that are older than the previous release |
 //! | `links` | Reports which members reach each other, and checks that before a promotion |
 //! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
 //! | `stall` | Stops the node if a disk operation hangs |
@@ -82,6 +83,8 @@ mod failover;
 mod peers;
 
 mod peer_contact;
+
+mod outdated;
 
 mod links;
 

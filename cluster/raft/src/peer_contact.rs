@@ -10,10 +10,9 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use raftpool_ledger::COMMAND_VERSION_MIN;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
-use tonic::transport::Channel;
-use tonic::{Code, Request, Response, Status};
 
 use crate::failover::rules::PING_INTERVAL;
 use crate::member_registry::MemberRegistry;
@@ -35,6 +34,7 @@ pub(crate) fn keep_in_contact(
     let contact = Arc::new(Contact { node_id, channels, registry });
     let mut tasks = JoinSet::new();
     tasks.spawn(contact.clone().keep_open(Purpose::Forward));
+    tasks.spawn(contact.clone().wait_for_supported_version());
     if are_voters {
         tasks.spawn(contact.clone().keep_open(Purpose::Replication));
         tasks.spawn(contact.clone().exchange_reports());
@@ -46,8 +46,8 @@ pub(crate) fn keep_in_contact(
 impl RaftNode {
     pub(crate) fn respond_to_ping(&self, caller: u64, request: PingRequest) -> PingResponse {
         let mut response = PingResponse::default();
-        if request.report.is_some() {
-            self.peers.record_report(caller, request.report);
+        if let Some(report) = request.report {
+            self.peers.record_report(caller, report);
             response.report = Some(self.peers.decision().report);
         }
         if !request.padding.is_empty() {
@@ -75,6 +75,20 @@ impl Contact {
         }
     }
 
+    /// Queries the member until it reports a version that this node works with.
+    async fn wait_for_supported_version(self: Arc<Self>) {
+        let peers = &self.channels.peers;
+        loop {
+            peers.until_reachable(self.node_id).await;
+            let address = self.registry.dial_address(self.node_id, "");
+            let status = self.channels.query_status((self.node_id, &address)).await;
+            if status.is_ok_and(|status| status.command_version >= COMMAND_VERSION_MIN) {
+                return;
+            }
+            sleep(PING_INTERVAL).await;
+        }
+    }
+
     async fn exchange_reports(self: Arc<Self>) {
         let peers = &self.channels.peers;
         loop {
@@ -82,8 +96,9 @@ impl Contact {
             let own = peers.decision().report;
             let pause = timeout(PING_INTERVAL, peers.until_decided(|it| it.report != own));
             let request = PingRequest { report: Some(own.clone()), padding: Bytes::new() };
-            if let Some(response) = self.ping(Purpose::Control, request).await {
-                peers.record_report(self.node_id, response.report);
+            let response = self.ping(Purpose::Control, request).await;
+            if let Some(report) = response.and_then(|response| response.report) {
+                peers.record_report(self.node_id, report);
             }
             // A change and the timeout both call for the next ping.
             let _ = pause.await;
@@ -109,7 +124,7 @@ impl Contact {
         let address = self.registry.dial_address(node, "");
         let peer = (node, address.as_str());
         let deadline = self.channels.connect_timeout();
-        let mut call = pin!(self.channels.call(peer, purpose, deadline, request, send_ping));
+        let mut call = pin!(self.channels.call(peer, purpose, deadline, request, PeerClient::ping));
         let result = match timeout(PING_INTERVAL, &mut call).await {
             Ok(result) => result,
             Err(_) => {
@@ -128,17 +143,5 @@ impl Contact {
             }
         }
         result.ok()
-    }
-}
-
-async fn send_ping(
-    client: &mut PeerClient<Channel>,
-    request: Request<PingRequest>,
-) -> Result<Response<PingResponse>, Status> {
-    match client.ping(request).await {
-        Err(status) if status.code() == Code::Unimplemented => {
-            Ok(Response::new(PingResponse::default()))
-        }
-        response => response,
     }
 }

@@ -18,7 +18,6 @@ use crate::network::{
 };
 use crate::node::RaftNode;
 use crate::status::Role;
-use crate::version::effective_version;
 
 /// Timeout for another node's status.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
@@ -86,8 +85,8 @@ impl NodeStatus {
             last_log_index: status.last_log_index,
             applied_index: status.applied_index,
             command_format: status.command_format,
-            command_version: effective_version(status.command_version),
-            finalized_version: effective_version(status.finalized_version),
+            command_version: status.command_version,
+            finalized_version: status.finalized_version,
             checkpoints: checkpoints_of(status),
             role: status.role.clone(),
             unreachable_ids: unreachable_ids(status, running),
@@ -244,6 +243,7 @@ impl Channels {
         let message = peer::StatusRequest {};
         let call = self.call(peer, Purpose::Forward, STATUS_TIMEOUT, message, PeerClient::status);
         let status = call.await?;
+        self.peers.record_version(peer.0, &status);
         Ok(if self.is_mining_only(peer.0) { own_status(peer.0, status) } else { status })
     }
 }

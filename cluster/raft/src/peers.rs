@@ -35,6 +35,8 @@ pub(crate) struct Peer {
     /// The channels whose connection has failed since the last decision. A ping must not hide that,
     /// because the next connection works until it carries a large message.
     pub(crate) broken: BTreeSet<Purpose>,
+    /// Why its release is too old to work with this one.
+    pub(crate) outdated_reason: Option<String>,
 }
 
 impl Peer {
@@ -60,7 +62,11 @@ impl Peer {
 impl Peers {
     /// Returns a member's record, which is empty if nothing is known.
     pub(crate) fn get(&self, node_id: u64) -> Peer {
-        self.0.borrow().records.get(&node_id).cloned().unwrap_or_default()
+        self.read(node_id, Peer::clone).unwrap_or_default()
+    }
+
+    pub(crate) fn read<T>(&self, node_id: u64, read: impl FnOnce(&Peer) -> T) -> Option<T> {
+        self.0.borrow().records.get(&node_id).map(read)
     }
 
     pub(crate) fn report_of(&self, node_id: u64) -> Option<FitnessReport> {
@@ -88,9 +94,8 @@ impl Peers {
         self.0.send_modify(change);
     }
 
-    /// A release that sends no report counts as fit.
-    pub(crate) fn record_report(&self, node_id: u64, report: Option<FitnessReport>) {
-        let report = (Instant::now(), report.unwrap_or_default());
+    pub(crate) fn record_report(&self, node_id: u64, report: FitnessReport) {
+        let report = (Instant::now(), report);
         self.record(node_id, |peer| peer.report = peer.is_fellow_voter.then_some(report));
     }
 
@@ -136,7 +141,7 @@ mod tests {
             peers.update(|state| state.refresh(&BTreeMap::from([(2, was_voter)])));
             peers.record(2, |peer| peer.broken.insert(Purpose::Replication));
             peers.record(2, |peer| peer.pings.insert(Purpose::Replication, true));
-            peers.record_report(2, None);
+            peers.record_report(2, FitnessReport::default());
             peers.update(|state| state.refresh(&BTreeMap::from([(2, true)])));
             let peer = peers.get(2);
             assert_eq!(peer.has_failing_channel(), was_voter);

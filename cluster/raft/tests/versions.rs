@@ -4,20 +4,27 @@
 use std::time::Duration;
 
 use crate::common::cluster::*;
+use crate::common::network::Network;
 use crate::common::*;
 use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::command::FinalizeVersion;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::{COMMAND_VERSION, Cluster, FIRST_COMMAND_VERSION};
+use raftpool_ledger::{COMMAND_VERSION, COMMAND_VERSION_MIN, Cluster, FIRST_COMMAND_VERSION};
 use raftpool_raft::{ChangeError, RaftNode, RaftNodeConfig, RaftNodeError};
-use raftpool_testkit::eventually_async;
+use raftpool_testkit::{assert_contains, eventually_async};
 
-const THREE_IS_OLD: &str = "node 3 supports command versions up to 1";
+const THREE_IS_OLD: &str = "node 3 supports command versions up to 18";
 
-/// Makes nodes 3 and 4 support only the first command version.
+/// Makes nodes 3 and 4 run the previous release.
 fn late_nodes_are_old(config: &mut RaftNodeConfig) {
     if config.identity.node_id >= 3 {
-        config.command_version = FIRST_COMMAND_VERSION;
+        config.command_version = COMMAND_VERSION_MIN;
+    }
+}
+
+fn late_nodes_are_outdated(config: &mut RaftNodeConfig) {
+    if config.identity.node_id >= 3 {
+        config.command_version = COMMAND_VERSION_MIN - 1;
     }
 }
 
@@ -93,7 +100,7 @@ async fn old_learner_blocks_finalization_and_old_binary_cannot_rejoin() {
     nodes.adjust = late_nodes_are_old;
     nodes.start(4).await;
     let added = one.add_learner(4, &nodes.address(4)).await;
-    assert_rejected(added, "node 4 supports command versions up to 1");
+    assert_rejected(added, "node 4 supports command versions up to 18");
     nodes.stop(4).await;
     eventually_async("the learner has it", async || finalized(&nodes.get(3)) == COMMAND_VERSION)
         .await;
@@ -107,6 +114,37 @@ async fn old_learner_blocks_finalization_and_old_binary_cannot_rejoin() {
     nodes.adjust = |_| {};
     nodes.start(4).await;
     nodes.add(&one, 4).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn node_older_than_the_previous_release_is_rejected_until_it_is_upgraded() {
+    let network = Network::new(Duration::from_millis(10));
+    let mut nodes = Nodes::form_on(&network, &[1, 2, 3], default_timing).await;
+    nodes.stop_all().await;
+    nodes.adjust = |config| {
+        default_timing(config);
+        late_nodes_are_outdated(config);
+    };
+    for id in 1..=4 {
+        nodes.start(id).await;
+    }
+    let (one, three) = (nodes.get(1), nodes.get(3));
+    let committed = propose_with_retry(&one, &batch(1)).await;
+
+    let response = three.call_peer(1, Vec::new().into(), Duration::from_secs(5)).await;
+    assert_contains(response.unwrap_err(), "node 3 runs a release older than 0.10.0");
+    credit(&three, 2).await.unwrap_err();
+    assert!(three.status().applied_index < Some(committed.index));
+    let added = one.add_learner(4, &nodes.address(4)).await;
+    assert_rejected(added, "install the cluster's newest release on node 4");
+
+    nodes.stop(4).await;
+    nodes.stop(3).await;
+    nodes.adjust = default_timing;
+    let three = nodes.start(3).await;
+    assert_one_credited(&propose_with_retry(&three, &batch(3)).await);
+    nodes.assert_converged().await;
+    nodes.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -48,9 +48,6 @@ pub(crate) struct Client {
     address: String,
     /// The channel for `append_entries`, which carries both entries and heartbeats.
     purpose: Purpose,
-    /// Whether the peer has offered `StreamEntries`. An error resets it, because the peer may have
-    /// been rolled back to an older release.
-    can_stream: bool,
     /// The registry learns of a new member slightly later than openraft.
     was_added_for_mining: bool,
 }
@@ -63,7 +60,6 @@ impl Network {
             target,
             address,
             purpose,
-            can_stream: false,
             was_added_for_mining: node.is_mining_only,
         }
     }
@@ -87,11 +83,13 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 
 impl Client {
     fn channels(&self) -> Result<&Channels, Unreachable<TypeConfig>> {
-        self.network.channels.as_deref().ok_or_else(|| {
+        let channels = self.network.channels.as_deref().ok_or_else(|| {
             let target = self.target;
             let reason = format!("this node is standalone and has no connection to node {target}");
             Unreachable::from_string(reason)
-        })
+        })?;
+        channels.peers.check_version(self.target).map_err(Unreachable::from_string)?;
+        Ok(channels)
     }
 
     /// Returns the peer's current address. openraft keeps using a client after the peer moves.
@@ -114,7 +112,7 @@ impl Client {
     }
 
     /// Returns the next result for the requests from `input` and whether more may follow, or `None`
-    /// after the last one. Requests are sent one at a time until the peer offers a stream.
+    /// after the last one. Only replication uses a stream.
     async fn next_result(
         &mut self,
         pipeline: &mut Option<Pipeline>,
@@ -128,7 +126,7 @@ impl Client {
                     return Ok(None);
                 };
                 let sent = Sent::of(&request);
-                if !self.can_stream {
+                if self.purpose != Purpose::Replication {
                     let response = RaftNetworkV2::append_entries(self, request, option).await?;
                     return self.admit(sent, response).map(Some);
                 }
@@ -207,7 +205,6 @@ impl RaftNetworkV2<TypeConfig> for Client {
         let message = convert::append_message(&request);
         let response = self.call(self.purpose, deadline, message, PeerClient::append_entries);
         let response = response.await?;
-        self.can_stream = response.can_stream && self.purpose == Purpose::Replication;
         convert::append_response(Sent::of(&request), response).map_err(invalid_response)
     }
 
@@ -224,7 +221,6 @@ impl RaftNetworkV2<TypeConfig> for Client {
                 let (client, mut pipeline, mut input, option) = state?;
                 let next = client.next_result(&mut pipeline, &mut input, option.clone()).await;
                 let next = next.transpose()?;
-                client.can_stream &= next.is_ok();
                 let continues = matches!(next, Ok((_, true)));
                 let result = next.map(|(result, _)| result);
                 Some((result, continues.then_some((client, pipeline, input, option))))

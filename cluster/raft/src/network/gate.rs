@@ -7,7 +7,8 @@
 //! | propose, read index, change members, fetch snapshot, ask, renew | members |
 //! | rotate authority | voters, which the handler checks |
 //!
-//! A mining-only node may make only the calls in [`MINING_CALLS`].
+//! A mining-only node may make only the calls in [`MINING_CALLS`], and a member whose
+//! release is [outdated](crate::outdated) may only query the status.
 
 use std::sync::{Arc, Weak};
 
@@ -88,13 +89,23 @@ impl Gate {
         Ok((node, caller))
     }
 
-    /// Like `authorize_status`, but the caller must name its target and be a current or potential
+    /// Like `authorize_status`, but the caller's release must be supported.
+    pub(super) fn authorize_ping<T>(
+        &self,
+        request: &Request<T>,
+    ) -> Result<(Arc<RaftNode>, Caller), Status> {
+        let (node, caller) = self.authorize_status(request)?;
+        node.peers.check_version(caller.node_id).map_err(Status::failed_precondition)?;
+        Ok((node, caller))
+    }
+
+    /// Like `authorize_ping`, but the caller must name its target and be a current or potential
     /// member.
     pub(super) fn authorize_peer<T>(
         &self,
         request: &Request<T>,
     ) -> Result<(Arc<RaftNode>, Caller), Status> {
-        let (node, caller) = self.authorize_status(request)?;
+        let (node, caller) = self.authorize_ping(request)?;
         if !caller.has_target {
             let reason = "a request without a target node ID may only query the status";
             return Err(Status::failed_precondition(reason));

@@ -85,7 +85,7 @@ impl Peer for Service {
     }
 
     async fn ping(&self, request: Request<peer::PingRequest>) -> RpcResult<peer::PingResponse> {
-        let (node, caller) = self.gate.authorize_status(&request)?;
+        let (node, caller) = self.gate.authorize_ping(&request)?;
         Ok(Response::new(node.respond_to_ping(caller.node_id, request.into_inner())))
     }
 
