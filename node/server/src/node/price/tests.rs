@@ -12,7 +12,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{
     MemoryCluster, change_settings, finalize_version, sample_gateway, sample_price, sample_settings,
 };
-use raftpool_ledger::{Outcome, Rule, compose};
+use raftpool_ledger::{Outcome, compose};
 use raftpool_testkit::TestClock;
 use tokio::net::{TcpListener, TcpSocket};
 

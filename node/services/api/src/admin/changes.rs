@@ -11,7 +11,7 @@ use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, Currency};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Role, Settings};
-use raftpool_ledger::operators::{by_operator, by_operator_if_unchanged};
+use raftpool_ledger::operators::by_operator;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, compose};
 use tokio::sync::{Mutex, MutexGuard};
@@ -134,8 +134,6 @@ pub(crate) struct Author {
     pub(crate) uid: Option<u32>,
     /// `None` on the socket.
     session_hash: Option<[u8; 32]>,
-    /// The settings that the panel showed the operator, if the change is conditional on them.
-    pub(crate) seen: Option<Settings>,
 }
 
 impl Author {
@@ -159,7 +157,7 @@ impl Author {
             }
         };
         check_line("author", &name, AUTHOR_BYTES_MAX)?;
-        Ok(Self { name, uid, session_hash, seen: None })
+        Ok(Self { name, uid, session_hash })
     }
 
     pub(crate) fn is_panel(&self) -> bool {
@@ -169,10 +167,9 @@ impl Author {
     /// Wraps a command from the panel, so that the ledger checks its session and role at its log
     /// position.
     fn wrap(&self, body: Body) -> Body {
-        match (&self.session_hash, &self.seen) {
-            (None, _) => body,
-            (Some(hash), None) => by_operator(hash, body),
-            (Some(hash), Some(seen)) => by_operator_if_unchanged(hash, seen.clone(), body),
+        match &self.session_hash {
+            Some(hash) => by_operator(hash, body),
+            None => body,
         }
     }
 }

@@ -13,7 +13,7 @@ use raftpool_payout::{AlarmKind, PayoutConfig, Statements};
 use raftpool_payout_testkit::Node;
 
 use super::endpoints::CallOutcome;
-use super::fixtures::{miner, settings};
+use super::fixtures::miner;
 use super::harness::PayoutFixture;
 
 const AMOUNT: u64 = 500_000;

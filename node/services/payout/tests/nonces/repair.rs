@@ -7,7 +7,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, DifferenceKind, Settings, WithdrawFees};
 use raftpool_ledger::testing::move_funds;
 use raftpool_payout::testing::PayoutDriver;
-use raftpool_payout::{AlarmKind, PayoutConfig, PayoutService, Statements};
+use raftpool_payout::{PayoutConfig, PayoutService, Statements};
 use raftpool_payout_testkit::Node;
 use tokio::time::sleep;
 
