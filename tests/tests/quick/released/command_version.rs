@@ -258,21 +258,22 @@ async fn old_ledger_is_served_once_its_missing_member_is_removed() -> Result<()>
     let pool = ClusterPool::start(ClusterOptions::plain()).await?;
     pool.replace_ledger(COMMAND_VERSION_MIN - 1).await?;
     let (one, two) = (pool.member(1)?, pool.member(2)?);
-    let config = one.process.config_file().display().to_string();
-    let wait_for_advice = async |advice: &str| {
-        wait::until_ok("the status and the log give the next step", || async {
-            let status = pool.run(&["status", &config]).await?.stdout;
-            let words = Vec::from_iter(str::from_utf8(&status)?.split_whitespace());
-            ensure_contains(&words.join(" "), advice)?;
-            ensure_contains(&one.process.log(), advice)
-        })
-        .await
-    };
     one.process.start(&[]).await?;
-    wait_for_advice("start node 3, which does not respond; if a majority is lost").await?;
-    two.process.start(&[]).await?;
-    wait_for_advice("or run `raftpool cluster remove 3 --force`").await?;
+    let advice = "start node 3, which does not respond; if a majority is lost";
+    wait::until_ok("the log names the members", || async {
+        ensure_contains(&one.process.log(), advice)
+    })
+    .await?;
 
+    two.process.start(&[]).await?;
+    let config = one.process.config_file().display().to_string();
+    let advice = "start node 3, which does not respond, or run `raftpool cluster remove 3 --force`";
+    wait::until_ok("the status and the log give the next step", || async {
+        let status = String::from_utf8(pool.run(&["status", &config]).await?.stdout)?;
+        ensure_contains(&Vec::from_iter(status.split_whitespace()).join(" "), advice)?;
+        ensure_contains(&one.process.log(), advice)
+    })
+    .await?;
     pool.leader().await?;
     ensure!(one.process.stratum().is_none() && two.process.stratum().is_none());
     ensure!(
