@@ -6,8 +6,7 @@ use raftpool_ledger::branding::LOGO_BYTES_MAX;
 use serde_json::{Value, json};
 
 use crate::contract::check_response;
-use crate::socket::{AdminSocket, by_otto, finalized};
-use crate::support::TestPool;
+use crate::socket::{by_otto, finalized};
 
 const ADMIN: &str = "/admin/v1/branding";
 const PUBLIC: &str = "/api/v1/branding";
