@@ -45,11 +45,8 @@ pub struct DnsSection {
     pub ttl_s: u32,
     /// Rate limit for UDP responses to one network (an IPv4 /24 or IPv6 /56), per second. Clients
     /// above the limit must use TCP.
-    #[serde(
-        default = "DnsSection::default_responses_per_second_max",
-        rename = "responses_per_second_max"
-    )]
-    pub answers_per_second_max: NonZeroU32,
+    #[serde(default = "DnsSection::default_responses_per_second_max")]
+    pub responses_per_second_max: NonZeroU32,
     /// IP addresses at which miners reach each node, keyed by node ID; an empty list omits the node.
     /// A node announces its own entry to the others. Without one, it uses the first of: the IP
     /// address in `public.miner_host`, another ID's entry that has an address of its host, the

@@ -54,7 +54,7 @@ impl NameServer {
             None => zone,
         };
         let (sender, members) = watch::channel(Arc::default());
-        let rate = section.answers_per_second_max;
+        let rate = section.responses_per_second_max;
         let server = DnsServer::start(section.listen, zone, rate, members, registry).await;
         let server =
             server.with_context(|| format!("cannot listen on {} for DNS", section.listen))?;
