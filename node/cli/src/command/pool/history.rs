@@ -128,7 +128,6 @@ mod tests {
             title: String::new(),
             address: None,
             details: Vec::from_iter((index == 9).then(|| "PPLNS fee (%): from 1 to 0.77".into())),
-            about: None,
             reversed_at_index: None,
             undone: None,
             settings: settings.cloned(),
