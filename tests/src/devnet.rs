@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use raftpool_server::process::{DevnetAddresses, Process};
 use raftpool_server::system::now_ms;
 use serde_json::{Value, json};
@@ -66,6 +66,13 @@ impl SimulatedNetwork {
             stable_depth: options.stable_depth,
             addresses,
         })
+    }
+
+    /// Stops the network, which saves its chain if it has a state file.
+    pub async fn stop(&mut self) -> Result<()> {
+        let status = self.process.stop(DEADLINE).await;
+        ensure!(status.is_some_and(|status| status.success()), "{status:?}");
+        Ok(())
     }
 
     /// Returns the wallet's password file.
