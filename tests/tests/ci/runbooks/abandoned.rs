@@ -1,20 +1,16 @@
 //! Payouts that never execute, execute late, or lose their nonce to another transaction.
 
-use std::path::Path;
-
 use anyhow::{Context, Result, ensure};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{DEADLINE, MINERS};
-use raftpool_tests::scenario::{
-    PoolView, atomic, find_block, hashing_options, mine_until, mine_until_paid,
-};
+use raftpool_tests::scenario::{PoolView, atomic, find_block, hashing_options, mine_until};
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
 use crate::fixtures::paid_twice::PaidTwice;
 use crate::fixtures::runbooks::{
-    alarm, check_paid_exactly, follow_runbook, hold_next_payout, send_coins, start,
+    alarm, check_paid_exactly, follow_runbook, hold_next_payout, start,
 };
 
 const ABANDON: &str = "Rejected or expired payout";
@@ -40,15 +36,6 @@ async fn a_recorded_ledger_in_which_0_2_0_paid_twice_is_repaired() -> Result<()>
 }
 
 impl PaidTwice {
-    /// Makes 0.2.0 pay twice by following its own manual.
-    pub(crate) async fn pay_twice(&self, program: &Path) -> Result<()> {
-        let (network, node) = (&self.network, &self.node()?.with_program(program.into()));
-        node.start(&[]).await?;
-        pay_twice(PoolView { network, node }).await?;
-        ensure!(node.stop().await, "the old node did not stop cleanly");
-        Ok(())
-    }
-
     /// Starts the current version on the data directory, and resumes the paused payouts.
     pub(crate) async fn repair(&self) -> Result<()> {
         let (network, new, directory) = (&self.network, &self.node()?, &self.directory);
@@ -67,31 +54,6 @@ impl PaidTwice {
         find_block(pool).await?;
         check_paid_exactly(pool).await.map(drop)
     }
-}
-
-async fn pay_twice(pool: PoolView<'_>) -> Result<()> {
-    let PoolView { network, node } = pool;
-    network.produce_blocks(2).await?;
-    // Add funds beyond the miner's balance, so that the wallet can pay twice.
-    let amount = send_coins(pool).await?;
-    let deposit =
-        ["--from", "deposits", "--to", "reserve", "--reason", "test", "--amount", &amount];
-    node.run_cli(&["pool", "move"], &deposit)?;
-    find_block(pool).await?;
-    hold_next_payout(pool).await?;
-    node.run_cli(&["payout", "pause"], &[])?;
-    node.run_cli(&["payout", "abandon"], &["--force"])?;
-    network.control("stall_execution", json!({"on": false})).await?;
-    mine_until(pool, "it notices the execution", "/api/v1/pool", |response| {
-        response["payouts"]["paused_reason"].as_str()?.contains("after all").then_some(())
-    })
-    .await?;
-    node.run_cli(&["payout", "resume"], &[])?;
-    mine_until_paid(pool).await?;
-    let state = network.state().await?;
-    let executed = state["executed"].as_array().context("executed")?;
-    ensure!(executed.len() == 2, "0.2.0 did not pay twice");
-    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
