@@ -48,6 +48,8 @@ pub(crate) struct Client {
     address: String,
     /// The channel for `append_entries`, which carries both entries and heartbeats.
     purpose: Purpose,
+    /// Whether the peer has offered `StreamEntries` since the last error.
+    can_stream: bool,
     /// The registry learns of a new member slightly later than openraft.
     was_added_for_mining: bool,
 }
@@ -60,6 +62,7 @@ impl Network {
             target,
             address,
             purpose,
+            can_stream: false,
             was_added_for_mining: node.is_mining_only,
         }
     }
@@ -112,7 +115,7 @@ impl Client {
     }
 
     /// Returns the next result for the requests from `input` and whether more may follow, or `None`
-    /// after the last one. Only replication uses a stream.
+    /// after the last one. Requests are sent one at a time until the peer offers a stream.
     async fn next_result(
         &mut self,
         pipeline: &mut Option<Pipeline>,
@@ -126,7 +129,7 @@ impl Client {
                     return Ok(None);
                 };
                 let sent = Sent::of(&request);
-                if self.purpose != Purpose::Replication {
+                if !self.can_stream {
                     let response = RaftNetworkV2::append_entries(self, request, option).await?;
                     return self.admit(sent, response).map(Some);
                 }
@@ -205,6 +208,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
         let message = convert::append_message(&request);
         let response = self.call(self.purpose, deadline, message, PeerClient::append_entries);
         let response = response.await?;
+        self.can_stream = response.can_stream && self.purpose == Purpose::Replication;
         convert::append_response(Sent::of(&request), response).map_err(invalid_response)
     }
 
@@ -221,6 +225,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
                 let (client, mut pipeline, mut input, option) = state?;
                 let next = client.next_result(&mut pipeline, &mut input, option.clone()).await;
                 let next = next.transpose()?;
+                client.can_stream &= next.is_ok();
                 let continues = matches!(next, Ok((_, true)));
                 let result = next.map(|(result, _)| result);
                 Some((result, continues.then_some((client, pipeline, input, option))))
