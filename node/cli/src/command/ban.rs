@@ -310,7 +310,7 @@ mod tests {
     fn bans(cluster_wide: &Value, local: &Value) -> Bans {
         let response = json!({
             "node_id": 2, "leader_id": 1, "term": 3, "is_current": true, "in_force": 1,
-            "bans": cluster_wide, "of_this_node": local,
+            "bans": cluster_wide, "of_this_node": local, "broad": [],
         });
         serde_json::from_value(response).unwrap()
     }

@@ -279,12 +279,13 @@ mod tests {
             "amount_atomic": "150000001", "currency": "JPY", "spread_bps": 205, "gross": "2000",
             "fee": "45", "net": "1955", "reserved_at_ms": 0, "changed_at_ms": 0, "reason": "",
             "key": "rp-1", "attempts": 0, "provider_fee": "0", "awaits_approval": true,
-            "approvals": [], "approvals_needed": 2,
+            "approvals": [], "approvals_needed": 2, "moved": [], "refunds": [],
         });
         let status = json!({
             "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "terms": terms,
             "budget": {"used": "2000", "remaining": "198000", "selling_atomic": "1", "bought_atomic": "0"},
-            "gateways": [gateway], "open_sales": [sale],
+            "gateways": [gateway], "open_sales": [sale], "approved_sales": [],
+            "refunded_sales": [], "provider_fees": [],
         });
         serde_json::from_value(status).unwrap()
     }

@@ -264,6 +264,7 @@ mod tests {
     /// The wallet has sent 14 XEL to an address that is not in the ledger, and kept 1 XEL.
     fn findings() -> Reconciliation {
         serde_json::from_value(json!({
+            "differences": [], "is_reversal": false,
             "is_wanted": false, "problems": [], "books_nonce": 0, "stable_nonce": 1, "top_nonce": 1,
             "stable_topoheight": 9, "wallet_atomic": "100000000", "owed_atomic": "500000000",
             "spends": [{

@@ -125,7 +125,7 @@ mod tests {
             amount_atomic: None,
             reason: "a\u{7}b".into(),
             change: change.into(),
-            title: String::new(),
+            title: change.replace('_', " "),
             address: None,
             details: Vec::from_iter((index == 9).then(|| "PPLNS fee (%): from 1 to 0.77".into())),
             reversed_at_index: None,

@@ -67,14 +67,13 @@ pub(super) fn statement(
         }
         None => row("wallet", &coin.unknown_amount(), "no node has reported its balance"),
     };
-    if let Some(totals) = &response.totals {
-        let expected = signed(&totals.expected_in_wallet_atomic, 1, coin);
-        text += &row("should hold", &expected, "without confirming blocks, before open payouts");
-        text += &row("owed to miners", &coin.amount(totals.owed_atomic), "");
-        let hint = format!("withdraw them with {}", coin.command("pool withdraw-fees"));
-        let hint = if totals.available_fees_atomic.0 > 0 { hint.as_str() } else { "" };
-        text += &row("available fees", &coin.amount(totals.available_fees_atomic), hint);
-    }
+    let totals = &response.totals;
+    let expected = signed(&totals.expected_in_wallet_atomic, 1, coin);
+    text += &row("should hold", &expected, "without confirming blocks, before open payouts");
+    text += &row("owed to miners", &coin.amount(totals.owed_atomic), "");
+    let hint = format!("withdraw them with {}", coin.command("pool withdraw-fees"));
+    let hint = if totals.available_fees_atomic.0 > 0 { hint.as_str() } else { "" };
+    text += &row("available fees", &coin.amount(totals.available_fees_atomic), hint);
     text + &warnings(response, coin)
         + &accounts(&response.accounts, coin)
         + &provider_fees_text(&response.provider_fees)

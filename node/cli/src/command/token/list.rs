@@ -187,8 +187,10 @@ mod tests {
             true,
             &json!([
                 {"id": "00ff", "ending": "wxyz", "label": "garage\u{1b}[2J", "worker": null,
+                 "is_restored": false,
                  "made_at_ms": 400_000, "author": "otto", "expires_at_ms": null, "is_expired": false},
                 {"id": "11ff", "ending": "abcd", "label": "", "worker": "rig",
+                 "is_restored": false,
                  "made_at_ms": 400_000, "author": "otto", "expires_at_ms": 173_800_001, "is_expired": false},
                 {"id": "22ff", "ending": "efgh", "label": "old", "worker": null,
                  "made_at_ms": 400_000, "author": "otto", "expires_at_ms": 5, "is_expired": true,

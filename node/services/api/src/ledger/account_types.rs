@@ -23,8 +23,8 @@ pub struct AccountsAndReserve {
     pub reserve: Option<Reserve>,
     /// How the ledger differs from the chain and the wallet, according to the latest audit.
     pub differences: Vec<Difference>,
-    /// The main sums of the accounts; null from a node before 0.6.0.
-    pub totals: Option<AccountTotals>,
+    /// The main sums of the accounts.
+    pub totals: AccountTotals,
     /// What the payment providers charged in the last twelve months, newest first.
     pub provider_fees: Vec<ProviderFees>,
 }

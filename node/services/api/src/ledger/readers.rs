@@ -42,7 +42,7 @@ impl AccountsAndReserve {
                 .collect(),
             reserve: Reserve::read(view)?,
             differences: Difference::list(view, &differences)?,
-            totals: Some(totals),
+            totals,
             provider_fees,
         })
     }

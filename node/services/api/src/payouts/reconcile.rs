@@ -61,10 +61,8 @@ pub struct Reconciliation {
     /// Reasons why the reconciliation cannot be recorded now; empty if it can.
     pub problems: Vec<String>,
     /// Every difference between the ledger and the chain or the wallet.
-    #[serde(default)]
     pub differences: Vec<Difference>,
     /// Whether the repair reverses blocks or payouts. The wallet is compared only afterwards.
-    #[serde(default)]
     pub is_reversal: bool,
     /// The first nonce that the ledger has not recorded as used.
     pub books_nonce: u64,
