@@ -14,7 +14,7 @@ use raftpool_ledger::command::RedeemNodeInvitation;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::node_invitations::find_redeemable;
 use raftpool_ledger::view::{LedgerView, NodeInvitation};
-use raftpool_ledger::{Cluster, Outcome, compose};
+use raftpool_ledger::{COMMAND_VERSION_MIN, Cluster, Outcome, compose};
 use raftpool_raft::certificates::AUTHORITY_KEY;
 use raftpool_raft::{CertificateAuthority, ChangeError, MINING_ONLY_NAME, Member, expect_greeting};
 
@@ -113,9 +113,11 @@ impl ClusterAdmin {
         members: &[Member],
     ) -> Result<(), ChangeError> {
         let finalized = self.raft.finalized_version().map_err(unavailable)?.version;
-        if request.command_version < finalized {
+        let needed = finalized.max(COMMAND_VERSION_MIN);
+        if request.command_version < needed {
             return Err(rejected(format!(
-                "the cluster needs command version {finalized}: install the cluster's release"
+                "this host's release is too old for the cluster, which needs command version \
+                 {needed}: install the release that the inviting node runs"
             )));
         }
         let address = &request.address;
