@@ -145,14 +145,14 @@ fn the_manual_lists_every_command_version_with_its_release() -> Result<()> {
 #[test]
 fn compatibility_table_matches_the_code() -> Result<()> {
     let page = read("docs/internals/compatibility.md")?;
-    let commands = Release::ALL.map(|release| release.command_version().to_string());
-    let commands = commands.join(" | ");
-    for cells in [
-        format!("| Command version | {commands} | {COMMAND_VERSION} | `"),
-        format!("| {FORMAT_VERSION} | `cluster/store/src/header.rs` |"),
-    ] {
-        ensure!(page.contains(&cells), "no row has {cells}");
+    let released = Release::ALL.map(|release| (release.version(), release.command_version()));
+    let current = (env!("CARGO_PKG_VERSION"), COMMAND_VERSION);
+    for (release, version) in released.into_iter().chain([current]) {
+        let row = page.lines().find(|line| line.starts_with(&format!("| {release} |")));
+        let cell = row.and_then(|row| row.split('|').nth(3)).map(str::trim);
+        ensure!(cell == Some(&version.to_string()), "{release} has {cell:?}");
     }
+    ensure!(page.contains(&format!("writes store format {FORMAT_VERSION},")), "no store format");
     Ok(())
 }
 
