@@ -130,7 +130,7 @@ impl SnapshotReceiver {
             files::link_or_copy(&self.verified_source(entry)?, &path.join(&entry.name))?;
         }
         self.manifest.write(path)?;
-        // Releases up to 0.4.0 hash their tables without verifying them.
+        // The sender may have hashed a table that was already damaged.
         verify_checkpoint(path)?;
         let meta = self.manifest.meta(path)?;
         if meta_of(path)? != meta {
