@@ -402,7 +402,7 @@ fn connect_failure(error: &reqwest::Error) -> Option<ErrorKind> {
 #[cfg(test)]
 mod tests {
     use raftpool_api::At;
-    use raftpool_api::admin::types::Verified;
+    use raftpool_api::status::types::Verified;
     use raftpool_server::terminal::formatting::error_chain;
     use serde_json::json;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};

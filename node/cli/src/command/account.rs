@@ -7,10 +7,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use raftpool_api::incentives::types::PayeeConfirmation;
-use raftpool_api::panel::types::{
+use raftpool_api::accounts::admin_types::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserRequest,
 };
+use raftpool_api::incentives::types::PayeeConfirmation;
 use raftpool_api::paths;
 use raftpool_server::config::read_secret;
 use raftpool_server::system::user_name;

@@ -16,10 +16,10 @@ use std::process::ExitCode;
 
 use anyhow::{Context, ensure};
 use clap::{Args, Subcommand};
-use raftpool_api::admin::types::MoveWalletRequest;
 use raftpool_api::dto::Decimal;
 use raftpool_api::finance::admin::WithdrawRequest;
 use raftpool_api::paths;
+use raftpool_api::status::types::MoveWalletRequest;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::view::Hold;

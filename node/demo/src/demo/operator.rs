@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::Context;
-use raftpool_api::panel::types::CreateUserRequest;
+use raftpool_api::accounts::admin_types::CreateUserRequest;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::host::files::AtomicFile;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, ensure};
 use clap::Args;
-use raftpool_api::panel::types::ResealRequest;
+use raftpool_api::accounts::admin_types::ResealRequest;
 use raftpool_api::paths;
 use raftpool_server::host::key_file::{add_key, create_key_file};
 use raftpool_server::system::user_name;

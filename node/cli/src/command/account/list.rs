@@ -1,7 +1,7 @@
 //! `raftpool account list`
 
 use clap::Args;
-use raftpool_api::panel::types::UserRow;
+use raftpool_api::accounts::admin_types::UserRow;
 use raftpool_api::paths;
 use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::ago;

@@ -3,9 +3,9 @@
 use std::fmt::Write;
 
 use clap::Args;
-use raftpool_api::admin::types::AdminSettings;
 use raftpool_api::audit::types::ChangeByHand;
 use raftpool_api::paths;
+use raftpool_api::settings::types::AdminSettings;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;

@@ -4,8 +4,8 @@ mod assignment;
 
 use anyhow::{Context, ensure};
 use clap::Args;
-use raftpool_api::admin::types::AdminSettings;
 use raftpool_api::paths;
+use raftpool_api::settings::types::AdminSettings;
 use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_client::coin_option::{Access, CoinOption};
 

@@ -1,6 +1,6 @@
 //! The units of settings, and their values as people write them.
 
-use raftpool_api::admin::types::AdminSettings;
+use raftpool_api::settings::types::AdminSettings;
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::archive::HISTORY_DAYS_DEFAULT;
 use raftpool_ledger::command::Settings;

@@ -3,7 +3,7 @@
 use std::os::unix::fs::{FileTypeExt, PermissionsExt};
 
 use anyhow::{Context, ensure};
-use raftpool_api::admin::types::AdminSettings;
+use raftpool_api::settings::types::AdminSettings;
 use raftpool_api::{AdminError, AdminServer};
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::ReservePayout;

@@ -1,9 +1,8 @@
 //! Parses a setting's key and a value with its unit, and applies them to the settings.
 
 use anyhow::{Context, bail, ensure};
-use raftpool_api::admin::types::AdminSettings;
 use raftpool_api::input::{ParsedNumber, number, trimmed};
-use raftpool_api::settings::types::keep_omitted;
+use raftpool_api::settings::types::{AdminSettings, keep_omitted};
 use raftpool_base::decimal::Decimal;
 use raftpool_base::time::DAY_MS;
 use raftpool_client::pool_coin::PoolCoin;

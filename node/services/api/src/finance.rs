@@ -1,8 +1,0 @@
-//! The pool's own money: fees, income, moves between accounts, imports and the wallet.
-
-pub mod admin;
-pub mod export;
-pub(crate) mod funds;
-pub mod import;
-pub mod undo;
-pub(crate) mod wallet;

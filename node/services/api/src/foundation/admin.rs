@@ -1,0 +1,413 @@
+//! Shared handling of operator changes: authorship, serialization and outcome reporting.
+
+mod body;
+mod titles;
+mod types;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::http::HeaderValue;
+use axum::response::{IntoResponse, Response};
+use raftpool_ledger::access::credited_addresses;
+use raftpool_ledger::cluster::read;
+use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, Currency};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Role, Settings};
+use raftpool_ledger::operators::by_operator;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{Clock, Cluster, compose};
+use tokio::sync::{Mutex, MutexGuard};
+
+use super::coins::Coins;
+use super::dto::enums::ChangeKind;
+use super::dto::open_enum::ApiEnum;
+use super::input::trimmed;
+use super::issuer::TokenIssuer;
+use super::naming::is_control_or_line_break;
+use super::node::control::ClusterControl;
+use super::problem::{self, INDEX_HEADER, Problem};
+use super::proposing::{self, Audience};
+use super::reading::{At, Reader};
+use super::summary::Summary;
+use crate::accounts::{Accounts, Caller};
+use crate::backups::BackupControl;
+use crate::bans::LocalBans;
+use crate::cluster::drain::DrainControl;
+use crate::finance::undo::Undone;
+use crate::gateways::provider_fees::{FEES_TTL, ProviderFees};
+use crate::incentives::forecast::PendingForecasts;
+use crate::ledger::verify::Verifier;
+use crate::miners::stats::MinerStatsCache;
+use crate::payouts::PayoutInspector;
+use crate::server::public::main_site;
+use crate::status::types::Changed;
+
+pub(crate) use body::{
+    AdminResult, Authored, ChangeRequest, JsonBody, body_address, parse_body, path_address,
+};
+pub(crate) use titles::{account_title, title};
+pub use types::Source;
+
+/// Maximum length of an author's name.
+const AUTHOR_BYTES_MAX: usize = 64;
+/// Maximum length of a reason, which is stored permanently.
+const REASON_BYTES_MAX: usize = 500;
+/// Maximum number of concurrent ledger reads.
+const READS_MAX: usize = 4;
+/// Maximum wait for `min_index`.
+const MIN_INDEX_TIMEOUT: Duration = Duration::from_secs(3);
+/// Maximum time that a change waits for the previous one.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Dependencies of the admin socket.
+pub struct AdminDeps {
+    pub cluster: Arc<dyn Cluster>,
+    /// Provides the timestamps of commands.
+    pub clock: Arc<dyn Clock>,
+    /// Takes this node out of service and back.
+    pub drain: Arc<dyn DrainControl>,
+    /// The coins, starting with the default coin. Each is served as soon as the ledger has it.
+    pub coins: Vec<AdminCoinDeps>,
+    /// The coin of paths without a coin prefix.
+    pub default_coin: Coin,
+    pub backups: Arc<dyn BackupControl>,
+    /// Verifies the ledger and its archive.
+    pub verifier: Arc<dyn Verifier>,
+    /// Seals passwords. `None` if accounts are disabled.
+    pub accounts: Option<Accounts>,
+}
+
+/// Per-coin dependencies of the admin socket.
+pub struct AdminCoinDeps {
+    pub id: CoinId,
+    /// Node status for this coin, and membership changes.
+    pub control: Arc<dyn ClusterControl>,
+    /// Provides the address checks and randomness for creating tokens.
+    pub issuer: Arc<dyn TokenIssuer>,
+    /// Bans that are local to this node.
+    pub bans: Arc<dyn LocalBans>,
+    /// State of this node's payout task.
+    pub payouts: Arc<dyn PayoutInspector>,
+}
+
+/// State shared by the handlers of one coin.
+#[derive(Clone)]
+pub(crate) struct Admin {
+    pub(crate) coin_id: CoinId,
+    pub(crate) coins: Arc<Coins>,
+    /// The `control` of every coin, for health reports.
+    pub(crate) controls: Arc<BTreeMap<CoinId, Arc<dyn ClusterControl>>>,
+    pub(crate) cluster: Arc<dyn Cluster>,
+    pub(crate) reader: Reader,
+    pub(crate) control: Arc<dyn ClusterControl>,
+    pub(crate) drain: Arc<dyn DrainControl>,
+    pub(crate) issuer: Arc<dyn TokenIssuer>,
+    pub(crate) bans: Arc<dyn LocalBans>,
+    pub(crate) payouts: Arc<dyn PayoutInspector>,
+    pub(crate) backups: Arc<dyn BackupControl>,
+    pub(crate) verifier: Arc<dyn Verifier>,
+    pub(crate) accounts: Option<Accounts>,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) forecasts: Arc<PendingForecasts>,
+    pub(crate) miner_stats: Arc<MinerStatsCache>,
+    pub(crate) provider_fees: Arc<Summary<Vec<ProviderFees>>>,
+    /// Serializes changes through this node. Held from reading the current state until the
+    /// response. Each coin has its own lock, because a change may wait for a wallet.
+    change_lock: Arc<Mutex<()>>,
+}
+
+/// The client of an admin request.
+#[derive(Clone)]
+pub(crate) enum Peer {
+    /// A local user, identified by the socket's peer credentials.
+    Socket { uid: u32 },
+    /// An operator who is logged in to the panel.
+    Panel(Arc<Caller>),
+}
+
+impl Peer {
+    /// Returns whether the client may see a miner's PayPal or Stripe account, and find an account by
+    /// its email address.
+    pub(crate) fn may_see_contacts(&self) -> bool {
+        match self {
+            Self::Socket { .. } => true,
+            Self::Panel(caller) => caller.record.role() >= Role::Support,
+        }
+    }
+}
+
+/// The author of a change: self-declared on the socket, and taken from the session in the panel.
+pub(crate) struct Author {
+    pub(crate) name: String,
+    /// `None` in the panel.
+    pub(crate) uid: Option<u32>,
+    /// `None` on the socket.
+    session_hash: Option<[u8; 32]>,
+}
+
+impl Author {
+    /// Validates the name and the reason, which are stored permanently and shown in terminals and
+    /// pages.
+    pub(crate) fn new(name: String, reason: &str, peer: Peer) -> Result<Self, Problem> {
+        check_line("reason", reason, REASON_BYTES_MAX)?;
+        Self::without_reason(name, peer)
+    }
+
+    /// Creates an author for a change that is not stored in the ledger.
+    pub(crate) fn without_reason(name: String, peer: Peer) -> Result<Self, Problem> {
+        let (name, uid, session_hash) = match peer {
+            Peer::Socket { uid } => (name, Some(uid), None),
+            Peer::Panel(caller) if name.is_empty() => {
+                (caller.name.clone(), None, Some(caller.hash))
+            }
+            Peer::Panel(_) => {
+                let detail = "author: must be omitted; the admin panel uses the logged-in account";
+                return Err(Problem::new(problem::BAD_BODY, detail));
+            }
+        };
+        check_line("author", &name, AUTHOR_BYTES_MAX)?;
+        Ok(Self { name, uid, session_hash })
+    }
+
+    pub(crate) fn is_panel(&self) -> bool {
+        self.session_hash.is_some()
+    }
+
+    /// Wraps a command from the panel, so that the ledger checks its session and role at its log
+    /// position.
+    fn wrap(&self, body: Body) -> Body {
+        match &self.session_hash {
+            Some(hash) => by_operator(hash, body),
+            None => body,
+        }
+    }
+}
+
+impl Admin {
+    /// Creates one value per coin, in the order of `deps.coins`. They share their read permits.
+    pub(crate) fn for_each_coin(deps: AdminDeps) -> Vec<Self> {
+        let reader = Reader::new(Arc::clone(&deps.cluster), READS_MAX, MIN_INDEX_TIMEOUT);
+        let coins = Coins::new(&reader, &deps.default_coin, deps.coins.iter().map(|coin| coin.id));
+        let controls = deps.coins.iter().map(|it| (it.id, Arc::clone(&it.control)));
+        let controls = Arc::new(BTreeMap::from_iter(controls));
+        let admins = deps.coins.into_iter().map(|coin| {
+            let cluster = CoinCluster::wrap(Arc::clone(&deps.cluster), coin.id);
+            Self {
+                coin_id: coin.id,
+                coins: Arc::clone(&coins),
+                controls: Arc::clone(&controls),
+                reader: reader.for_cluster(&cluster),
+                cluster,
+                control: coin.control,
+                drain: Arc::clone(&deps.drain),
+                bans: coin.bans,
+                issuer: coin.issuer,
+                payouts: coin.payouts,
+                backups: Arc::clone(&deps.backups),
+                verifier: Arc::clone(&deps.verifier),
+                accounts: deps.accounts.clone(),
+                clock: Arc::clone(&deps.clock),
+                forecasts: Arc::default(),
+                miner_stats: Arc::default(),
+                provider_fees: Arc::new(Summary::new(FEES_TTL)),
+                change_lock: Arc::default(),
+            }
+        });
+        admins.collect()
+    }
+
+    /// Returns the currency of this coin's amounts.
+    pub(crate) fn currency(&self) -> Result<Currency, Problem> {
+        Ok(self.coins.get(self.coin_id)?.params.currency)
+    }
+
+    /// Returns the timestamp for commands.
+    pub(crate) fn now_ms(&self) -> u64 {
+        self.clock.now_ms()
+    }
+
+    /// Tries to catch up with the leader, and reports whether this node is current.
+    pub(crate) async fn source(&self) -> Source {
+        let is_current = self.cluster.linearize().await.is_ok();
+        Source::new(self.cluster.leadership(), is_current)
+    }
+
+    /// Returns the current settings as known to this node.
+    pub(crate) async fn settings(
+        &self,
+        min_index: Option<u64>,
+    ) -> Result<At<Option<Settings>>, Problem> {
+        self.reader.read(min_index, |view| view.settings()).await
+    }
+
+    /// Returns the ID of the only open payout, for requests that do not specify one.
+    pub(crate) async fn open_payout_id(&self) -> Result<u64, Problem> {
+        self.catch_up().await?;
+        let open = self.reader.read(None, |view| view.open_payouts()).await?;
+        let problem = match open.value.as_slice() {
+            [only] => return Ok(only.id),
+            [] => Problem::new(problem::OVERTAKEN, "there is no open payout"),
+            several => {
+                let ids = Vec::from_iter(several.iter().map(|payout| payout.id.to_string()));
+                let ids = ids.join(", ");
+                let detail = format!("payout_id: several payouts are open; specify one of {ids}");
+                Problem::new(problem::BAD_BODY, detail)
+            }
+        };
+        Err(problem.at_index(open.index))
+    }
+
+    /// Waits for the previous change to finish and takes the change lock.
+    pub(crate) async fn lock_changes(&self) -> Result<MutexGuard<'_, ()>, Problem> {
+        let locked = tokio::time::timeout(LOCK_TIMEOUT, self.change_lock.lock()).await;
+        locked.map_err(|_| {
+            Problem::new(problem::BUSY, "another change is in progress; nothing has changed")
+        })
+    }
+
+    /// Takes the change lock and proposes a change. A handler that builds its command from the
+    /// current state takes the lock itself, before it reads.
+    pub(crate) async fn lock_and_propose(
+        &self,
+        author: &Author,
+        change: ChangeKind,
+        body: Body,
+    ) -> Result<Changed, Problem> {
+        let _lock = self.lock_changes().await?;
+        self.propose(author, change, body).await
+    }
+
+    /// Proposes a change, and logs and returns its outcome. The caller holds the change lock.
+    pub(crate) async fn propose(
+        &self,
+        author: &Author,
+        change: ChangeKind,
+        body: Body,
+    ) -> Result<Changed, Problem> {
+        main_site::check_operator(&*self.control)?;
+        self.check_credited(&body).await?;
+        let starts_cumulative_period =
+            author.session_hash.is_some() && self.starts_cumulative_period(body.clone()).await?;
+        let command = compose(author.name.as_str(), self.clock.now_ms(), author.wrap(body));
+        let Author { name, uid, .. } = author;
+        match proposing::propose(&*self.cluster, command, Audience::Operator).await {
+            Ok(index) => {
+                let change_name = change.wire_name();
+                tracing::info!(
+                    author = name,
+                    uid,
+                    change = change_name,
+                    index,
+                    "operator change applied"
+                );
+                Ok(Changed {
+                    index,
+                    change: change.into(),
+                    title: crate::foundation::admin::title(change).to_owned(),
+                    payout_id: None,
+                    starts_cumulative_period,
+                    undone: self.undone_at(index)?,
+                })
+            }
+            Err(problem) => {
+                tracing::warn!(
+                    author = name,
+                    uid,
+                    change = change.wire_name(),
+                    problem = problem.detail(),
+                    "operator change rejected or not committed"
+                );
+                Err(problem)
+            }
+        }
+    }
+
+    /// Reads one record without a permit, because a busy node must not fail an applied change.
+    fn undone_at(&self, index: u64) -> Result<Option<Undone>, Problem> {
+        match read(&*self.cluster, |state| LedgerView::new(state).undone_at(index)) {
+            Ok(undone) => Ok(undone.map(Undone::from)),
+            Err(error) => {
+                let detail = format!(
+                    "the change was applied at log index {index}, but its result cannot be read: \
+                     {error}; see the audit log on another node"
+                );
+                Err(Problem::new(problem::OUTCOME_UNKNOWN, detail))
+            }
+        }
+    }
+
+    async fn starts_cumulative_period(&self, body: Body) -> Result<bool, Problem> {
+        Ok(self.reader.read(None, move |view| view.starts_cumulative_period(&body)).await?.value)
+    }
+
+    /// Rejects a change that credits an address that the pool cannot pay. Debits are not checked,
+    /// so that the balance of such an address can be moved.
+    async fn check_credited(&self, body: &Body) -> Result<(), Problem> {
+        let mut addresses = credited_addresses(body);
+        if addresses.is_empty() {
+            return Ok(());
+        }
+        let Some(current) = self.settings(None).await?.value else {
+            return Ok(());
+        };
+        if matches!(body, Body::ChangeSettings(_)) {
+            // A recipient that an earlier version accepted must not block other changes.
+            addresses.retain(|address| !current.fee_recipients_bps.contains_key(*address));
+        }
+        for address in addresses {
+            let checked = self.issuer.check_payee(address, &current.pool_address);
+            checked.map_err(|error| {
+                let detail = format!("cannot credit {address}: {error}");
+                Problem::new(problem::BAD_BODY, detail)
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Waits until this node has applied everything that was committed before the call.
+    pub(crate) async fn catch_up(&self) -> Result<(), Problem> {
+        let caught_up = self.cluster.linearize().await;
+        caught_up.map(drop).map_err(|error| {
+            let detail = format!("{error}; nothing was proposed and nothing has changed");
+            Problem::new(problem::NOT_ACCEPTED, detail)
+        })
+    }
+}
+
+impl IntoResponse for Changed {
+    fn into_response(self) -> Response {
+        let index = HeaderValue::from(self.index);
+        ([(INDEX_HEADER, index)], axum::Json(self)).into_response()
+    }
+}
+
+pub(crate) fn check_line(field: &str, value: &str, bytes_max: usize) -> Result<(), Problem> {
+    let problem = if trimmed(value).is_empty() {
+        "must not be empty".to_owned()
+    } else if value.len() > bytes_max {
+        format!("is {} bytes long; the maximum is {bytes_max}", value.len())
+    } else if value.chars().any(is_control_or_line_break) {
+        // Other invisible characters occur in emoji and some scripts, and the ledger strips them.
+        "must be a single line without control characters".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(Problem::field(field, problem))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reason_accepts_any_single_non_empty_line() {
+        for fine in ["it works \u{2764}\u{fe0f}", "می\u{200c}خواهم"] {
+            assert!(check_line("reason", fine, 500).is_ok(), "{fine}");
+        }
+        for wrong in [" ", "\u{200b}", "two\nlines", "a\u{2028}b", "\u{1b}[2J"] {
+            assert!(check_line("reason", wrong, 500).is_err(), "{wrong:?}");
+        }
+    }
+}

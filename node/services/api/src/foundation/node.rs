@@ -1,0 +1,4 @@
+//! The interfaces through which the node provides what is not in the ledger.
+
+pub mod control;
+pub(crate) mod info;

@@ -1,0 +1,136 @@
+//! The rule that passwords, sessions and tokens travel only over HTTPS or within one machine.
+
+use std::net::{IpAddr, SocketAddr};
+
+use axum::extract::{ConnectInfo, FromRequestParts, Request};
+use axum::http::request::Parts;
+use axum::http::uri::{Scheme, Uri};
+use axum::http::{HeaderMap, Version};
+use ipnet::IpNet;
+use raftpool_net::ip::is_private;
+
+use super::client_ip::is_in_networks;
+use super::problem::{self, Problem};
+use crate::server::listener::https::PROXY_HEADERS;
+
+/// A connection from the browser that may carry secrets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Transport {
+    Encrypted,
+    /// Unencrypted, but local to the machine.
+    Loopback,
+}
+
+impl Transport {
+    /// Stores the transport in the request, if it has one. The request must still have its direct
+    /// peer's address.
+    ///
+    /// `urls` returns the URLs at which the operator has published the listener.
+    pub(crate) fn record(
+        request: &mut Request,
+        proxies: &[IpNet],
+        urls: impl FnOnce() -> Vec<String>,
+    ) {
+        if let Some(transport) = Self::detect(request, proxies, urls) {
+            request.extensions_mut().insert(transport);
+        }
+    }
+
+    /// Returns the recorded transport. Fails if others could read the request.
+    pub(crate) fn of(parts: &Parts) -> Result<Self, Problem> {
+        parts.extensions.get().copied().ok_or_else(|| {
+            let detail = "use the pool's https:// URL; its operator must configure [api.tls], or a \
+                          proxy that is listed in proxied_from and sends X-Forwarded-Proto";
+            Problem::new(problem::TLS_REQUIRED, detail)
+        })
+    }
+
+    fn detect(
+        request: &Request,
+        proxies: &[IpNet],
+        urls: impl FnOnce() -> Vec<String>,
+    ) -> Option<Self> {
+        let headers = request.headers();
+        let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
+        let peer = peer.map(|peer| peer.ip().to_canonical());
+        let is_from_proxy = peer.is_some_and(|peer| is_in_networks(proxies, peer));
+        let is_encrypted = match forwarded_as_https(headers) {
+            Some(is_https) if is_from_proxy => is_https,
+            _ => request.extensions().get() == Some(&Scheme::HTTPS),
+        };
+        if is_encrypted {
+            return Some(Self::Encrypted);
+        }
+        // A local proxy also delivers remote clients from the loopback address. A bare nginx
+        // `proxy_pass` adds no header and rewrites `Host`, but it uses HTTP/1.0, which no browser
+        // does.
+        let is_direct = !is_from_proxy
+            && request.version() != Version::HTTP_10
+            && !PROXY_HEADERS.iter().any(|name| headers.contains_key(name));
+        // A container whose port is published on loopback sees its host as a private address.
+        let is_own_host = |peer: IpAddr| {
+            peer.is_loopback() || (is_private(peer) && urls().iter().any(|url| is_loopback(url)))
+        };
+        let is_local = is_direct
+            && header_text(headers, "host").is_some_and(is_loopback)
+            && peer.is_some_and(is_own_host);
+        is_local.then_some(Self::Loopback)
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Transport {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
+        Self::of(parts)
+    }
+}
+
+pub(crate) fn header_text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name)?.to_str().ok()
+}
+
+/// Returns the host of a URL or of a `host:port` string.
+pub(crate) fn host_of(text: &str) -> Option<String> {
+    Some(text.parse::<Uri>().ok()?.host()?.to_ascii_lowercase())
+}
+
+/// Returns whether the browser used TLS according to `X-Forwarded-Proto`. The first value describes
+/// the browser's connection. A client that forges it exposes only its own secrets.
+fn forwarded_as_https(headers: &HeaderMap) -> Option<bool> {
+    let first = header_text(headers, "x-forwarded-proto")?.split(',').next()?;
+    Some(first.trim().eq_ignore_ascii_case("https"))
+}
+
+/// Returns whether a URL or a `host:port` string leads a browser to its own machine.
+fn is_loopback(text: &str) -> bool {
+    host_of(text).is_some_and(|host| {
+        let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
+        host == "localhost" || host.ends_with(".localhost") || ip.is_ok_and(|ip| ip.is_loopback())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::body::Body;
+
+    use super::*;
+
+    #[test]
+    fn private_peer_is_local_only_to_a_pool_published_on_loopback() {
+        let (container, public) = ("http://127.0.0.1:8001", "https://pool.example");
+        for (peer, host, url, is_local) in [
+            ("127.0.0.1:1", "localhost:8000", public, true),
+            ("172.18.0.1:1", "127.0.0.1:8001", container, true),
+            ("172.18.0.1:1", "localhost:8001", container, true),
+            ("172.18.0.1:1", "127.0.0.1:8001", public, false),
+            ("192.168.1.7:1", "192.168.1.2:8001", container, false),
+            ("203.0.113.7:1", "127.0.0.1:8001", container, false),
+        ] {
+            let mut request = Request::builder().header("host", host).body(Body::empty()).unwrap();
+            request.extensions_mut().insert(ConnectInfo(peer.parse::<SocketAddr>().unwrap()));
+            let found = Transport::detect(&request, &[], || vec![url.to_owned()]);
+            assert_eq!(found, is_local.then_some(Transport::Loopback), "{peer} {host} {url}");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! The admin socket's router, and the handlers that belong to no single subject.
+
+use axum::extract::{DefaultBodyLimit, OriginalUri, State};
+use axum::http::Method;
+use axum::{Extension, Router};
+
+use super::endpoints::ENDPOINTS;
+use crate::cluster::types::ClusterStatus;
+use crate::coins::types::CoinList;
+use crate::foundation::admin::{Admin, AdminResult};
+use crate::foundation::endpoint;
+use crate::foundation::input::shorten;
+use crate::foundation::parameters::QueryParams;
+use crate::foundation::problem::{self, Problem};
+use crate::foundation::reading::At;
+use crate::server::coin_routing::Unserved;
+use crate::status::types::Status;
+
+/// Maximum request body size. The largest valid body has two sets of settings with 200 addresses
+/// each.
+pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
+
+/// Returns one coin's router for the admin socket.
+pub(crate) fn router(admin: Admin) -> Router {
+    endpoint::router(ENDPOINTS.iter().filter(|endpoint| endpoint.is_on_socket()))
+        .fallback(unknown_path)
+        .method_not_allowed_fallback(method_not_allowed)
+        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
+        .with_state(admin)
+}
+
+pub(crate) async fn coins(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<CoinList>> {
+    admin.coins.list(&admin.reader, params.min_index).await
+}
+
+pub(crate) async fn status(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<Status>> {
+    let source = admin.source().await;
+    let nonce = admin.payouts.nonce();
+    // Only the leader knows why a payout is stalled.
+    let ClusterStatus { nodes, leader_id, .. } = admin.control.status().await;
+    let leader = nodes.into_iter().find(|node| Some(node.id) == leader_id);
+    admin.reader.read(params.min_index, move |view| Status::read(view, source, nonce, leader)).await
+}
+
+/// Fallback for unknown paths.
+async fn unknown_path(
+    unserved: Option<Extension<Unserved>>,
+    OriginalUri(uri): OriginalUri,
+) -> Problem {
+    if let Some(Extension(Unserved(problem))) = unserved {
+        return problem;
+    }
+    let path = shorten(uri.path());
+    let detail = format!("no endpoint at {path}; the admin API starts at /admin/v1/status");
+    Problem::new(problem::UNKNOWN_PATH, detail)
+}
+
+/// Fallback for unsupported methods on a known path.
+pub(crate) async fn method_not_allowed(method: Method, OriginalUri(uri): OriginalUri) -> Problem {
+    let (method, path) = (shorten(method.as_str()), shorten(uri.path()));
+    Problem::new(problem::WRONG_METHOD, format!("method {method} is not allowed for {path}"))
+}

@@ -1,0 +1,169 @@
+//! Builds the handler state for each coin.
+//!
+//! Caches and event streams are per coin. All limits are shared, so that a client cannot gain
+//! requests, reads, streams or login attempts by switching coins.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ipnet::IpNet;
+use raftpool_ledger::coin::CoinCluster;
+use raftpool_net::limit::ConnectionLimiter;
+use tokio::sync::watch;
+
+use super::{ApiConfig, ApiDeps, ApiError, CoinDeps};
+use crate::accounts::{ListenerKind, UserService};
+use crate::events::Hub;
+use crate::foundation::app::App;
+use crate::foundation::coins::Coins;
+use crate::foundation::origins::Origins;
+use crate::foundation::rate_limit::IpRateLimiter;
+use crate::foundation::reading::{ARCHIVE_ROWS_MAX, DOWNLOAD_ARCHIVE_ROWS_MAX, Reader};
+use crate::foundation::throttle::Throttle;
+use crate::health::probes::Checks;
+use crate::metrics::{HttpMetrics, MetricsScraper, PoolCollector};
+use crate::pool::summary::PoolCache;
+use crate::site::Site;
+
+/// Maximum number of concurrent reads for owners. Each covers a few records.
+const PRIVATE_READS_MAX: usize = 8;
+/// Maximum number of concurrent reads for accounts. Each may cover many workers.
+const ACCOUNT_READS_MAX: usize = 8;
+/// Maximum number of concurrent reads of miners' earnings.
+const EARNINGS_READS_MAX: usize = 4;
+/// Maximum number of concurrent branding reads for pages.
+const PAGE_READS_MAX: usize = 4;
+/// Maximum number of concurrent reads for readiness probes, and for scrapes.
+const MONITORING_READS_MAX: usize = 4;
+
+/// State shared by all coins of a listener.
+pub(super) struct Shared<'a> {
+    config: &'a ApiConfig,
+    deps: &'a ApiDeps,
+    stopped: watch::Receiver<bool>,
+    pub(super) coins: Arc<Coins>,
+    reader: Reader,
+    /// A load balancer takes the miners away from a node whose probes wait behind visitors.
+    probes: Reader,
+    private: Reader,
+    downloads: Reader,
+    earnings: Reader,
+    pages: Reader,
+    account_service: Option<UserService>,
+    scraper: MetricsScraper,
+    http_metrics: HttpMetrics,
+    checks: Arc<Checks>,
+    site: Arc<Site>,
+    streams: ConnectionLimiter,
+    rate_limiter: Option<Arc<IpRateLimiter>>,
+    proxies: Arc<[IpNet]>,
+}
+
+impl<'a> Shared<'a> {
+    pub(super) fn new(
+        config: &'a ApiConfig,
+        deps: &'a ApiDeps,
+        stopped: watch::Receiver<bool>,
+    ) -> Result<Self, ApiError> {
+        let default = deps.coins.first().filter(|coin| coin.id.is_default());
+        let default = default.ok_or(ApiError::NoDefaultCoin)?;
+        let cluster = || Arc::clone(&deps.cluster);
+        let index_timeout = Duration::from_millis(config.min_index_timeout_ms);
+        let reader = Reader::new(cluster(), config.reads_max, index_timeout);
+        let reader = reader.with_archive_budget(ARCHIVE_ROWS_MAX);
+        let probes = reader.lane(MONITORING_READS_MAX);
+        let scrapes = reader.lane(MONITORING_READS_MAX);
+        let live = Arc::clone(&default.live);
+        let throttle = Throttle::new(move || live.is_slow_to_commit());
+        let reader = reader.with_throttle(Arc::new(throttle));
+        let account_service = deps.accounts.clone().map(|accounts| {
+            UserService::new(
+                accounts,
+                ListenerKind::Public,
+                cluster(),
+                Arc::clone(&deps.clock),
+                Arc::clone(&default.issuer),
+                reader.lane(ACCOUNT_READS_MAX).with_archive_budget(DOWNLOAD_ARCHIVE_ROWS_MAX),
+            )
+        });
+        let registries = deps.coins.iter().map(|it| (it.id, it.registry.clone()));
+        let http_metrics = HttpMetrics::register(&default.registry);
+        Ok(Self {
+            config,
+            deps,
+            stopped,
+            coins: Coins::new(&reader, &deps.default_coin, deps.coins.iter().map(|coin| coin.id)),
+            private: reader.lane(PRIVATE_READS_MAX),
+            downloads: reader
+                .lane(config.downloads_max)
+                .with_archive_budget(DOWNLOAD_ARCHIVE_ROWS_MAX),
+            earnings: reader.lane(EARNINGS_READS_MAX),
+            pages: reader.lane(PAGE_READS_MAX),
+            account_service,
+            scraper: MetricsScraper::new(scrapes, &deps.default_coin, registries.collect()),
+            http_metrics: http_metrics.map_err(ApiError::RegisterMetrics)?,
+            checks: Checks::new(cluster(), Arc::clone(&default.live), probes.clone()),
+            probes,
+            site: Arc::new(Site::new(deps.site.clone(), &deps.default_coin)),
+            streams: ConnectionLimiter::new(
+                config.event_streams_max,
+                config.event_streams_per_ip_max,
+            ),
+            rate_limiter: IpRateLimiter::new(config.requests_per_minute_per_ip_max).map(Arc::new),
+            proxies: config.proxied_from.clone().into(),
+            reader,
+        })
+    }
+
+    /// Builds a coin's handler state, starts its event hub and registers its ledger metrics.
+    pub(super) fn app(&self, coin: &CoinDeps) -> Result<App, prometheus::Error> {
+        let cluster = CoinCluster::wrap(Arc::clone(&self.deps.cluster), coin.id);
+        let clock = Arc::clone(&self.deps.clock);
+        let collector = PoolCollector::new(coin.id, &cluster, Arc::clone(&clock), &coin.live)?;
+        coin.registry.register(Box::new(collector))?;
+        let reader = self.reader.for_cluster(&cluster);
+        let pool = Arc::new(PoolCache::default());
+        let hub = Hub::start(
+            reader.clone(),
+            Arc::clone(&pool),
+            Arc::clone(&coin.control),
+            self.streams.clone(),
+            format!("{}-{}", coin.live.node().build.version, self.site.version()),
+            Duration::from_millis(self.config.event_stream_age_ms_max),
+            self.stopped.clone(),
+        );
+        let account_service = self.account_service.as_ref();
+        Ok(App {
+            coin_id: coin.id,
+            coins: Arc::clone(&self.coins),
+            live: Arc::clone(&coin.live),
+            control: Arc::clone(&coin.control),
+            issuer: Arc::clone(&coin.issuer),
+            private: self.private.for_cluster(&cluster),
+            downloads: self.downloads.for_cluster(&cluster),
+            earnings: self.earnings.for_cluster(&cluster),
+            pages: self.pages.clone(),
+            account_service: account_service
+                .map(|account_service| account_service.for_coin(&cluster, &coin.issuer)),
+            serves_diagnostics: self.config.serves_diagnostics,
+            scraped: self.scraper.clone(),
+            http_metrics: self.http_metrics.clone(),
+            checks: self.checks.for_coin(Arc::clone(&coin.live), self.probes.for_cluster(&cluster)),
+            hub,
+            site: Arc::clone(&self.site),
+            miner_stats: Arc::default(),
+            activity: Arc::default(),
+            weights: Arc::default(),
+            pool,
+            rates: self.rate_limiter.clone(),
+            origins: Origins::new(self.config.cors_origins.clone()),
+            proxies: Arc::clone(&self.proxies),
+            certificate_names: self.deps.tls.as_ref().map(|tls| tls.names.clone()),
+            about: Arc::new(coin.about.clone()),
+            request_timeout: Duration::from_millis(self.config.request_timeout_ms),
+            cluster,
+            clock,
+            reader,
+        })
+    }
+}

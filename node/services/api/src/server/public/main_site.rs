@@ -1,0 +1,45 @@
+//! What a mining-only node leaves to the pool's other nodes: everything that needs a credential or
+//! changes the ledger.
+//!
+//! Those nodes would deny its commands anyway. Rejecting the requests here tells people where to go,
+//! and keeps their passwords and sessions away from this host.
+
+use axum::http::Method;
+
+use crate::accounts::is_account_path;
+use crate::foundation::app::App;
+use crate::foundation::node::control::ClusterControl;
+use crate::foundation::problem::{self, Problem};
+use crate::server::endpoints::is_public_read;
+
+/// Says that accounts are off, which the site needs to know.
+const ACCOUNT_SERVICE: &str = "/api/v1/account/service";
+
+/// Returns the main site's URL if this node is mining-only and knows it.
+pub(crate) fn url(app: &App) -> Option<String> {
+    if !app.control.is_mining_only() {
+        return None;
+    }
+    app.about.main_site_url.clone().or_else(|| app.hub.api_urls().into_iter().next())
+}
+
+/// Returns the response of a mining-only node to a request for `route`, unless it serves it.
+pub(super) fn rejection(app: &App, method: &Method, route: &str) -> Option<Problem> {
+    let is_served =
+        is_public_read(method, route) && (route == ACCOUNT_SERVICE || !is_account_path(route));
+    (!is_served).then(|| {
+        let site = url(app).unwrap_or_else(|| "the pool's main site".to_owned());
+        let detail =
+            format!("this server offers only public data; use {site} for accounts and settings");
+        Problem::new(problem::MAIN_SITE_REQUIRED, detail)
+    })
+}
+
+/// Rejects an operator's change, or a request to the panel, if this node is mining-only.
+pub(crate) fn check_operator(control: &dyn ClusterControl) -> Result<(), Problem> {
+    if !control.is_mining_only() {
+        return Ok(());
+    }
+    let detail = "this node is mining-only: use the command line or the admin panel on a voter";
+    Err(Problem::new(problem::MAIN_SITE_REQUIRED, detail))
+}

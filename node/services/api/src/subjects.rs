@@ -1,0 +1,34 @@
+//! The middle layer. A subject may use the foundation and the subjects below it, in the order that
+//! `tests/it/layers.rs` lists.
+
+pub mod accounts;
+pub mod audit;
+pub(crate) mod backups;
+pub mod bans;
+pub mod blocks;
+pub mod branding;
+pub mod cluster;
+pub mod coins;
+pub(crate) mod compatibility;
+pub mod events;
+pub mod finance;
+pub mod gateways;
+pub mod groups;
+pub mod health;
+pub mod incentives;
+pub mod ledger;
+pub(crate) mod metrics;
+pub mod miners;
+pub mod network;
+pub mod notifications;
+pub mod owners;
+pub mod payouts;
+pub mod pool;
+pub mod price;
+pub mod search;
+pub mod series;
+pub mod settings;
+pub(crate) mod site;
+pub mod status;
+pub mod tokens;
+pub mod workers;

@@ -1,0 +1,128 @@
+//! An account's addresses. A followed address exposes only public data, and an owned address
+//! requires the wallet's signature.
+//!
+//! The signed text names the account and its purpose, so that neither a signature for a half-hour
+//! settings session nor a stolen owner session can be turned into permanent ownership.
+
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use raftpool_ledger::command::FollowAddress;
+use raftpool_ledger::command::by_user::Change;
+use raftpool_ledger::users::{addresses_in, by_user};
+
+use super::types::{AccountMiner, AccountMiners, ChallengeRequest, SignedText, SigningPurpose};
+use super::{AccountRequest, Caller, UserService, bad_field, canonical_name};
+use crate::foundation::app::App;
+use crate::foundation::common::unknown_miner;
+use crate::foundation::input::trimmed;
+use crate::foundation::parameters::QueryParams;
+use crate::foundation::parameters::path_params::{OfMiner, PathParams};
+use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
+use crate::foundation::problem::{self, Problem};
+use crate::miners::types::MinerDetail;
+use crate::owners::{self, ChallengePurpose};
+
+pub(crate) async fn account_addresses(
+    State(app): State<App>,
+    params: QueryParams,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    let (totals, template) = (app.worker_totals(params.min_index), app.live.node().template);
+    let read = caller.read_own(params.min_index, move |view, caller| {
+        let mut items = Vec::new();
+        for followed in addresses_in(&caller.record, view.coin_id()) {
+            items.push(AccountMiner {
+                address: followed.miner.clone(),
+                is_owned: followed.is_owned,
+                miner: MinerDetail::read(view, &followed.miner, &totals, template.as_ref())?,
+            });
+        }
+        Ok(AccountMiners { items })
+    });
+    Ok(uncached(read.await?))
+}
+
+pub(crate) async fn follow_address(
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    let miner = known_miner(&caller.service, &address).await?;
+    Ok(no_content(caller.change(follow_change(miner)).await?))
+}
+
+pub(crate) async fn unfollow_address(
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    let miner = canonical(&caller.service, &address)?;
+    Ok(no_content(caller.change(Change::UnfollowAddress(miner)).await?))
+}
+
+pub(crate) async fn account_challenge(
+    State(app): State<App>,
+    _: QueryParams,
+    request: AccountRequest,
+    headers: HeaderMap,
+    body: JsonBody<ChallengeRequest>,
+) -> Result<Response, Problem> {
+    let params = parse_body(body)?;
+    let name = canonical_name(&params.name)?;
+    let purpose = match params.purpose {
+        SigningPurpose::Own => ChallengePurpose::Own(&name),
+        SigningPurpose::Reset => ChallengePurpose::Reset(&name),
+    };
+    let miner = canonical(&request.service, &params.address)?;
+    let challenge = owners::create_challenge(&app, &miner, purpose, request.transport, &headers);
+    Ok(uncached(challenge.await?))
+}
+
+pub(crate) async fn own_address(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    _: QueryParams,
+    caller: Caller,
+    body: JsonBody<SignedText>,
+) -> Result<Response, Problem> {
+    // Check this before the challenge is consumed.
+    caller.require_step_up()?;
+    let (miner, input) = (canonical(&caller.service, &address)?, parse_body(body)?);
+    let purpose = ChallengePurpose::Own(&caller.name);
+    let signed = owners::check_signed(
+        &app,
+        &miner,
+        purpose,
+        caller.transport,
+        &input.text,
+        &input.signature,
+    )
+    .await?;
+    // Anyone can generate addresses, so a proof that the account cannot use must not be stored.
+    let command = |proof| by_user(&caller.hash, Change::OwnAddress(proof));
+    if let Some(rejection) = owners::try_challenge(&app, &miner, signed, command).await? {
+        return Err(caller.service.to_problem(&rejection));
+    }
+    let own = |proof| caller.change(Change::OwnAddress(proof));
+    Ok(no_content(owners::consume_challenge(&app, &miner, signed, own).await?))
+}
+
+/// Returns the canonical form of an address, or an error if it has no accepted shares.
+async fn known_miner(service: &UserService, typed: &str) -> Result<String, Problem> {
+    let miner = canonical(service, typed)?;
+    let wanted = miner.clone();
+    match service.lookup(move |view, _| view.miner(&wanted)).await? {
+        Some(_) => Ok(miner),
+        None => Err(Problem::new(problem::NOT_FOUND, unknown_miner(&miner))),
+    }
+}
+
+pub(super) fn canonical(service: &UserService, typed: &str) -> Result<String, Problem> {
+    let miner = service.issuer.canonical_address(trimmed(typed));
+    miner.map_err(|error| bad_field("address", error))
+}
+
+pub(super) fn follow_change(miner: String) -> Change {
+    Change::FollowAddress(FollowAddress { miner, ..FollowAddress::default() })
+}

@@ -1,0 +1,155 @@
+//! Listing and lifting bans.
+
+use axum::extract::State;
+use raftpool_ledger::bans::{BanTarget, IpNetwork};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{LiftBan, LiftBroadBan};
+
+use super::types::{Bans, LiftRequest};
+use crate::foundation::admin::{Admin, AdminResult, Author, Authored, body_address};
+use crate::foundation::dto::enums::ChangeKind;
+use crate::foundation::input::trimmed;
+use crate::foundation::parameters::{QueryParams, query_params};
+use crate::foundation::problem::{self, Problem};
+use crate::foundation::reading::At;
+use crate::status::types::Changed;
+
+query_params! {
+    /// The cursor of a page of bans.
+    After {
+        /// Pagination cursor: the `next_after_miner` value of the previous page.
+        after_miner: Option<String>,
+        /// Pagination cursor: the `next_after_worker` value of the previous page.
+        after_worker: Option<String>,
+    }
+}
+
+pub(crate) async fn list(
+    State(admin): State<Admin>,
+    params: QueryParams<After>,
+) -> AdminResult<At<Bans>> {
+    let incomplete = |missing| {
+        let detail = "after_miner and after_worker must be given together";
+        Err(Problem::parameter(missing, detail))
+    };
+    let after = match (params.params.after_miner, params.params.after_worker) {
+        (Some(_), None) => return incomplete("after_worker"),
+        (None, Some(_)) => return incomplete("after_miner"),
+        (miner, worker) => miner.zip(worker),
+    };
+    let source = admin.source().await;
+    let local_bans = admin.bans.list();
+    let now_ms = admin.now_ms();
+    admin
+        .reader
+        .read(params.min_index, move |view| Bans::read(view, source, after, local_bans, now_ms))
+        .await
+}
+
+pub(crate) async fn lift(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<LiftRequest>,
+) -> AdminResult<Changed> {
+    let LiftRequest { reason, miner, worker, network, ip, .. } = request;
+    let _lock = admin.lock_changes().await?;
+    match (miner, worker, network, ip) {
+        (Some(miner), Some(worker), None, None) => {
+            lift_worker(&admin, &author, miner, worker, reason).await
+        }
+        (Some(miner), None, None, None) => {
+            let target = BanTarget::Address(body_address(&admin, &miner)?);
+            lift_broad(&admin, &author, target, reason).await
+        }
+        (None, None, Some(network), None) => {
+            lift_broad(&admin, &author, parse_network(&network)?, reason).await
+        }
+        (None, None, None, Some(ip)) => {
+            let is_lifted = admin.bans.lift_ip(ip);
+            let detail = format!("{ip} is not banned on this node");
+            local_lift_response(&admin, &author, is_lifted, detail).await
+        }
+        _ => {
+            let detail = "specify one of miner (with or without worker), network and ip";
+            Err(Problem::new(problem::BAD_BODY, detail))
+        }
+    }
+}
+
+/// Parses a network as a ban target.
+pub(crate) fn parse_network(text: &str) -> AdminResult<BanTarget> {
+    match trimmed(text).parse::<IpNetwork>() {
+        Ok(network) => Ok(BanTarget::Network(network)),
+        Err(cause) => Err(Problem::new(problem::BAD_BODY, format!("network: {cause}"))),
+    }
+}
+
+async fn lift_broad(
+    admin: &Admin,
+    author: &Author,
+    target: BanTarget,
+    reason: String,
+) -> AdminResult<Changed> {
+    admin.catch_up().await?;
+    let (wanted, now_ms) = (target.clone(), admin.now_ms());
+    let present = admin.reader.read(None, move |view| view.broad_ban(&wanted, now_ms)).await?;
+    if present.value.is_none() {
+        let detail = format!("{target} is not banned");
+        return Err(Problem::new(problem::OVERTAKEN, detail).at_index(present.index));
+    }
+    let (miner, network) = target.fields();
+    let body = Body::LiftBroadBan(LiftBroadBan { miner, network, reason });
+    admin.propose(author, ChangeKind::BanLifted, body).await
+}
+
+async fn lift_worker(
+    admin: &Admin,
+    author: &Author,
+    miner: String,
+    worker: String,
+    reason: String,
+) -> AdminResult<Changed> {
+    admin.catch_up().await?;
+    let is_lifted_here = admin.bans.lift_worker(&miner, &worker);
+    let (of_miner, of_worker) = (miner.clone(), worker.clone());
+    let now_ms = admin.now_ms();
+    let present = admin
+        .reader
+        .read(None, move |view| {
+            let own = view.worker_ban(&of_miner, &of_worker, now_ms)?;
+            Ok((own, view.ban(&of_miner, &of_worker, now_ms)?))
+        })
+        .await?;
+    let (own, effective) = present.value;
+    if own.is_none() {
+        let detail = match effective {
+            Some(_) => format!("all workers of {miner} are banned; lift the ban on the address"),
+            None => format!("worker \"{worker}\" of {miner} is not banned"),
+        };
+        return local_lift_response(admin, author, is_lifted_here, detail).await;
+    }
+    let body = Body::LiftBan(LiftBan { miner, worker, reason });
+    admin.propose(author, ChangeKind::BanLifted, body).await
+}
+
+/// Returns the response for a ban that is not in the ledger.
+async fn local_lift_response(
+    admin: &Admin,
+    author: &Author,
+    is_lifted: bool,
+    detail: String,
+) -> AdminResult<Changed> {
+    let At { index, .. } = admin.reader.read(None, |_| Ok(())).await?;
+    if !is_lifted {
+        return Err(Problem::new(problem::OVERTAKEN, detail).at_index(index));
+    }
+    let Author { name, uid, .. } = author;
+    tracing::info!(author = name, uid, "local ban lifted");
+    Ok(Changed {
+        index,
+        change: ChangeKind::BanLifted.into(),
+        title: crate::foundation::admin::title(ChangeKind::BanLifted).to_owned(),
+        payout_id: None,
+        starts_cumulative_period: false,
+        undone: None,
+    })
+}

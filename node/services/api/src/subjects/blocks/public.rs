@@ -1,0 +1,132 @@
+//! Endpoints for found blocks.
+
+use axum::extract::State;
+use raftpool_ledger::view::{self, BlockStatus};
+
+use super::counts::BlockCounts;
+use super::types::{Block, BlockShares, MinerShare};
+use crate::foundation::app::App;
+use crate::foundation::common::{ApiResult, unknown_block};
+use crate::foundation::dto::enums::BlockState;
+use crate::foundation::dto::{Page, PageBack};
+use crate::foundation::parameters::path_params::{OfBlock, PathParams};
+use crate::foundation::parameters::shared::{ByName, NewestFirst, SeriesRange};
+use crate::foundation::parameters::{Address, QueryParams, query_params};
+use crate::foundation::privacy::Selection;
+use crate::foundation::problem::Problem;
+use crate::foundation::reading::At;
+
+/// Maximum number of blocks that one filtered request scans.
+const SCAN_MAX: usize = 2_000;
+
+query_params! {
+    /// A page of blocks.
+    BlocksPage {
+        /// Return only blocks with this status.
+        status: Option<BlockState>,
+        /// Return only blocks found by this miner.
+        miner: Option<Address>,
+        ..page: NewestFirst
+    }
+}
+
+query_params! {
+    /// A page of the miners' portions of a block.
+    SharesParams {
+        /// Block amount to assume for the calculation, in atomic units.
+        amount_atomic: Option<u64>,
+        /// Return only this miner's portion, even if the miner is hidden.
+        miner: Option<Address>,
+        ..page: ByName
+    }
+}
+
+pub(crate) async fn blocks(
+    State(app): State<App>,
+    query: QueryParams<BlocksPage>,
+) -> ApiResult<PageBack<Block>> {
+    let BlocksPage { status, miner, page } = query.params;
+    app.reader
+        .read(query.min_index, move |view| {
+            let is_wanted = |block: &view::Block| {
+                status.is_none_or(|status| BlockState::from(&block.status) == status)
+                    && miner.as_ref().is_none_or(|miner| block.miner == **miner)
+            };
+            let read = |before: Option<u64>, count| {
+                if status != Some(BlockState::Maturing) {
+                    return view.blocks(before, count);
+                }
+                let newest_first = view.blocks_maturing()?.into_iter().rev();
+                let older = newest_first.filter(|block| before.is_none_or(|it| block.number < it));
+                Ok(older.take(count).collect())
+            };
+            PageBack::filtered(page.before, page.limit, SCAN_MAX, read, |block| {
+                is_wanted(&block).then(|| Block::read(view, block)).transpose()
+            })
+        })
+        .await
+}
+
+pub(crate) async fn block_counts(
+    State(app): State<App>,
+    query: QueryParams<SeriesRange>,
+) -> ApiResult<BlockCounts> {
+    let range = query.params.query();
+    app.reader.read(query.min_index, move |view| BlockCounts::read(view, range)).await
+}
+
+pub(crate) async fn block(
+    State(app): State<App>,
+    PathParams(hash): PathParams<OfBlock>,
+    query: QueryParams,
+) -> ApiResult<Block> {
+    let found = app
+        .reader
+        .read(query.min_index, move |view| {
+            let block = view.block(&hash)?;
+            block.map(|block| Block::read(view, block)).transpose()
+        })
+        .await?;
+    found.or_not_found(|| unknown_block(&hash))
+}
+
+pub(crate) async fn block_shares(
+    State(app): State<App>,
+    PathParams(hash): PathParams<OfBlock>,
+    query: QueryParams<SharesParams>,
+) -> ApiResult<BlockShares> {
+    let SharesParams { amount_atomic: requested_amount, miner, page: ByName { after, limit } } =
+        query.params;
+    let selection = Selection::Listed.or_miner(miner.as_deref());
+    let found = app.reader.read(query.min_index, move |view| {
+        let Some(block) = view.block(&hash)? else {
+            return Ok(None);
+        };
+        let paid = match block.status {
+            BlockStatus::Settled { amount_atomic, .. } => Some(amount_atomic),
+            BlockStatus::Orphaned { .. } => Some(0),
+            BlockStatus::Maturing => Some(block.expected_atomic).filter(|amount| *amount > 0),
+        };
+        let Some(amount) = requested_amount.or(paid) else {
+            return Ok(Some(None));
+        };
+        let mut shares = Vec::new();
+        let all =
+            if selection.is_empty(view)? { Vec::new() } else { view.block_shares(&hash, amount)? };
+        for (miner, share) in all {
+            let is_next = after.as_deref().is_none_or(|after| after < miner.as_str());
+            if is_next && shares.len() <= limit && selection.includes(view, &miner)? {
+                shares.push((miner, share));
+            }
+        }
+        let row = |(miner, share): (String, u64)| MinerShare { miner, share_atomic: share.into() };
+        let shares = Page::new(shares, limit, |(miner, _)| miner.clone(), row);
+        Ok(Some(Some(BlockShares { amount_atomic: amount.into(), shares })))
+    });
+    let At { index, ledger_time_ms, value } = found.await?.or_not_found(|| unknown_block(&hash))?;
+    let value = value.ok_or_else(|| {
+        let detail = "required because the block is maturing and its reward is unknown";
+        Problem::parameter("amount_atomic", detail).at_index(index)
+    })?;
+    Ok(At { index, ledger_time_ms, value })
+}

@@ -1,0 +1,124 @@
+//! Reads the public view of blocks, and a miner's rewards from them.
+
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{self, BlockStatus, LedgerView};
+
+use super::types::Block;
+use super::weights::WeightsCache;
+use crate::blocks::reward_types::Reward;
+use crate::foundation::dto::Hash;
+use crate::foundation::dto::enums::BlockState;
+use crate::foundation::dto::number::ratio;
+use crate::foundation::dto::page::Numbered;
+use crate::foundation::privacy::redact;
+
+impl Block {
+    /// Returns the public view of a block, without hidden addresses.
+    pub(crate) fn read(view: &LedgerView<'_>, block: view::Block) -> Result<Self, StateError> {
+        let is_finder_hidden = view.is_hidden(&block.miner)?;
+        let mut public = Self::from(block);
+        if let Some(reason) = &mut public.orphan_reason {
+            redact(view, reason)?;
+        }
+        Ok(if is_finder_hidden {
+            Self { miner: None, worker: None, is_finder_hidden, ..public }
+        } else {
+            public
+        })
+    }
+}
+
+/// The miner whose rewards are read, and the state shared by all blocks of the read.
+pub(crate) struct RewardContext<'a> {
+    address: &'a str,
+    /// The miner's number.
+    number: u64,
+    /// The total number of blocks.
+    blocks: u64,
+    weights: &'a WeightsCache,
+}
+
+impl<'a> RewardContext<'a> {
+    /// Returns `None` if the miner is not in the ledger.
+    pub(crate) fn find(
+        view: &LedgerView<'_>,
+        address: &'a str,
+        weights: &'a WeightsCache,
+    ) -> Result<Option<Self>, StateError> {
+        let blocks = view.totals()?.blocks;
+        let number = view.miner_number(address)?;
+        Ok(number.map(|number| Self { address, number, blocks, weights }))
+    }
+
+    /// Returns up to `limit` blocks numbered below `before`, newest first.
+    pub(crate) fn blocks(
+        &self,
+        view: &LedgerView<'_>,
+        before: Option<u64>,
+        limit: usize,
+    ) -> Result<Vec<RewardBlock>, StateError> {
+        let blocks = view.blocks(before, limit)?;
+        let numbers = blocks.last().zip(blocks.first());
+        let numbers = numbers.map_or(0..0, |(oldest, newest)| oldest.number..newest.number + 1);
+        let archived = view.archived_parts(self.number, numbers)?;
+        let with_part = |block: view::Block| RewardBlock {
+            archived_part_atomic: archived.get(&block.number).copied(),
+            block,
+        };
+        Ok(blocks.into_iter().map(with_part).collect())
+    }
+}
+
+/// A block that may have paid the miner.
+pub(crate) struct RewardBlock {
+    block: view::Block,
+    /// The miner's part, if the block's weights were pruned.
+    archived_part_atomic: Option<u64>,
+}
+
+impl Numbered for RewardBlock {
+    fn number(&self) -> u64 {
+        self.block.number
+    }
+}
+
+impl Reward {
+    /// Returns a miner's reward from a block, or `None` if it has none or the block is orphaned.
+    pub(crate) fn read(
+        view: &LedgerView<'_>,
+        RewardBlock { block, archived_part_atomic }: &RewardBlock,
+        context: &RewardContext<'_>,
+    ) -> Result<Option<Self>, StateError> {
+        let status = BlockState::from(&block.status);
+        let (amount, settled_at_ms) = match block.status {
+            BlockStatus::Maturing => (block.expected_atomic, None),
+            BlockStatus::Settled { amount_atomic, settled_at_ms, .. } => {
+                (amount_atomic, Some(settled_at_ms))
+            }
+            BlockStatus::Orphaned { .. } => return Ok(None),
+        };
+        let weight =
+            || context.weights.weight_of(view, block.number, context.number, context.blocks);
+        let part = match archived_part_atomic {
+            Some(part) => *part,
+            None => block.part_of(amount, context.address, weight)?,
+        };
+        if part == 0 {
+            return Ok(None);
+        }
+        let fee = u128::from(amount) * u128::from(block.fee_bps) / 10_000;
+        let shared = u128::from(amount).saturating_sub(fee);
+        Ok(Some(Self {
+            block_number: block.number,
+            block_hash: Hash(block.hash),
+            height: block.height,
+            status: status.into(),
+            scheme: block.scheme.into(),
+            found_at_ms: block.found_at_ms,
+            settled_at_ms,
+            part: ratio(part.into(), shared),
+            amount_atomic: part.into(),
+            is_expected: status == BlockState::Maturing,
+        }))
+    }
+}

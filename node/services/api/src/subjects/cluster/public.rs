@@ -1,0 +1,37 @@
+//! The public lists of the cluster's nodes, and of how miners and browsers reach them.
+
+use std::net::SocketAddr;
+
+use axum::Json;
+use axum::extract::{ConnectInfo, State};
+use axum::http::request::Parts;
+use raftpool_net::ip::is_private;
+
+use super::connect_types::Connect;
+use super::miner_addresses::remove_private_hosts;
+use super::types::Nodes;
+use crate::foundation::app::App;
+use crate::foundation::parameters::QueryParams;
+use crate::foundation::problem::Problem;
+use crate::server::public::main_site;
+
+pub(crate) async fn nodes(State(app): State<App>, _: QueryParams) -> Result<Json<Nodes>, Problem> {
+    Ok(Json(app.hub.public_nodes(app.control.status().await)))
+}
+
+pub(crate) async fn connect(
+    State(app): State<App>,
+    parts: Parts,
+    _: QueryParams,
+) -> Result<Json<Connect>, Problem> {
+    let mut status = app.control.status().await;
+    let visitor = parts.extensions.get::<ConnectInfo<SocketAddr>>();
+    if !visitor.is_some_and(|visitor| is_private(visitor.ip())) {
+        remove_private_hosts(&mut status);
+    }
+    let mut connect = Connect::new(&app.about, status);
+    connect.links.main_site_url = main_site::url(&app);
+    let name = app.branding_if_readable().await.map(|it| it.name);
+    connect.pool_name = name.filter(|name| !name.is_empty()).or(connect.pool_name);
+    Ok(Json(connect))
+}

@@ -1,0 +1,397 @@
+//! The task that reads the ledger for all streams, once a second while it is changing.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use raftpool_ledger::StateError;
+use raftpool_ledger::cluster::ClusterEvent;
+use raftpool_ledger::view::LedgerView;
+use raftpool_net::limit::ConnectionLimiter;
+use tokio::sync::{broadcast, watch};
+use tokio::time::{Instant, MissedTickBehavior};
+
+use super::changes::{Change, changes_after};
+use super::miners::WatchedMiner;
+use super::types::MinerUpdate;
+use crate::cluster::types::{ClusterNode, ClusterStatus, Nodes};
+use crate::foundation::json::to_text;
+use crate::foundation::node::control::ClusterControl;
+use crate::foundation::reading::{At, Reader};
+use crate::pool::summary::PoolCache;
+use crate::pool::types::{PayoutQueue, Pool};
+
+/// Time between reads, which limits each topic to one message per second.
+const TICK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Time between polls of the cluster status. Each poll queries every node.
+const NODES_POLL_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Number of ticks buffered for slow clients: about one minute.
+const TICKS_KEPT: usize = 64;
+
+/// Length up to which the payout queue is counted for every update.
+const SHORT_QUEUE_MAX: u64 = 100;
+
+/// State shared by all streams.
+pub(crate) struct Hub {
+    pub(super) reader: Reader,
+    /// Cached pool summary, shared between streams and ordinary requests.
+    pub(super) pool: Arc<PoolCache>,
+    pub(super) ticks: broadcast::Sender<Arc<Tick>>,
+    /// Number of streams watching each address.
+    watched: Mutex<HashMap<String, usize>>,
+    /// The latest node list as JSON; empty before the first poll.
+    pub(super) nodes: watch::Sender<Arc<str>>,
+    /// Base URLs of the nodes' APIs, each with its node's ID.
+    api_urls: watch::Sender<BTreeSet<(String, u64)>>,
+    /// Empty before the first poll.
+    cluster_id: watch::Sender<String>,
+    /// Limits the number of open streams.
+    pub(super) permits: ConnectionLimiter,
+    /// Identifies the running binary and the site that it serves.
+    pub(super) build: String,
+    /// Maximum lifetime of a stream.
+    pub(super) stream_age_max: Duration,
+    pub(super) stopped: watch::Receiver<bool>,
+}
+
+/// The updates up to a log index.
+pub(super) struct Tick {
+    /// Log index of the previous tick.
+    pub(super) from: u64,
+    /// Log index up to which this tick is complete.
+    pub(super) index: u64,
+    /// In log order.
+    pub(super) changes: Vec<Change>,
+    /// The pool summary as JSON; `None` if there are no subscribers.
+    pub(super) pool: Option<Arc<str>>,
+    /// The node list as JSON, if it was polled since the previous tick.
+    pub(super) nodes: Option<Arc<str>>,
+    /// Updates for watched miners as JSON, by address.
+    pub(super) miners: HashMap<String, Arc<str>>,
+}
+
+impl Hub {
+    /// Spawns the background tasks, which run until `stopped` changes.
+    pub(crate) fn start(
+        reader: Reader,
+        pool: Arc<PoolCache>,
+        control: Arc<dyn ClusterControl>,
+        permits: ConnectionLimiter,
+        build: String,
+        stream_age_max: Duration,
+        stopped: watch::Receiver<bool>,
+    ) -> Arc<Self> {
+        let hub = Arc::new(Self {
+            reader,
+            pool,
+            ticks: broadcast::Sender::new(TICKS_KEPT),
+            watched: Mutex::default(),
+            nodes: watch::Sender::new("".into()),
+            api_urls: watch::Sender::default(),
+            cluster_id: watch::Sender::default(),
+            permits,
+            build,
+            stream_age_max,
+            stopped: stopped.clone(),
+        });
+        tokio::spawn(Arc::clone(&hub).run(stopped.clone()));
+        tokio::spawn(Arc::clone(&hub).poll_nodes(control, stopped));
+        hub
+    }
+
+    /// Returns the known base URLs at which browsers reach the nodes' APIs.
+    pub(crate) fn api_urls(&self) -> Vec<String> {
+        let mut urls = Vec::from_iter(self.api_urls.borrow().iter().map(|(url, _)| url.clone()));
+        urls.dedup();
+        urls
+    }
+
+    /// Describes the nodes to the public. A node that is cut off adds the URLs that it remembers, so
+    /// that its site can offer the other servers.
+    pub(crate) fn public_nodes(&self, status: ClusterStatus) -> Nodes {
+        let mut nodes = Nodes::from(status);
+        if nodes.is_cut_off {
+            let known = self.api_urls.borrow();
+            for node in nodes.items.iter_mut().filter(|node| node.api_url.is_none()) {
+                node.api_url =
+                    known.iter().find(|(_, id)| *id == node.id).map(|(url, _)| url.clone());
+            }
+        }
+        nodes
+    }
+
+    /// Returns the cluster ID, waiting for the first poll of the nodes if necessary.
+    pub(crate) async fn cluster_id(&self) -> Option<String> {
+        let mut known = self.cluster_id.subscribe();
+        let known = known.wait_for(|id| !id.is_empty()).await;
+        known.ok().map(|id| id.clone())
+    }
+
+    async fn run(self: Arc<Self>, mut stopped: watch::Receiver<bool>) {
+        // Delay the first tick: a node that has just started has no events yet, and other reads to
+        // serve.
+        let mut ticks = tokio::time::interval_at(Instant::now() + TICK_INTERVAL, TICK_INTERVAL);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut events = self.reader.events();
+        // The applied index now, and at the time of the last read.
+        let (mut applied, mut read_up_to) = (0, None);
+        let mut position = None;
+        let mut known = HashMap::new();
+        let mut nodes = self.nodes.subscribe();
+        loop {
+            tokio::select! {
+                _ = ticks.tick() => {}
+                event = events.next() => match event {
+                    Some(ClusterEvent::Applied { index }) => {
+                        applied = index;
+                        continue;
+                    }
+                    Some(ClusterEvent::Leadership(_)) => continue,
+                    None => return,
+                },
+                _ = stopped.changed() => return,
+            }
+            let nodes_update = nodes.has_changed().unwrap_or(false);
+            let nodes_update = nodes_update.then(|| nodes.borrow_and_update().clone());
+            match position.filter(|_| read_up_to == Some(applied)) {
+                Some(index) if nodes_update.is_some() => {
+                    self.publish(index, 0, Update::empty(index), nodes_update)
+                }
+                Some(_) => {}
+                None => {
+                    let up_to = applied;
+                    if let Some(index) = self.tick(position, &mut known, nodes_update).await {
+                        position = Some(index);
+                        read_up_to = Some(up_to);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Reads and publishes the changes. Returns the new position, or `None` if the read failed.
+    async fn tick(
+        &self,
+        position: Option<u64>,
+        known: &mut HashMap<String, WatchedMiner>,
+        nodes: Option<Arc<str>>,
+    ) -> Option<u64> {
+        let watched: Vec<String> = lock(&self.watched).keys().cloned().collect();
+        known.retain(|address, _| watched.contains(address));
+        let (before, ticks) = (known.clone(), self.ticks.clone());
+        let pool = Arc::clone(&self.pool);
+        let long_queue = self.long_queue().await;
+        let query = move |view: &LedgerView<'_>| {
+            // The index of the latest command. Log entries without a command change nothing and
+            // produce no events.
+            let index = view.index()?;
+            if position == Some(index) {
+                return Ok((index, None));
+            }
+            let from = position.unwrap_or(index);
+            // Count subscribers after the view is opened: a stream that opens later reads this
+            // state itself.
+            let has_subscribers = ticks.receiver_count() > 0;
+            let read_pool =
+                || pool.read(view, long_queue.map_or_else(|| PayoutQueue::read(view), Ok)?);
+            let pool = has_subscribers.then(read_pool).transpose()?;
+            let update = read_update(view, from, &watched, before, pool)?;
+            Ok((index, Some(update)))
+        };
+        // Errors are ignored: a busy node retries on the next tick, and an unreadable ledger is
+        // already logged.
+        let read = self.reader.read(None, query).await.ok()?;
+        let (index, update) = read.value;
+        let Some(update) = update else {
+            if nodes.is_some() {
+                self.publish(index, read.ledger_time_ms, Update::empty(index), nodes);
+            }
+            return Some(index);
+        };
+        known.clone_from(&update.known);
+        self.publish(index, read.ledger_time_ms, update, nodes);
+        Some(index)
+    }
+
+    /// Returns the shared count of a long payout queue. A short queue is counted anew, because an
+    /// update may be the last for a long time.
+    async fn long_queue(&self) -> Option<PayoutQueue> {
+        if self.ticks.receiver_count() == 0 {
+            return None;
+        }
+        let queue = self.pool.queue(&self.reader, None).await.ok()?;
+        (queue.miners > SHORT_QUEUE_MAX).then_some(queue)
+    }
+
+    fn publish(&self, index: u64, ledger_time_ms: u64, update: Update, nodes: Option<Arc<str>>) {
+        let pool = update.pool.and_then(|value| {
+            let at = At { index, ledger_time_ms, value };
+            to_text(&at).ok().map(Arc::from)
+        });
+        let miners = update.news.into_iter().filter_map(|news| {
+            let text = to_text(&news).ok()?;
+            Some((news.address, Arc::from(text)))
+        });
+        // Sending fails only if no stream is open.
+        let _ = self.ticks.send(Arc::new(Tick {
+            from: update.from,
+            index,
+            changes: update.changes,
+            pool,
+            nodes,
+            miners: miners.collect(),
+        }));
+    }
+
+    /// Polls the cluster status periodically, for the `nodes` topic and for the API URLs that pages
+    /// may fail over to.
+    async fn poll_nodes(
+        self: Arc<Self>,
+        control: Arc<dyn ClusterControl>,
+        mut stopped: watch::Receiver<bool>,
+    ) {
+        let mut urls = BTreeSet::<(String, u64)>::new();
+        let mut ticks = tokio::time::interval(NODES_POLL_INTERVAL);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                _ = ticks.tick() => {}
+                _ = stopped.changed() => return,
+            }
+            let status = control.status().await;
+            let cluster_id = status.cluster_id.clone();
+            urls = current_urls(&urls, &status.nodes);
+            self.api_urls.send_replace(urls.clone());
+            let nodes = self.public_nodes(status);
+            // Set this last, so that tasks waiting for the cluster ID also see the URLs.
+            self.cluster_id.send_replace(cluster_id);
+            if let Ok(text) = to_text(&nodes) {
+                self.nodes.send_replace(text.into());
+            }
+        }
+    }
+
+    /// Watches the given miners until the returned guard is dropped.
+    pub(super) fn watch(self: &Arc<Self>, addresses: &[String]) -> WatchGuard {
+        let mut watched = lock(&self.watched);
+        for address in addresses {
+            *watched.entry(address.clone()).or_default() += 1;
+        }
+        WatchGuard { hub: Arc::clone(self), addresses: addresses.to_vec() }
+    }
+}
+
+/// Keeps a stream's addresses watched until it is dropped.
+pub(super) struct WatchGuard {
+    hub: Arc<Hub>,
+    addresses: Vec<String>,
+}
+
+impl Drop for WatchGuard {
+    fn drop(&mut self) {
+        let mut watched = lock(&self.hub.watched);
+        for address in &self.addresses {
+            match watched.get_mut(address) {
+                Some(streams) if *streams > 1 => *streams -= 1,
+                _ => {
+                    watched.remove(address);
+                }
+            }
+        }
+    }
+}
+
+/// Ignores poisoning: the counts are never left partially updated.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The result of one read.
+struct Update {
+    /// `changes` contains every change after this index.
+    from: u64,
+    changes: Vec<Change>,
+    pool: Option<Pool>,
+    news: Vec<MinerUpdate>,
+    known: HashMap<String, WatchedMiner>,
+}
+
+fn read_update(
+    view: &LedgerView<'_>,
+    from: u64,
+    watched: &[String],
+    before: HashMap<String, WatchedMiner>,
+    pool: Option<Pool>,
+) -> Result<Update, StateError> {
+    // This many changes in one second happen only after a snapshot. Streams detect the gap.
+    let (from, changes) = match changes_after(view, from)? {
+        Some(changes) => (from, changes),
+        None => (view.index()?, Vec::new()),
+    };
+    let mut update = Update { from, changes, pool, news: Vec::new(), known: before };
+    for address in watched {
+        let known = update.known.entry(address.clone()).or_default();
+        update.news.extend(known.update(view, address)?);
+    }
+    Ok(update)
+}
+
+impl Update {
+    fn empty(index: u64) -> Self {
+        Self {
+            from: index,
+            changes: Vec::new(),
+            pool: None,
+            news: Vec::new(),
+            known: HashMap::new(),
+        }
+    }
+}
+
+/// Returns the time at which a stream opened now must close.
+pub(super) fn stream_deadline(hub: &Hub) -> Instant {
+    Instant::now() + hub.stream_age_max
+}
+
+/// Returns the API URLs of the members that are not mining-only, with their IDs.
+///
+/// A member that does not respond keeps its known URL, because pages should still try it. Any other
+/// former URL is dropped, because it may have a new owner, and signed messages may name these URLs.
+fn current_urls(known: &BTreeSet<(String, u64)>, nodes: &[ClusterNode]) -> BTreeSet<(String, u64)> {
+    let url_of = |node: &ClusterNode| match &node.public {
+        Some(public) => public.api_url.clone().map(|url| (url, node.id)),
+        None => known.iter().find(|(_, id)| *id == node.id).cloned(),
+    };
+    nodes.iter().filter(|node| !node.is_mining_only).filter_map(url_of).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn node(id: u64, public: &Value, is_mining_only: bool) -> ClusterNode {
+        let node = json!({
+            "id": id, "address": "", "reachable": true, "serving": true, "role": "follower",
+            "is_voter": true, "is_mining_only": is_mining_only, "errors": [], "public": public,
+            "unreachable_ids": [],
+        });
+        serde_json::from_value(node).unwrap()
+    }
+
+    #[test]
+    fn only_an_unreachable_member_keeps_its_former_url() {
+        let known = ["down", "renamed", "restricted", "removed"].map(str::to_owned);
+        let nodes = [
+            node(1, &Value::Null, false),
+            node(2, &json!({"api_url": "new", "endpoints": []}), false),
+            node(3, &Value::Null, true),
+        ];
+        let urls = current_urls(&known.into_iter().zip(1..).collect(), &nodes);
+        assert_eq!(urls, [("down".to_owned(), 1), ("new".to_owned(), 2)].into());
+    }
+}

@@ -1,0 +1,74 @@
+//! Moving funds between accounts, and reversing a move.
+
+use axum::extract::State;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Account, MoveFunds, ReverseMove};
+use raftpool_ledger::view::account_by_name;
+
+use crate::foundation::admin::{Admin, AdminResult, Authored, body_address};
+use crate::foundation::dto::enums::ChangeKind;
+use crate::foundation::input::shorten;
+use crate::foundation::problem::{self, Problem};
+use crate::status::types::{Changed, MoveRequest, ReverseRequest};
+
+pub(crate) async fn move_funds(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<MoveRequest>,
+) -> AdminResult<Changed> {
+    let MoveRequest { reason, from, to, miner, amount_atomic, is_forced, number, .. } = request;
+    let account = |field: &str, name: &str| {
+        account_by_name(name).ok_or_else(|| {
+            let detail = format!("{field}: unknown account \"{}\"", shorten(name));
+            Problem::new(problem::BAD_BODY, detail)
+        })
+    };
+    let (from, to) = (account("from", &from)?, account("to", &to)?);
+    let amount_atomic = u64::try_from(amount_atomic.0).map_err(|_| {
+        Problem::new(problem::BAD_BODY, "amount_atomic: exceeds the maximum amount")
+    })?;
+    let miner = miner.map(|miner| body_address(&admin, &miner)).transpose()?;
+    let _lock = admin.lock_changes().await?;
+    if from == Account::Deposits && !is_forced {
+        check_in_wallet(&admin, amount_atomic).await?;
+    }
+    let body = Body::MoveFunds(MoveFunds {
+        from: from.into(),
+        to: to.into(),
+        miner: miner.unwrap_or_default(),
+        amount_atomic,
+        reason,
+        allows_debt: is_forced && from == Account::Mature,
+        number: number.unwrap_or(0),
+    });
+    admin.propose(&author, ChangeKind::FundsMoved, body).await
+}
+
+pub(crate) async fn reverse(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<ReverseRequest>,
+) -> AdminResult<Changed> {
+    let ReverseRequest { reason, index, .. } = request;
+    let body = Body::ReverseMove(ReverseMove { index, reason });
+    admin.lock_and_propose(&author, ChangeKind::MoveReversed, body).await
+}
+
+/// Rejects an amount that exceeds the wallet's surplus over the ledger's accounts (guarantee P4).
+pub(crate) async fn check_in_wallet(admin: &Admin, amount_atomic: u64) -> AdminResult<()> {
+    let currency = admin.currency()?;
+    let problem = match admin.payouts.wallet_surplus_atomic().await {
+        Ok(surplus) if surplus >= amount_atomic.into() => return Ok(()),
+        Ok(surplus) if surplus < 0 => format!(
+            "the wallet holds {} less than the ledger's accounts",
+            currency.amount(surplus.unsigned_abs())
+        ),
+        Ok(surplus) => format!(
+            "the wallet holds only {} more than the ledger's accounts, but {} is required: send \
+             the coins first",
+            currency.amount(surplus.unsigned_abs()),
+            currency.amount(amount_atomic)
+        ),
+        Err(error) => format!("cannot check the amount against the wallet: {error}"),
+    };
+    let detail = format!("{problem}; nothing has changed (--force skips this check)");
+    Err(Problem::new(problem::NOT_IN_WALLET, detail))
+}

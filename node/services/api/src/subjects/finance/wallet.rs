@@ -1,0 +1,65 @@
+//! Moves a coin to another wallet. This redirects all future rewards, so the panel never exposes it
+//! (guarantee P13).
+
+use axum::extract::State;
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{HoldAddress, MoveWallet};
+use raftpool_ledger::compose;
+use raftpool_ledger::view::Hold;
+
+use crate::foundation::admin::{Admin, AdminResult, Authored};
+use crate::foundation::dto::enums::ChangeKind;
+use crate::foundation::problem::{self, Problem};
+use crate::status::types::{Changed, MoveWalletRequest};
+
+pub(crate) async fn move_wallet(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<MoveWalletRequest>,
+) -> AdminResult<Changed> {
+    let parsed = admin.issuer.pool_address(&request.network, &request.address);
+    let (network, pool_address) =
+        parsed.map_err(|detail| Problem::new(problem::BAD_BODY, detail))?;
+    let _lock = admin.lock_changes().await?;
+    admin.catch_up().await?;
+    let abandoned = admin.reader.read(None, |view| view.executable_abandoned_ids());
+    // A coin with the wrong network has no usable daemon, and must be correctable without one.
+    let defunct = if abandoned.await?.value.is_empty() {
+        Ok(Vec::new())
+    } else {
+        admin.payouts.defunct_payout_ids().await
+    };
+    let defunct_payout_ids = defunct.map_err(|error| {
+        let detail = format!("cannot check the abandoned payouts: {error}; nothing has changed");
+        Problem::new(problem::MAY_EXECUTE, detail)
+    })?;
+    let body = Body::MoveWallet(MoveWallet {
+        network,
+        pool_address,
+        defunct_payout_ids,
+        reason: request.reason,
+    });
+    // The holds come first, so that an interruption cannot leave the former wallet payable.
+    for miner in addresses_to_hold(&admin, &body).await? {
+        let hold = HoldAddress { miner, is_held: true, reason: Hold::FORMER_WALLET_REASON.into() };
+        admin.propose(&author, ChangeKind::AddressHeld, Body::HoldAddress(hold)).await?;
+    }
+    admin.propose(&author, ChangeKind::SettingsChanged, body).await
+}
+
+/// Returns the current wallet's addresses that have mined, unless the move will have no effect.
+async fn addresses_to_hold(admin: &Admin, body: &Body) -> AdminResult<Vec<String>> {
+    let command = compose("preview", admin.now_ms(), body.clone());
+    let is_needed = admin.reader.read(None, move |view| {
+        let before = view.settings()?;
+        let after = view.preview(&command, |view| view.settings())?;
+        Ok(view.totals()?.miners > 0 && after.is_ok_and(|after| after != before))
+    });
+    if !is_needed.await?.value {
+        return Ok(Vec::new());
+    }
+    // The payout service still excludes every form that it can recognize without the wallet.
+    Ok(admin.payouts.own_addresses().await.unwrap_or_else(|error| {
+        tracing::warn!(error, "cannot recognize all addresses of the pool's wallet");
+        Vec::new()
+    }))
+}

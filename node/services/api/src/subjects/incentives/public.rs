@@ -1,0 +1,147 @@
+//! Public endpoints for fee tiers, referrals and bonuses.
+
+use axum::extract::State;
+use raftpool_ledger::incentives::{Bonus, BonusPart, Credit};
+
+use super::readers::IncentivesReader;
+use super::types::{
+    BonusProof, BonusShare, DayCredit, MinerBonus, MinerIncentives, PastBonus, PoolIncentives,
+    ReferralCodeStatus,
+};
+use crate::foundation::app::App;
+use crate::foundation::common::ApiResult;
+use crate::foundation::dto::page::Numbered;
+use crate::foundation::dto::{Page, PageBack};
+use crate::foundation::parameters::path_params::{OfBonus, OfMiner, OfReferralCode, PathParams};
+use crate::foundation::parameters::shared::NewestFirst;
+use crate::foundation::parameters::{QueryParams, Rows, query_params};
+
+/// Maximum number of bonuses that one request scans for a miner.
+const BONUS_SCAN_MAX: usize = 1_000;
+
+query_params! {
+    /// A page of a bonus's distribution.
+    BonusParams {
+        /// Pagination cursor: the `next_after` value of the previous page.
+        after: Option<u64>,
+        /// Maximum number of items to return.
+        limit: Rows,
+    }
+}
+
+pub(crate) async fn incentives(
+    State(app): State<App>,
+    query: QueryParams,
+) -> ApiResult<PoolIncentives> {
+    let now_ms = app.clock.now_ms();
+    app.reader.read(query.min_index, move |view| IncentivesReader::read(view, now_ms)?.pool()).await
+}
+
+pub(crate) async fn referral_code_status(
+    State(app): State<App>,
+    PathParams(code): PathParams<OfReferralCode>,
+    query: QueryParams,
+) -> ApiResult<ReferralCodeStatus> {
+    app.reader
+        .read(query.min_index, move |view| {
+            let is_valid = view.is_referral_code_valid(&code)?;
+            Ok(ReferralCodeStatus { is_valid, applies_at_login: is_valid })
+        })
+        .await
+}
+
+pub(crate) async fn bonuses(
+    State(app): State<App>,
+    query: QueryParams<NewestFirst>,
+) -> ApiResult<PageBack<PastBonus>> {
+    let NewestFirst { before, limit } = query.params;
+    app.reader
+        .read(query.min_index, move |view| {
+            let rows = view.bonuses(before, limit + 1)?;
+            Ok(PageBack::new(rows, limit, Bonus::number, PastBonus::from))
+        })
+        .await
+}
+
+pub(crate) async fn bonus(
+    State(app): State<App>,
+    PathParams(day): PathParams<OfBonus>,
+    query: QueryParams<BonusParams>,
+) -> ApiResult<BonusProof> {
+    let BonusParams { after, limit } = query.params;
+    let found = app.reader.read(query.min_index, move |view| {
+        let Some(bonus) = view.bonus(day)? else {
+            return Ok(None);
+        };
+        let number = |part: &BonusPart| part.miner_number.to_string();
+        let row = |part: BonusPart| {
+            let is_shown = !view.is_hidden(&part.miner)?;
+            Ok(is_shown.then(|| BonusShare {
+                miner: part.miner,
+                work: part.work.into(),
+                amount_atomic: part.amount_atomic.into(),
+            }))
+        };
+        let parts = if view.are_miners_hidden()? {
+            Vec::new()
+        } else {
+            view.bonus_parts(day, after, limit + 1)?
+        };
+        Ok(Some(BonusProof {
+            bonus: bonus.into(),
+            parts: Page::filtered(parts, limit, number, row)?,
+        }))
+    });
+    let unknown = || format!("no bonus period ends on day {day}; see /api/v1/bonuses");
+    found.await?.or_not_found(unknown)
+}
+
+pub(crate) async fn miner_incentives(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams,
+) -> ApiResult<MinerIncentives> {
+    let (now_ms, totals) = (app.clock.now_ms(), app.worker_totals(query.min_index));
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            let scheme = totals.read(view, address)?.schemes.main;
+            IncentivesReader::read(view, now_ms)?.miner(address, scheme)
+        })
+        .await
+}
+
+pub(crate) async fn miner_credits(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<NewestFirst>,
+) -> ApiResult<PageBack<DayCredit>> {
+    let NewestFirst { before, limit } = query.params;
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            let credits = view.credits(address, before, limit + 1)?;
+            let day = |credit: &Credit| credit.day;
+            Ok(PageBack::new(credits, limit, day, DayCredit::public))
+        })
+        .await
+}
+
+pub(crate) async fn miner_bonuses(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<NewestFirst>,
+) -> ApiResult<PageBack<MinerBonus>> {
+    let NewestFirst { before, limit } = query.params;
+    app.reader
+        .read_miner(query.min_index, address, move |view, address| {
+            let read = |before, count| view.bonuses(before, count);
+            PageBack::filtered(before, limit, BONUS_SCAN_MAX, read, |bonus| {
+                let part = view.bonus_part(bonus.period.last_day, address)?;
+                Ok(part.map(|part| MinerBonus {
+                    bonus: bonus.into(),
+                    work: part.work.into(),
+                    amount_atomic: part.amount_atomic.into(),
+                }))
+            })
+        })
+        .await
+}

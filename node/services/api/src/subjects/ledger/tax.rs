@@ -1,0 +1,180 @@
+//! The payments that a miner received in one year, as CSV with dates and whole coins.
+
+use std::cmp::Reverse;
+
+use axum::extract::State;
+use axum::http::{HeaderValue, header};
+use axum::response::Response;
+use jiff::Timestamp;
+use raftpool_ledger::StateError;
+use raftpool_ledger::coin::Currency;
+use raftpool_ledger::command::SaleState;
+use raftpool_ledger::sales::{Sale, fiat_value, provider_title};
+use raftpool_ledger::view::{LedgerView, Payout};
+
+use super::downloads::{
+    ARCHIVED_PAYEES_MAX, ROWS_MAX, csv_file, payout_rows, period_of, year_or_current,
+};
+use crate::accounts::Caller;
+use crate::foundation::app::App;
+use crate::foundation::dto::PageBack;
+use crate::foundation::parameters::path_params::{OfMiner, PathParams};
+use crate::foundation::parameters::{QueryParams, Year, query_params};
+use crate::foundation::problem::Problem;
+use crate::foundation::reading::At;
+
+const COLUMNS: [&str; 6] = ["date_utc", "amount", "symbol", "network_fee", "method", "transaction"];
+/// Amounts in currency are private, so only the report of an account has these.
+const SELLER_COLUMNS: [&str; 2] = ["proceeds", "currency"];
+
+query_params! {
+    /// The period and the cursor of a tax report.
+    TaxParams {
+        /// Calendar year (UTC), from 1970 to 9998. Defaults to the current year.
+        year: Option<Year>,
+        /// Pagination cursor, from the `Link` header of the previous file.
+        before: Option<u64>,
+    }
+}
+
+pub(crate) async fn tax_csv(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<TaxParams>,
+) -> Result<Response, Problem> {
+    report(&app, address, query, None).await
+}
+
+pub(crate) async fn account_tax_csv(
+    State(app): State<App>,
+    PathParams(address): PathParams<OfMiner>,
+    query: QueryParams<TaxParams>,
+    caller: Caller,
+) -> Result<Response, Problem> {
+    caller.deny_link()?;
+    let mut response = report(&app, address, query, Some(caller.user)).await?;
+    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    Ok(response)
+}
+
+async fn report(
+    app: &App,
+    address: String,
+    query: QueryParams<TaxParams>,
+    user_id: Option<u64>,
+) -> Result<Response, Problem> {
+    let TaxParams { year, before } = query.params;
+    let year = year.map(|Year(year)| year);
+    let found = app.downloads.read_miner(query.min_index, address, move |view, address| {
+        let year = year_or_current(view, year)?;
+        Ok((year, payments(view, address, year, before)?))
+    });
+    let At { index, value: (year, page), .. } = found.await?;
+    let coin = app.coin()?;
+    let mut columns = COLUMNS.to_vec();
+    if user_id.is_some() {
+        columns.extend(SELLER_COLUMNS);
+    }
+    let rows = page.items.into_iter().map(|payment| {
+        let proceeds = user_id.map(|user_id| payment.seller_cells(user_id));
+        let mut cells = Vec::from(payment.cells(coin.params.currency));
+        cells.extend(proceeds.into_iter().flatten());
+        cells
+    });
+    let next_query = page.next_before.map(|before| format!("before={before}&year={year}"));
+    csv_file(&format!("{}-tax-{year}", coin.name), index, &columns, rows, next_query)
+}
+
+/// Returns a year's payments, newest first. The cursor is a payout ID, so the first file has all
+/// sales.
+fn payments(
+    view: &LedgerView<'_>,
+    address: &str,
+    year: u64,
+    before: Option<u64>,
+) -> Result<PageBack<Payment>, StateError> {
+    let row = |payout: &Payout| Payment::of_payout(payout, address);
+    let payouts = payout_rows(view, address, before, ARCHIVED_PAYEES_MAX, row)?;
+    let mut items = Vec::from_iter(payouts.items.into_iter().flatten());
+    if before.is_none() {
+        let mut sales = view.miner_sales(address, None, ROWS_MAX)?;
+        while let Some(oldest) = sales.last() {
+            items.extend(sales.iter().filter_map(Payment::of_sale));
+            sales = view.miner_sales(address, Some(oldest.id), ROWS_MAX)?;
+        }
+    }
+    let period = period_of(year);
+    items.retain(|payment| period.contains(&payment.time_ms));
+    items.sort_by_key(|payment| Reverse(payment.time_ms));
+    Ok(PageBack { items, next_before: payouts.next_before })
+}
+
+/// A confirmed payout or a paid sale.
+struct Payment {
+    time_ms: u64,
+    amount_atomic: u64,
+    network_fee_atomic: u64,
+    method: &'static str,
+    transaction: String,
+    proceeds: Option<Proceeds>,
+}
+
+/// What the selling account received.
+struct Proceeds {
+    user_id: u64,
+    net_minor: u64,
+    currency: String,
+}
+
+impl Payment {
+    fn of_payout(payout: &Payout, address: &str) -> Option<Self> {
+        let (tx_hash, confirmed_at_ms) = payout.status.confirmation()?;
+        let payee = payout.payees.iter().find(|payee| payee.address == address)?;
+        let budget_atomic = payee.debit_atomic - payee.transfer_atomic;
+        Some(Self {
+            time_ms: confirmed_at_ms,
+            amount_atomic: payee.transfer_atomic,
+            network_fee_atomic: payout.payee_fee_atomic(address).unwrap_or(budget_atomic),
+            method: "Wallet",
+            transaction: hex::encode(tx_hash),
+            proceeds: None,
+        })
+    }
+
+    fn of_sale(sale: &Sale) -> Option<Self> {
+        (sale.state() == SaleState::Paid).then(|| Self {
+            time_ms: sale.paid_at_ms,
+            amount_atomic: sale.amount_atomic,
+            network_fee_atomic: 0,
+            method: provider_title(sale.provider()),
+            transaction: format!("sale {}", sale.id),
+            proceeds: Some(Proceeds {
+                user_id: sale.user_id,
+                net_minor: sale.net_minor,
+                currency: sale.currency.clone(),
+            }),
+        })
+    }
+
+    fn seller_cells(&self, user_id: u64) -> [String; SELLER_COLUMNS.len()] {
+        self.proceeds
+            .as_ref()
+            .filter(|it| it.user_id == user_id)
+            .map(|it| [fiat_value(it.net_minor, &it.currency), it.currency.clone()])
+            .unwrap_or_default()
+    }
+
+    fn cells(self, currency: Currency) -> [String; COLUMNS.len()] {
+        let time_ms = i64::try_from(self.time_ms).unwrap_or(i64::MAX);
+        let time = Timestamp::from_millisecond(time_ms).unwrap_or(Timestamp::MAX);
+        [
+            // Spreadsheets do not recognize a time with a zone.
+            time.strftime("%Y-%m-%d %H:%M:%S").to_string(),
+            currency.amount(self.amount_atomic).fixed(),
+            currency.symbol().to_owned(),
+            currency.amount(self.network_fee_atomic).fixed(),
+            self.method.to_owned(),
+            self.transaction,
+        ]
+    }
+}

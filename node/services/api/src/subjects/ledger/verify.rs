@@ -1,0 +1,73 @@
+//! Handlers for ledger verification and archive status.
+
+use axum::extract::State;
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::LedgerView;
+use utoipa::openapi::Object;
+use utoipa::openapi::schema::{ObjectBuilder, Type};
+
+use super::archive_types::{ArchiveStatus, VerifyProgress};
+use crate::foundation::admin::{Admin, AdminResult};
+use crate::foundation::input::shorten;
+use crate::foundation::parameters::{ParamValue, QueryParams, query_params};
+use crate::foundation::problem::Problem;
+use crate::foundation::reading::At;
+use crate::status::types::Verified;
+
+/// Checks that need the node's checkpoint and archive files. The methods may block.
+pub trait Verifier: Send + Sync + 'static {
+    /// Verifies every coin, starting from the last checkpoint unless `is_full` is set.
+    fn verify(&self, view: &LedgerView<'_>, is_full: bool) -> Result<Verified, StateError>;
+
+    /// Returns the progress of the latest verification.
+    fn progress(&self) -> VerifyProgress;
+
+    /// Returns the archive segments and the state of their files.
+    fn archive(&self, view: &LedgerView<'_>) -> Result<ArchiveStatus, StateError>;
+}
+
+query_params! {
+    /// The extent of a verification.
+    Extent {
+        /// Whether to ignore the checkpoint and read every archive file.
+        full: Option<bool>,
+    }
+}
+
+pub(crate) async fn verify(
+    State(admin): State<Admin>,
+    params: QueryParams<Extent>,
+) -> AdminResult<At<Verified>> {
+    let (verifier, is_full) = (admin.verifier.clone(), params.params.full.unwrap_or(false));
+    let reading = admin.reader.read(params.min_index, move |view| verifier.verify(view, is_full));
+    reading.await
+}
+
+pub(crate) async fn progress(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<VerifyProgress>> {
+    let progress = admin.verifier.progress();
+    admin.reader.read(params.min_index, move |_| Ok(progress)).await
+}
+
+pub(crate) async fn archive(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<ArchiveStatus>> {
+    let verifier = admin.verifier.clone();
+    admin.reader.read(params.min_index, move |view| verifier.archive(view)).await
+}
+
+impl ParamValue for bool {
+    fn param_schema() -> Object {
+        ObjectBuilder::new().schema_type(Type::Boolean).build()
+    }
+
+    fn read(name: &str, text: &str) -> Result<Self, Problem> {
+        text.to_ascii_lowercase().parse().map_err(|_| {
+            let problem = format!("invalid value \"{}\": expected true or false", shorten(text));
+            Problem::parameter(name, problem)
+        })
+    }
+}

@@ -1,0 +1,13 @@
+//! Miners: details, rankings, rewards, earnings and search.
+
+pub mod admin_types;
+pub(crate) mod earnings;
+pub mod history;
+pub(crate) mod next_payout;
+pub(crate) mod public;
+pub(crate) mod readers;
+pub mod rejection_types;
+pub(crate) mod scheme;
+pub(crate) mod stats;
+pub(crate) mod totals;
+pub mod types;

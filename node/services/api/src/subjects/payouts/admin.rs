@@ -1,0 +1,342 @@
+//! Operator endpoints for payouts: pauses, approvals, cancellation, holds, abandonment, preferences,
+//! history and simulation.
+
+use axum::Extension;
+use axum::extract::rejection::PathRejection;
+use axum::extract::{Path, State};
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{
+    AbandonPayout, ApprovePayout, HoldAddress, PausePayouts, RejectPayout, ReleasePayout,
+    RequestPayout, Scheme, SetMinerPreferences,
+};
+use raftpool_ledger::settings::REASON_BYTES_MAX;
+use raftpool_ledger::{Rejection, Rule, view};
+
+use super::admin_types::{
+    AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, MinerTerms,
+    PayMinerRequest, PreferencesRequest, Simulation,
+};
+use super::readers::payment_proof;
+use super::types::PaymentProof;
+use crate::foundation::admin::{
+    Admin, AdminResult, Author, Authored, Peer, body_address, path_address,
+};
+use crate::foundation::dto::enums::ChangeKind;
+use crate::foundation::dto::{Decimal, Page, PageBack};
+use crate::foundation::parameters::path_params::{OfPayout, PathParams};
+use crate::foundation::parameters::shared::ByName;
+use crate::foundation::parameters::{QueryParams, Rows, query_params};
+use crate::foundation::problem::{self, Problem};
+use crate::foundation::reading::At;
+use crate::gateways::destination_types::PaymentDestination;
+use crate::miners::admin_types::MinerFunds;
+use crate::miners::next_payout::PayoutOutlook;
+use crate::miners::scheme::SchemesInEffect;
+use crate::settings::types::scheme;
+use crate::status::types::{Changed, PauseRequest, ReleaseRequest};
+
+query_params! {
+    /// A page of payouts.
+    HistoryPage {
+        /// Pagination cursor: the `next_before` value of the previous page.
+        before: Option<u64>,
+        /// Maximum number of items to return.
+        limit: Rows,
+        /// 1 includes the payees and their amounts.
+        payees: Option<u64>,
+    }
+}
+
+pub(crate) async fn history(
+    State(admin): State<Admin>,
+    params: QueryParams<HistoryPage>,
+) -> AdminResult<At<History>> {
+    let HistoryPage { before, limit, payees } = params.params;
+    let with_payees = payees.is_some_and(|wanted| wanted > 0);
+    let source = admin.source().await;
+    let stable_topoheight = admin.payouts.stable_topoheight().await;
+    admin
+        .reader
+        .read(params.min_index, move |view| {
+            let payouts = view.payouts(before, limit + 1)?;
+            let entry = |payout| HistoryEntry::new(payout, stable_topoheight, with_payees);
+            let payouts = PageBack::new(payouts, limit, |payout| payout.id, entry);
+            Ok(History { source, stable_topoheight, payouts })
+        })
+        .await
+}
+
+pub(crate) async fn proof(
+    State(admin): State<Admin>,
+    PathParams(id): PathParams<OfPayout>,
+    params: QueryParams,
+) -> AdminResult<At<PaymentProof>> {
+    let found = admin.reader.read(params.min_index, move |view| view.stored_payout(id)).await?;
+    payment_proof(found.or_not_found(|| format!("payout {id} not found"))?)
+}
+
+pub(crate) async fn simulation(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<Simulation>> {
+    let simulated = admin.payouts.simulate().await;
+    let simulated = simulated.map_err(|error| Problem::new(problem::NOT_SIMULATED, error))?;
+    admin.reader.read(params.min_index, move |_| Ok(simulated)).await
+}
+
+pub(crate) async fn pause(
+    State(admin): State<Admin>,
+    request: Authored<PauseRequest>,
+) -> AdminResult<Changed> {
+    set_paused(&admin, request, true).await
+}
+
+pub(crate) async fn resume(
+    State(admin): State<Admin>,
+    request: Authored<PauseRequest>,
+) -> AdminResult<Changed> {
+    set_paused(&admin, request, false).await
+}
+
+async fn set_paused(
+    admin: &Admin,
+    Authored(author, PauseRequest { reason, .. }): Authored<PauseRequest>,
+    paused: bool,
+) -> AdminResult<Changed> {
+    let name = if paused { ChangeKind::PayoutsPaused } else { ChangeKind::PayoutsResumed };
+    let body = Body::PausePayouts(PausePayouts { paused, reason, ..PausePayouts::default() });
+    admin.lock_and_propose(&author, name, body).await
+}
+
+pub(crate) async fn release(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<ReleaseRequest>,
+) -> AdminResult<Changed> {
+    let ReleaseRequest { reason, payout_id, .. } = request;
+    let _lock = admin.lock_changes().await?;
+    let payout_id = match payout_id {
+        Some(id) => id,
+        None => admin.open_payout_id().await?,
+    };
+    // Capture the term now, so that the ledger rejects the command if it is appended in another
+    // term.
+    let term = admin.cluster.leadership().term;
+    let body = Body::ReleasePayout(ReleasePayout { is_manual: true, payout_id, reason, term });
+    let released = admin.propose(&author, ChangeKind::PayoutReleased, body).await?;
+    Ok(Changed { payout_id: Some(payout_id), ..released })
+}
+
+pub(crate) async fn approve(
+    State(admin): State<Admin>,
+    request: Authored<DecisionRequest>,
+) -> AdminResult<Changed> {
+    let build = |payout_id, reason| Body::ApprovePayout(ApprovePayout { payout_id, reason });
+    approve_or_reject(&admin, request, ChangeKind::PayoutApproved, build).await
+}
+
+pub(crate) async fn reject(
+    State(admin): State<Admin>,
+    request: Authored<DecisionRequest>,
+) -> AdminResult<Changed> {
+    let build = |payout_id, reason| Body::RejectPayout(RejectPayout { payout_id, reason });
+    approve_or_reject(&admin, request, ChangeKind::PayoutRejected, build).await
+}
+
+/// Shared handler for both decisions. `build` creates the command from the payout ID and the
+/// reason.
+async fn approve_or_reject(
+    admin: &Admin,
+    Authored(author, DecisionRequest { reason, payout_id, .. }): Authored<DecisionRequest>,
+    change: ChangeKind,
+    build: impl FnOnce(u64, String) -> Body,
+) -> AdminResult<Changed> {
+    decide(admin, &author, change, payout_id, build(payout_id, reason)).await
+}
+
+pub(crate) async fn abandon(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<AbandonRequest>,
+) -> AdminResult<Changed> {
+    let AbandonRequest { reason, payout_id, is_forced, .. } = request;
+    if is_forced {
+        let (name, uid) = (&author.name, author.uid);
+        tracing::warn!(author = name, uid, payout_id, "force-cancelling a payout");
+    } else {
+        check_nonce_used(&admin, payout_id)?;
+    }
+    // When forced, the nonce may still be unused. The next payout checks and reuses it if so, which
+    // ensures that at most one of the two executes.
+    let body = Body::AbandonPayout(AbandonPayout { payout_id, reason, keeps_nonce: is_forced });
+    decide(&admin, &author, ChangeKind::PayoutAbandoned, payout_id, body).await
+}
+
+/// A signed payout may be abandoned only if the leader has observed on the chain that another
+/// transaction superseded it.
+fn check_nonce_used(admin: &Admin, payout_id: u64) -> AdminResult<()> {
+    let detail = match admin.payouts.nonce_of(payout_id) {
+        Some(seen) if seen.is_used_by_another => return Ok(()),
+        Some(_) if !admin.coins.get(admin.coin_id)?.params.is_implicit() => format!(
+            "cannot confirm that another transaction has permanently superseded payout {payout_id}"
+        ),
+        Some(seen) => format!(
+            "cannot confirm that another transaction has used nonce {} of payout {payout_id}: the \
+             account's next nonce is {} at the chain tip and {} at the stable height",
+            seen.nonce, seen.top_nonce, seen.stable_nonce
+        ),
+        None => {
+            let leadership = admin.cluster.leadership();
+            match leadership.leader_id {
+                Some(leader) if !leadership.is_leader() => {
+                    format!(
+                        "this node does not track payouts; send the request to the leader, node \
+                         {leader}"
+                    )
+                }
+                _ => format!(
+                    "this node has not yet observed the on-chain state of payout {payout_id}"
+                ),
+            }
+        }
+    };
+    let detail = format!("{detail}; nothing has changed");
+    Err(Problem::new(problem::MAY_EXECUTE, detail))
+}
+
+async fn decide(
+    admin: &Admin,
+    author: &Author,
+    change: ChangeKind,
+    payout_id: u64,
+    body: Body,
+) -> AdminResult<Changed> {
+    let changed = admin.lock_and_propose(author, change, body).await?;
+    Ok(Changed { payout_id: Some(payout_id), ..changed })
+}
+
+pub(crate) async fn holds(
+    State(admin): State<Admin>,
+    params: QueryParams<ByName>,
+) -> AdminResult<At<Holds>> {
+    let ByName { after, limit } = params.params;
+    let source = admin.source().await;
+    admin
+        .reader
+        .read(params.min_index, move |view| {
+            let holds = view.holds(after.as_deref(), limit + 1)?;
+            let holds = Page::new(holds, limit, |hold| hold.miner.clone(), Hold::from);
+            Ok(Holds { source, holds })
+        })
+        .await
+}
+
+pub(crate) async fn hold(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<HoldRequest>,
+) -> AdminResult<Changed> {
+    let miner = body_address(&admin, &request.address)?;
+    let change = if request.is_held { ChangeKind::AddressHeld } else { ChangeKind::AddressNotHeld };
+    let mut command = HoldAddress { miner, is_held: request.is_held, reason: request.reason };
+    let _lock = admin.lock_changes().await?;
+    if command.is_held {
+        keep_earlier_hold(&admin, &author, &mut command).await?;
+    }
+    admin.propose(&author, change, Body::HoldAddress(command)).await
+}
+
+/// Until [`Rule::SingleHold`], the ledger forgets one of two holds. A second one is therefore
+/// rejected here, unless it may have to replace Support's, whose reason it then includes.
+async fn keep_earlier_hold(
+    admin: &Admin,
+    author: &Author,
+    command: &mut HoldAddress,
+) -> AdminResult<()> {
+    if admin.reader.read(None, |view| view.has_rule(Rule::SingleHold)).await?.value {
+        return Ok(());
+    }
+    admin.catch_up().await?;
+    let miner = command.miner.clone();
+    let earlier =
+        admin.reader.read(None, move |view| view.miner_settings(&miner)).await?.value.hold;
+    let Some(view::Hold { author: by, reason, is_by_support, .. }) = earlier else {
+        return Ok(());
+    };
+    if by == author.name && reason == command.reason {
+        return Ok(());
+    }
+    if !is_by_support {
+        let rejection = Rejection::AlreadyHeld { author: by, reason };
+        return Err(Problem::rejected(problem::REFUSED, &rejection));
+    }
+    command.reason = format!("{}; also held by {by}: {reason}", command.reason);
+    command.reason.truncate(command.reason.floor_char_boundary(REASON_BYTES_MAX));
+    Ok(())
+}
+
+pub(crate) async fn pay_miner(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<PayMinerRequest>,
+) -> AdminResult<Changed> {
+    let miner = body_address(&admin, &request.address)?;
+    let body = Body::RequestPayout(RequestPayout { miner, reason: request.reason });
+    admin.lock_and_propose(&author, ChangeKind::PayoutRequested, body).await
+}
+
+pub(crate) async fn miner(
+    State(admin): State<Admin>,
+    Extension(peer): Extension<Peer>,
+    params: QueryParams,
+    path: Result<Path<String>, PathRejection>,
+) -> AdminResult<At<MinerTerms>> {
+    let address = path_address(&admin, path)?;
+    let unknown = format!("{address} has no accepted shares on this pool");
+    let source = admin.source().await;
+    // Without the keys, the destination is not decrypted.
+    let accounts = admin.accounts.clone().filter(|_| peer.may_see_contacts());
+    let now_ms = admin.now_ms();
+    let (cluster, currency) = (admin.control.status().await, admin.currency()?);
+    let found = admin.reader.read(params.min_index, move |view| {
+        let Some(miner) = view.miner(&address)? else {
+            return Ok(None);
+        };
+        let terms = view.miner_settings(&address)?;
+        let destination = PaymentDestination::read(view, accounts.as_ref(), &address, now_ms)?;
+        let schemes = SchemesInEffect::read(view, &address)?;
+        let luck = view.miner_luck(&address)?.map(Into::into);
+        let outlook =
+            PayoutOutlook { miner: &miner, terms: &terms, cluster: &cluster, currency, now_ms };
+        let funds = MinerFunds::read(view, &miner, outlook.next_payout(view)?)?;
+        let approved = view.approved_sales(now_ms)?.into_iter().find(|it| it.sale.miner == address);
+        Ok(Some(MinerTerms {
+            approved_sale: approved.map(Into::into),
+            ..MinerTerms::new(source, miner, luck, terms, &schemes, destination, funds)
+        }))
+    });
+    found.await?.or_not_found(|| unknown)
+}
+
+pub(crate) async fn set_preferences(
+    State(admin): State<Admin>,
+    Authored(author, request): Authored<PreferencesRequest>,
+) -> AdminResult<Changed> {
+    let miner = body_address(&admin, &request.address)?;
+    let Decimal(threshold) = request.payout_threshold_atomic;
+    let payout_threshold_atomic = u64::try_from(threshold).map_err(|_| {
+        let detail = format!("payout_threshold_atomic: {threshold} exceeds the maximum amount");
+        Problem::new(problem::BAD_BODY, detail)
+    })?;
+    let wanted = match request.scheme.as_ref().and_then(Option::as_ref) {
+        None => Scheme::Unspecified,
+        Some(name) => scheme("scheme", name)
+            .map_err(|error| Problem::new(problem::BAD_BODY, error.to_string()))?,
+    };
+    let command = SetMinerPreferences {
+        miner,
+        payout_threshold_atomic,
+        scheme: wanted.into(),
+        reason: request.reason,
+        keeps_threshold: request.keeps_threshold,
+        keeps_scheme: request.keeps_scheme || request.scheme.is_none(),
+    };
+    let _lock = admin.lock_changes().await?;
+    admin.propose(&author, ChangeKind::PreferencesSet, Body::SetMinerPreferences(command)).await
+}

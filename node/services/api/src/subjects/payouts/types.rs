@@ -1,0 +1,214 @@
+//! Payouts and their transactions.
+
+use raftpool_ledger::command::Payee;
+use raftpool_ledger::view::{self, PayoutStatus};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::foundation::dto::enums::{PayoutStage, PayoutStageName};
+use crate::foundation::dto::{Decimal, Hash};
+
+const RELEASED: &str = "the pool cancelled the payout before it was sent";
+const ABANDONED: &str = "the pool stopped waiting for the payout's transaction";
+
+/// Summary of a payout.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct PayoutSummary {
+    /// Payout ID, in order of reservation, starting at 1. Used as the pagination cursor.
+    pub id: u64,
+    /// Payout status.
+    pub status: PayoutStageName,
+    /// The number that the payout is bound to so that it executes at most once; on a chain with
+    /// accounts, the account nonce.
+    pub nonce: u64,
+    /// Number of recipients.
+    pub payees: u64,
+    /// Total debited from balances: the transfers plus the network fee budget.
+    pub debit_atomic: Decimal,
+    /// Total sent to the recipients.
+    pub transfer_atomic: Decimal,
+    /// Time at which the payout was reserved.
+    pub reserved_at_ms: u64,
+    /// Hash of the executed transaction; null unless confirmed. If all miners are hidden, the
+    /// transaction and block of a payout with one recipient appear only in that miner's payouts.
+    pub tx_hash: Option<Hash>,
+    /// The network fee of that transaction; null unless confirmed.
+    pub fee_atomic: Option<Decimal>,
+    /// Hash of the block that executed the transaction; null unless confirmed.
+    pub block_hash: Option<Hash>,
+    /// Topoheight of that block; null unless confirmed.
+    pub topoheight: Option<u64>,
+    /// Confirmation time; null unless confirmed.
+    pub confirmed_at_ms: Option<u64>,
+    /// Why the payout was cancelled or abandoned; null unless the status is `released` or
+    /// `abandoned`. Only operators get the recorded reason, and others a fixed text.
+    pub release_reason: Option<String>,
+    /// Whether the payout awaits operator approval.
+    pub awaits_approval: bool,
+    /// Amount of pool fees set aside for the network fee; "0" if the recipients pay it.
+    pub pool_fee_budget_atomic: Decimal,
+}
+
+/// A payout with its transfers and transactions.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PayoutDetail {
+    /// Totals and status.
+    #[serde(flatten)]
+    pub summary: PayoutSummary,
+    /// The transfer to each recipient.
+    pub transfers: Vec<Transfer>,
+    /// The signed transactions; at most one of them executes, because they conflict on the chain.
+    pub variants: Vec<Variant>,
+}
+
+/// The transfer to one recipient of a payout.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Transfer {
+    /// The recipient's address.
+    pub address: String,
+    /// Amount debited from the balance.
+    pub debit_atomic: Decimal,
+    /// Amount sent.
+    pub transfer_atomic: Decimal,
+}
+
+/// A signed transaction of a payout.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Variant {
+    /// Transaction hash.
+    pub tx_hash: Hash,
+    /// Network fee of the transaction.
+    pub fee_atomic: Decimal,
+    /// Topoheight of the balance that the transaction's proofs refer to.
+    pub reference_topoheight: u64,
+}
+
+/// The proof of a payout on a chain that does not show its recipients.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct PaymentProof {
+    /// Payout ID.
+    pub payout_id: u64,
+    /// Hash of the executed transaction.
+    pub tx_hash: Hash,
+    /// The secret transaction key followed by any additional keys, in hexadecimal. With it, a
+    /// wallet can check how much the transaction paid to any given address.
+    pub tx_key: String,
+}
+
+/// A payout, with the amounts for one recipient.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct MinerPayout {
+    /// Totals and status of the whole payout.
+    pub payout: PayoutSummary,
+    /// Amount debited from this miner's balance.
+    pub debit_atomic: Decimal,
+    /// Amount sent to this miner.
+    pub transfer_atomic: Decimal,
+}
+
+/// The most recent payouts to the addresses of an account.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct AccountPayouts {
+    /// The payouts, newest first. The amounts are totals for the account's addresses.
+    pub items: Vec<MinerPayout>,
+}
+
+impl From<&view::Payout> for PayoutSummary {
+    fn from(payout: &view::Payout) -> Self {
+        let debit: u128 = payout.payees.iter().map(|payee| u128::from(payee.debit_atomic)).sum();
+        let transfer: u128 =
+            payout.payees.iter().map(|payee| u128::from(payee.transfer_atomic)).sum();
+        let reserved = Self {
+            id: payout.id,
+            status: PayoutStage::from(&payout.status).into(),
+            nonce: payout.nonce,
+            payees: payout.payees.len() as u64,
+            debit_atomic: debit.into(),
+            transfer_atomic: transfer.into(),
+            reserved_at_ms: payout.reserved_at_ms,
+            tx_hash: None,
+            fee_atomic: None,
+            block_hash: None,
+            topoheight: None,
+            confirmed_at_ms: None,
+            release_reason: None,
+            awaits_approval: payout.awaits_approval(),
+            pool_fee_budget_atomic: payout.pool_fee_budget_atomic.into(),
+        };
+        match &payout.status {
+            PayoutStatus::Reserved | PayoutStatus::Signed => reserved,
+            PayoutStatus::Confirmed { tx_hash, block_hash, topoheight, confirmed_at_ms } => Self {
+                tx_hash: Some(Hash(*tx_hash)),
+                fee_atomic: fee_of(payout, tx_hash),
+                block_hash: Some(Hash(*block_hash)),
+                topoheight: Some(*topoheight),
+                confirmed_at_ms: Some(*confirmed_at_ms),
+                ..reserved
+            },
+            PayoutStatus::Abandoned { .. } => {
+                Self { release_reason: Some(ABANDONED.to_owned()), ..reserved }
+            }
+            PayoutStatus::Released { .. } => {
+                Self { release_reason: Some(RELEASED.to_owned()), ..reserved }
+            }
+        }
+    }
+}
+
+impl PayoutSummary {
+    /// Includes the recorded reason of a cancellation, which can be a wallet's error.
+    pub(crate) fn for_operators(payout: &view::Payout) -> Self {
+        let release_reason = match &payout.status {
+            PayoutStatus::Released { reason } | PayoutStatus::Abandoned { reason, .. } => {
+                Some(reason.clone())
+            }
+            PayoutStatus::Reserved | PayoutStatus::Signed | PayoutStatus::Confirmed { .. } => None,
+        };
+        Self { release_reason, ..payout.into() }
+    }
+}
+
+fn fee_of(payout: &view::Payout, tx_hash: &[u8; 32]) -> Option<Decimal> {
+    let variant = payout.variants.iter().find(|variant| variant.tx_hash == *tx_hash)?;
+    Some(variant.fee_atomic.into())
+}
+
+impl From<view::Payout> for PayoutDetail {
+    fn from(payout: view::Payout) -> Self {
+        let summary = PayoutSummary::from(&payout);
+        let variants = payout.variants.iter().map(|variant| Variant {
+            tx_hash: Hash(variant.tx_hash),
+            fee_atomic: variant.fee_atomic.into(),
+            reference_topoheight: variant.reference_topoheight,
+        });
+        Self { summary, transfers: transfers_of(payout.payees), variants: variants.collect() }
+    }
+}
+
+pub fn transfers_of(payees: Vec<Payee>) -> Vec<Transfer> {
+    let transfer = |payee: Payee| Transfer {
+        address: payee.address,
+        debit_atomic: payee.debit_atomic.into(),
+        transfer_atomic: payee.transfer_atomic.into(),
+    };
+    payees.into_iter().map(transfer).collect()
+}
+
+impl MinerPayout {
+    pub(crate) fn new(payout: &view::Payout, address: &str) -> Self {
+        Self::of_addresses(payout, &[address])
+    }
+
+    /// Summarizes a payout, with the amounts totalled over `addresses`.
+    pub(crate) fn of_addresses(payout: &view::Payout, addresses: &[&str]) -> Self {
+        let own =
+            || payout.payees.iter().filter(|payee| addresses.contains(&payee.address.as_str()));
+        let debit: u128 = own().map(|payee| u128::from(payee.debit_atomic)).sum();
+        let transfer: u128 = own().map(|payee| u128::from(payee.transfer_atomic)).sum();
+        Self {
+            payout: PayoutSummary::from(payout),
+            debit_atomic: debit.into(),
+            transfer_atomic: transfer.into(),
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! Reads the pool's summary, payout state and luck, and the network's fees.
+
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{LedgerView, SeriesQuery};
+
+use super::types::{PayoutQueue, PayoutState, Pool, PoolSettings, Window};
+use crate::blocks::effort_types::{Effort, RecentEffort};
+use crate::foundation::dto::Hash;
+use crate::foundation::dto::number::{blocks_of_work, ratio, time_ms};
+use crate::foundation::privacy::redact;
+use crate::network::types::{NetworkFees, NetworkSample};
+use crate::payouts::types::PayoutSummary;
+use crate::series::types::Series;
+use crate::workers::types::{Hashrates, last_day};
+
+/// The settings express the PPLNS window in thousandths.
+const MILLI: u128 = 1000;
+
+/// Maximum number of miners counted in the payout queue.
+const QUEUE_MAX: usize = 10_000;
+
+/// Numbers of recent blocks over which the effort is averaged.
+const EFFORT_WINDOWS: [usize; 2] = [10, 100];
+
+impl Pool {
+    /// Reads the pool summary, using a previously counted payout queue.
+    pub(crate) fn with_queue(
+        view: &LedgerView<'_>,
+        queue: PayoutQueue,
+    ) -> Result<Self, StateError> {
+        let settings = view.settings()?;
+        let totals = view.totals()?;
+        let time_ms = view.time_ms()?;
+        Ok(Self {
+            digest: Hash(view.digest()?),
+            hashrate: totals.hashrate,
+            hashrates: Hashrates::new(
+                totals.hashrate,
+                totals.work,
+                &view.pool_series(last_day(time_ms))?,
+                time_ms,
+            ),
+            last_block_found_at_ms: view.blocks(None, 1)?.first().map(|block| block.found_at_ms),
+            accounts: view.accounts()?.into(),
+            window: Window {
+                blocks_of_work: blocks_of_work(totals.window_score),
+                blocks_of_work_max: settings
+                    .as_ref()
+                    .and_then(|settings| ratio(settings.pplns_window_milli.into(), MILLI)),
+            },
+            round_effort: blocks_of_work(totals.round_score),
+            payouts: PayoutState::read(view, queue)?,
+            price: view.current_price(time_ms)?.map(Into::into),
+            totals: totals.into(),
+            settings: settings.map(PoolSettings::from),
+        })
+    }
+}
+
+impl Series {
+    pub(crate) fn of_pool(view: &LedgerView<'_>, query: SeriesQuery) -> Result<Self, StateError> {
+        let spans = view.pool_series(query)?;
+        let first_share_ms = match spans.first() {
+            Some(oldest) => view.pool_first_share_ms(query.step, oldest)?,
+            None => None,
+        };
+        Ok(Self::new(query.step, spans).with_first_share(first_share_ms))
+    }
+}
+
+impl PayoutState {
+    fn read(view: &LedgerView<'_>, queue: PayoutQueue) -> Result<Self, StateError> {
+        let last_reserved_at_ms = time_ms(view.last_payout_ms()?);
+        let open = view.open_payouts()?;
+        let mut paused_reason = view.payouts_paused()?;
+        if let Some(reason) = &mut paused_reason {
+            redact(view, reason)?;
+        }
+        Ok(Self {
+            paused_reason,
+            open: open.first().map(PayoutSummary::from),
+            open_payouts: open.iter().map(PayoutSummary::from).collect(),
+            queue,
+            last_reserved_at_ms,
+            next_earliest_at_ms: view.next_payout_ms()?,
+            sales: Vec::new(),
+        })
+    }
+}
+
+impl PayoutQueue {
+    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
+        let due = view.due_payouts(QUEUE_MAX)?;
+        let amount: u128 = due.iter().map(|(_, balance)| u128::from(*balance)).sum();
+        Ok(Self { index: view.index()?, miners: due.len() as u64, amount_atomic: amount.into() })
+    }
+}
+
+impl Effort {
+    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
+        let items = EFFORT_WINDOWS.into_iter().map(|blocks_max| {
+            let sum = view.recent_effort(blocks_max)?;
+            Ok(RecentEffort::new(blocks_max, sum))
+        });
+        Ok(Self {
+            round_effort: blocks_of_work(view.totals()?.round_score),
+            items: items.collect::<Result<_, StateError>>()?,
+            luck: view.pool_luck()?.map(Into::into),
+        })
+    }
+}
+
+impl NetworkFees {
+    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
+        let fees = view.network_fees()?;
+        let samples = view.network_samples()?;
+        Ok(Self {
+            average_fees_atomic: fees.map_or(0, |fees| fees.average_fees_atomic).into(),
+            blocks: fees.map_or(0, |fees| fees.blocks),
+            blocks_max: view.coin_params()?.map_or(0, |it| it.network_blocks_kept),
+            first_topoheight: fees.map(|fees| fees.first_topoheight),
+            last_topoheight: fees.map(|fees| fees.last_topoheight),
+            items: samples.into_iter().map(NetworkSample::from).collect(),
+        })
+    }
+}

@@ -1,0 +1,90 @@
+//! Interprets what an operator has typed or pasted into a search.
+
+use raftpool_ledger::bans::IpNetwork;
+
+use crate::foundation::input::{address_of_username, trimmed, without_whitespace};
+use crate::foundation::issuer::TokenIssuer;
+use crate::foundation::node::control::LookupSubject;
+
+/// The parts of a link that precede an address: on the site, in the API and in the panel.
+const BEFORE_ADDRESS: [&str; 4] = ["miner", "miners", "address", "id"];
+
+/// The readings of a search text.
+pub(crate) struct Term {
+    /// The text in lower case. Of a link, only the part that identifies its page.
+    pub(crate) text: String,
+    /// The canonical address, if the text or the username in it is a whole one.
+    pub(crate) address: Option<String>,
+    pub(crate) network: Option<IpNetwork>,
+    /// What an address must contain, in lower case. A shortened address has two parts.
+    parts: Vec<String>,
+}
+
+impl Term {
+    pub(crate) fn parse(issuer: &dyn TokenIssuer, typed: &str) -> Self {
+        let typed = trimmed(typed).replace("...", "…");
+        let network = typed.parse().ok();
+        let typed = link_subject(&typed).unwrap_or(typed);
+        let address = without_whitespace(address_of_username(&typed));
+        Self {
+            text: typed.to_lowercase(),
+            address: issuer.canonical_address(&address).ok(),
+            network,
+            parts: address.to_lowercase().split('…').map(str::to_owned).collect(),
+        }
+    }
+
+    /// Ignores letter case, although it is significant in the addresses of some coins.
+    pub(crate) fn matches_address(&self, address: &str) -> bool {
+        let address = address.to_lowercase();
+        // Up to its first dot, an IP or email address would read as the address in a username.
+        self.network.is_none()
+            && !self.is_email()
+            && self.parts.iter().all(|part| address.contains(part))
+    }
+
+    pub(crate) fn matches_worker(&self, name: &str) -> bool {
+        name.to_lowercase().contains(&self.text)
+    }
+
+    /// Returns the start of every matching address, if the text has a network prefix such as "xel:".
+    /// Addresses with one are in lower case.
+    pub(crate) fn address_start(&self) -> Option<&str> {
+        let first = self.parts.first()?;
+        first.find(':').is_some_and(|position| position >= "xel".len()).then_some(first)
+    }
+
+    /// Returns whether the text is an email address, or a part of one.
+    pub(crate) fn is_email(&self) -> bool {
+        self.text.contains('@')
+    }
+
+    pub(crate) fn transaction_hash(&self) -> Option<[u8; 32]> {
+        hex::decode(&self.text).ok()?.try_into().ok()
+    }
+
+    /// Returns what the nodes may know about the term that the ledger does not.
+    pub(crate) fn lookup_subject(&self) -> Option<LookupSubject> {
+        if let Some(network) = self.network {
+            return Some(LookupSubject::Network(network));
+        }
+        // An email address is never sent to other nodes, which may be mining-only.
+        let is_wanted = self.address.is_none() && !self.is_email();
+        let longest = self.parts.iter().max_by_key(|part| part.len())?;
+        (is_wanted && !longest.is_empty()).then(|| LookupSubject::Text(longest.clone()))
+    }
+}
+
+/// Returns the address or the transaction ID in a link to the site, the panel or an explorer.
+fn link_subject(text: &str) -> Option<String> {
+    let path = match text.split_once("://") {
+        Some((_, rest)) => rest.split_once('/')?.1,
+        None => &text[text.find("/miner/")?..],
+    };
+    let path = path.replace("%3A", ":").replace("%3a", ":").replace("%22", "");
+    let tokens: Vec<&str> = path.split(['/', '?', '&', '=', '#']).collect();
+    let named = tokens.windows(2).rfind(|pair| BEFORE_ADDRESS.contains(&pair[0]));
+    let subject = named.map(|pair| pair[1]).filter(|it| !it.is_empty());
+    let subject = subject.or_else(|| tokens.iter().copied().max_by_key(|token| token.len()))?;
+    (!subject.is_empty()).then(|| subject.to_owned())
+}

@@ -1,0 +1,39 @@
+//! The results of the admin panel's search.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::accounts::admin_types::UserRow;
+use crate::bans::types::Blockers;
+use crate::foundation::dto::Decimal;
+
+/// Response of `GET /admin/v1/search`. Only the first page has more than miners.
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct SearchResults {
+    /// The miners. A page may be short or empty even if more pages follow.
+    pub items: Vec<SearchMatch>,
+    /// Pass this as `after` to get the next page; null on the last page.
+    pub next_after: Option<String>,
+    /// The accounts with this start of a username or this verified email address; at most 20, and
+    /// only for the default coin.
+    pub accounts: Vec<UserRow>,
+    /// Whether the text is an email address, which the operator's role may not search for.
+    pub is_email_withheld: bool,
+    /// For an IP address or a network, its bans and rejections; otherwise null.
+    pub blockers: Option<Blockers>,
+    /// Nodes whose connections and rejections were not searched, because they are unreachable.
+    pub unavailable_node_ids: Vec<u64>,
+}
+
+/// A miner that matches a search.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SearchMatch {
+    /// The miner's address.
+    pub address: String,
+    /// What matched, such as "Worker attic".
+    pub matched: String,
+    /// Balance available for payout.
+    pub balance_atomic: Decimal,
+    /// Time of the last accepted share; null if there is none.
+    pub last_share_ms: Option<u64>,
+}
