@@ -1,7 +1,7 @@
 //! Text that several commands share, such as today's terms for the API's released names.
 
+use raftpool_api::Undone;
 use raftpool_api::audit::types::ChangeByHand;
-use raftpool_api::finance::undo::Undone;
 use raftpool_api::gateways::types::ApprovedSale;
 use raftpool_api::payouts::admin_types::Hold;
 use raftpool_api::payouts::types::PayoutSummary;

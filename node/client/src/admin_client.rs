@@ -11,8 +11,9 @@ use anyhow::Context;
 use clap::ValueEnum;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use raftpool_api::ProblemBody;
-use raftpool_api::cluster::types::{MemberChange, MemberRequest};
+use raftpool_api::cluster::types::MemberRequest;
 use raftpool_api::coins::types::CoinSummary;
+use raftpool_api::node::types::MemberChange;
 use raftpool_api::paths::{self, Get, Post};
 use raftpool_base::error::causes;
 use raftpool_ledger::command::Settings;
@@ -402,7 +403,7 @@ fn connect_failure(error: &reqwest::Error) -> Option<ErrorKind> {
 #[cfg(test)]
 mod tests {
     use raftpool_api::At;
-    use raftpool_api::status::types::Verified;
+    use raftpool_api::ledger::archive_types::Verified;
     use raftpool_server::terminal::formatting::error_chain;
     use serde_json::json;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use raftpool_api::Verifier;
-use raftpool_api::ledger::archive_types::{ArchiveSegment, ArchiveStatus, VerifyProgress};
-use raftpool_api::status::types::Verified;
+use raftpool_api::ledger::archive_types::{
+    ArchiveSegment, ArchiveStatus, Verified, VerifyProgress,
+};
 use raftpool_archive::{ArchiveDirectory, pruning_notice};
 use raftpool_ledger::archive::{Segment, Stage, Table, month_name};
 use raftpool_ledger::view::LedgerView;

@@ -11,7 +11,7 @@ use std::process::{Command, ExitCode};
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
-use raftpool_api::status::types::Verified;
+use raftpool_api::ledger::archive_types::Verified;
 use raftpool_api::{CreatedBackup, paths};
 use raftpool_client::admin_client::{AdminClient, is_not_running};
 use raftpool_ledger::StateRead;

@@ -4,7 +4,7 @@ use raftpool_alarms::{AlarmKind, Alert, Check};
 use raftpool_api::cluster::miner_addresses::public_name_problems;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::dto::enums::DifferenceKind;
-use raftpool_api::ledger::account_types::Difference;
+use raftpool_api::payouts::reconcile::Difference;
 use raftpool_api::status::types::Status;
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};

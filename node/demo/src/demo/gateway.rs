@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use raftpool_api::paths;
-use raftpool_api::status::types::SettingsRequest;
+use raftpool_api::settings::admin_types::SettingsRequest;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_gateway::fake::{CLIENT_ID, Fake, SECRET};
 use raftpool_server::system::{SystemClock, user_name};

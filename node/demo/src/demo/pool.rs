@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use futures_util::future::join_all;
-use raftpool_api::cluster::types::MemberChange;
+use raftpool_api::node::types::MemberChange;
 use raftpool_api::paths;
 use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_server::config::{Config, environment};

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use raftpool_api::LocalBans;
-use raftpool_api::bans::types::NodeBan;
+use raftpool_api::node::types::NodeBan;
 use raftpool_stratum::{LocalBan, LocalBanTarget};
 
 use super::coin::NodeCoin;

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use prost::Message;
-use raftpool_api::cluster::types::MemberChange;
+use raftpool_api::node::types::MemberChange;
 use raftpool_api::{ClusterControl, MemberChangeStatus};
 use raftpool_leader::time;
 use raftpool_ledger::cluster::BoxFuture;

@@ -7,8 +7,7 @@ use raftpool_adapter::clock::Moment;
 use raftpool_alarms::{Alarm, LAG_ENTRIES_MAX, TEMPLATE_AGE_MS_MAX};
 use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_api::dto::rejects_by_name;
-use raftpool_api::miners::rejection_types;
-use raftpool_api::workers::types::Session;
+use raftpool_api::node::types::{IpRejection, RejectedWorker, Session};
 use raftpool_api::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo};
 use raftpool_coin_traits::{Condition, DaemonState};
 use raftpool_health::Daemon;
@@ -202,13 +201,13 @@ impl NodeInfoSource for LiveInfo {
         matching.map(session).collect()
     }
 
-    fn rejected_workers(&self, address: &str) -> Vec<rejection_types::RejectedWorker> {
+    fn rejected_workers(&self, address: &str) -> Vec<RejectedWorker> {
         let workers = |mining: &Mining| mining.stratum.worker_rejections(address);
         let found = self.coin.serving.inspect_mining(workers).unwrap_or_default();
         found.into_iter().map(rejected_worker).collect()
     }
 
-    fn ip_rejections(&self, ip: IpAddr) -> Vec<rejection_types::IpRejection> {
+    fn ip_rejections(&self, ip: IpAddr) -> Vec<IpRejection> {
         let rejections = |mining: &Mining| mining.stratum.source_rejections(ip);
         self.coins
             .iter()
@@ -233,8 +232,8 @@ fn session(snapshot: SessionSnapshot) -> Session {
     }
 }
 
-fn rejected_worker(worker: WorkerRejections) -> rejection_types::RejectedWorker {
-    rejection_types::RejectedWorker {
+fn rejected_worker(worker: WorkerRejections) -> RejectedWorker {
+    RejectedWorker {
         name: worker.worker,
         first_at_ms: worker.first_at_ms,
         last_at_ms: worker.last_at_ms,
@@ -244,9 +243,9 @@ fn rejected_worker(worker: WorkerRejections) -> rejection_types::RejectedWorker 
     }
 }
 
-fn ip_rejection(rejections: SourceRejections) -> rejection_types::IpRejection {
+fn ip_rejection(rejections: SourceRejections) -> IpRejection {
     let SourceRejections { reason, count, last_at_ms, last_message } = rejections;
-    rejection_types::IpRejection { reason, count, last_at_ms, last_message }
+    IpRejection { reason, count, last_at_ms, last_message }
 }
 
 fn build_info() -> BuildInfo {

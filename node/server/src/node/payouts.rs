@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use raftpool_api::dto::Decimal;
-use raftpool_api::finance::import::{PastPayments, PastRecipient};
-use raftpool_api::payouts::admin_types::{LeftOut, NonceStatus, Simulation};
+use raftpool_api::payouts::admin_types::{
+    LeftOut, NonceStatus, PastPayments, PastRecipient, Simulation,
+};
 use raftpool_api::payouts::types::transfers_of;
 use raftpool_api::{BlockOrigin, PayoutInspector};
 use raftpool_ledger::cluster::BoxFuture;

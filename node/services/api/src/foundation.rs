@@ -3,6 +3,7 @@
 
 pub(crate) mod admin;
 pub(crate) mod app;
+pub(crate) mod choice;
 pub(crate) mod client_ip;
 pub(crate) mod coins;
 pub(crate) mod common;
@@ -17,6 +18,7 @@ pub mod node;
 pub(crate) mod operation;
 pub(crate) mod origins;
 pub(crate) mod parameters;
+pub(crate) mod paths;
 pub(crate) mod privacy;
 pub(crate) mod private;
 pub(crate) mod problem;

@@ -53,10 +53,14 @@ mod foundation;
 mod server;
 mod subjects;
 
-pub use accounts::{ACCOUNT_SECRET_PREFIXES, AccountDeps, Accounts, AccountsError, is_key_correct};
+pub use accounts::ACCOUNT_SECRET_PREFIXES;
+pub use auth::{AccountDeps, Accounts, AccountsError, is_key_correct};
+pub use auth::{ContactChannel, DirectMessage, DirectSender, Recipient};
+pub use auth::{GatewayAccess, Onboarding, OnboardingError};
 pub use backups::{BackupControl, CreatedBackup};
 pub use bans::LocalBans;
 pub use cluster::drain::DrainControl;
+pub use foundation::admin::Undone;
 pub use foundation::admin::{AdminCoinDeps, AdminDeps};
 pub use foundation::issuer::TokenIssuer;
 pub use foundation::node::control;
@@ -65,8 +69,7 @@ pub use foundation::node::info::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo
 pub use foundation::problem::{AcceptedFactors, ProblemBody};
 pub use foundation::reading::At;
 pub use foundation::spreadsheet::CsvWriter;
-pub use foundation::{dto, input};
-pub use gateways::{GatewayAccess, Onboarding, OnboardingError};
+pub use foundation::{dto, input, node};
 pub use health::probes::is_ready_for_miners;
 pub use ledger::verify::Verifier;
 pub use payouts::{BlockOrigin, PayoutInspector};

@@ -2,8 +2,8 @@
 //! documents. It knows every subject, and no subject knows it.
 
 pub(crate) mod admin;
-pub(crate) mod coin_routing;
-pub(crate) mod endpoints;
+mod coin_routing;
+mod endpoints;
 pub(crate) mod health;
 pub(crate) mod listener;
 pub(crate) mod openapi;

@@ -3,6 +3,7 @@
 
 pub mod accounts;
 pub mod audit;
+pub(crate) mod auth;
 pub(crate) mod backups;
 pub mod bans;
 pub mod blocks;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
 use clap::{Args, Subcommand};
-use raftpool_api::cluster::types::{MemberChange, PrivateKey};
+use raftpool_api::node::types::{MemberChange, PrivateKey};
 use raftpool_raft::certificates::{AUTHORITY_KEY, CertificateStore};
 use raftpool_raft::{CertificateAuthority, CertificateOptions, Identity, PeerName, certified_name};
 use raftpool_server::config::{Config, environment};

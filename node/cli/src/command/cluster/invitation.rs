@@ -1,7 +1,8 @@
 //! `raftpool cluster invitation`
 
 use clap::Subcommand;
-use raftpool_api::cluster::types::{MemberChange, NodeInvitation};
+use raftpool_api::cluster::types::NodeInvitation;
+use raftpool_api::node::types::MemberChange;
 use raftpool_api::paths;
 use raftpool_ledger::node_invitations::invitation_id;
 use raftpool_server::invitation::{Invitation, hash_of};

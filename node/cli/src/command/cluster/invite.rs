@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use clap::Args;
-use raftpool_api::cluster::types::MemberChange;
+use raftpool_api::node::types::MemberChange;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::node_invitations::NODE_INVITATION_MS_MAX;
 use raftpool_raft::certificates::{AUTHORITY_KEY, CertificateStore};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
 use clap::Args;
-use raftpool_api::cluster::types::MemberChange;
+use raftpool_api::node::types::MemberChange;
 use raftpool_base::durable::parent;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_ledger::COMMAND_VERSION;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use raftpool_api::cluster::types::MemberChange;
+use raftpool_api::node::types::MemberChange;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::config::{Config, environment};

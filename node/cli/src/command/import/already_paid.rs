@@ -7,7 +7,7 @@
 //! 2. If the wallet's last transfer equals the balance, apart from a fee, all of it is suspect.
 //! 3. Otherwise, whatever the wallet sent beyond the export's total is suspect.
 
-use raftpool_api::finance::import::PastRecipient;
+use raftpool_api::payouts::admin_types::PastRecipient;
 use raftpool_client::pool_coin::PoolCoin;
 
 use super::rows::Balance;

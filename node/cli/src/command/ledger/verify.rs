@@ -5,8 +5,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_api::ledger::archive_types::ArchiveStatus;
-use raftpool_api::status::types::Verified;
+use raftpool_api::ledger::archive_types::{ArchiveStatus, Verified};
 use raftpool_api::{At, Verifier, paths};
 use raftpool_archive::ArchiveDirectory;
 use raftpool_client::admin_client::{AdminClient, is_not_running};

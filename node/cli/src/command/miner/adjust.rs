@@ -1,8 +1,8 @@
 //! `raftpool miner adjust`
 
 use clap::{ArgGroup, Args};
+use raftpool_api::finance::funds::MoveRequest;
 use raftpool_api::paths;
-use raftpool_api::status::types::MoveRequest;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::user_name;
 

@@ -4,9 +4,11 @@ use anyhow::{Context, bail};
 use clap::Args;
 use raftpool_api::ledger::account_types::AccountsAndReserve;
 use raftpool_api::paths;
-use raftpool_api::payouts::admin_types::{AbandonRequest, DecisionRequest};
+use raftpool_api::payouts::admin_types::{
+    AbandonRequest, DecisionRequest, PauseRequest, ReleaseRequest,
+};
 use raftpool_api::payouts::types::PayoutSummary;
-use raftpool_api::status::types::{PauseRequest, ReleaseRequest, Status};
+use raftpool_api::status::types::Status;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;

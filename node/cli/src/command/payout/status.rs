@@ -3,9 +3,9 @@
 use std::fmt::Write;
 
 use raftpool_api::audit::types::ChangeByHand;
-use raftpool_api::payouts::admin_types::NonceStatus;
+use raftpool_api::payouts::admin_types::{Approval, MovedFunds, NonceStatus};
 use raftpool_api::payouts::types::{PayoutDetail, PayoutSummary, Variant};
-use raftpool_api::status::types::{Approval, MovedFunds, OpenPayout, Status};
+use raftpool_api::status::types::{OpenPayout, Status};
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;

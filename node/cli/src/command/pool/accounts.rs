@@ -1,8 +1,8 @@
 //! `raftpool pool accounts`, `move` and `reverse`
 
 use clap::Args;
+use raftpool_api::finance::funds::{MoveRequest, ReverseRequest};
 use raftpool_api::ledger::account_types::AccountsAndReserve;
-use raftpool_api::status::types::{MoveRequest, ReverseRequest};
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::{now_ms, user_name};

@@ -1,8 +1,8 @@
 //! The checks and warnings of `raftpool pool set` and `raftpool pool apply`.
 
 use anyhow::bail;
-use raftpool_api::finance::admin::ReviewRequest;
 use raftpool_api::paths;
+use raftpool_api::settings::admin_types::ReviewRequest;
 use raftpool_api::settings::types::AdminSettings;
 use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_server::terminal::formatting::sanitize;

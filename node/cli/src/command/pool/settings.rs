@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Args;
+use raftpool_api::settings::admin_types::{SettingsInForce, SettingsRequest};
 use raftpool_api::settings::types::AdminSettings;
-use raftpool_api::status::types::{SettingsInForce, SettingsRequest};
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};

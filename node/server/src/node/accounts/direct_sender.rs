@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use raftpool_api::notifications::{self, DirectMessage, DirectSender, Recipient};
+use raftpool_api::{ContactChannel, DirectMessage, DirectSender, Recipient};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_notify::{Contact, Message, Transport, Transports};
 
@@ -22,7 +22,7 @@ impl NodeDirectSender {
 }
 
 impl DirectSender for NodeDirectSender {
-    fn transports(&self) -> Vec<notifications::ContactChannel> {
+    fn transports(&self) -> Vec<ContactChannel> {
         self.transports.offered().into_iter().map(to_api).collect()
     }
 
@@ -35,11 +35,7 @@ impl DirectSender for NodeDirectSender {
         sms.map_or(0, |sms| sms.daily_max.into())
     }
 
-    fn check(
-        &self,
-        transport: notifications::ContactChannel,
-        input: &str,
-    ) -> Result<String, String> {
+    fn check(&self, transport: ContactChannel, input: &str) -> Result<String, String> {
         let checked = self.transports.check(from_api(transport), input);
         checked.map_err(|error| error.to_string())
     }
@@ -64,24 +60,24 @@ impl DirectSender for NodeDirectSender {
     }
 }
 
-fn from_api(transport: notifications::ContactChannel) -> Transport {
+fn from_api(transport: ContactChannel) -> Transport {
     match transport {
-        notifications::ContactChannel::Mail => Transport::Mail,
-        notifications::ContactChannel::Sms => Transport::Sms,
-        notifications::ContactChannel::Webhook => Transport::Webhook,
-        notifications::ContactChannel::Telegram => Transport::Telegram,
-        notifications::ContactChannel::Discord => Transport::Discord,
-        notifications::ContactChannel::Ntfy => Transport::Ntfy,
+        ContactChannel::Mail => Transport::Mail,
+        ContactChannel::Sms => Transport::Sms,
+        ContactChannel::Webhook => Transport::Webhook,
+        ContactChannel::Telegram => Transport::Telegram,
+        ContactChannel::Discord => Transport::Discord,
+        ContactChannel::Ntfy => Transport::Ntfy,
     }
 }
 
-fn to_api(transport: Transport) -> notifications::ContactChannel {
+fn to_api(transport: Transport) -> ContactChannel {
     match transport {
-        Transport::Mail => notifications::ContactChannel::Mail,
-        Transport::Sms => notifications::ContactChannel::Sms,
-        Transport::Webhook => notifications::ContactChannel::Webhook,
-        Transport::Telegram => notifications::ContactChannel::Telegram,
-        Transport::Discord => notifications::ContactChannel::Discord,
-        Transport::Ntfy => notifications::ContactChannel::Ntfy,
+        Transport::Mail => ContactChannel::Mail,
+        Transport::Sms => ContactChannel::Sms,
+        Transport::Webhook => ContactChannel::Webhook,
+        Transport::Telegram => ContactChannel::Telegram,
+        Transport::Discord => ContactChannel::Discord,
+        Transport::Ntfy => ContactChannel::Ntfy,
     }
 }

@@ -1,7 +1,7 @@
 //! Rotates the CA and revokes certificates, and records both in the audit log.
 
 use raftpool_api::MemberChangeStatus;
-use raftpool_api::cluster::types::PrivateKey;
+use raftpool_api::node::types::PrivateKey;
 use raftpool_ledger::command::RecordTrustChange;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::record_trust_change::Kind;

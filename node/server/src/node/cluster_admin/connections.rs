@@ -9,7 +9,7 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use prost::Message;
 use raftpool_api::control::{Connections, ConnectionsQuery};
-use raftpool_api::miners::admin_types::WorkerSource;
+use raftpool_api::node::types::WorkerSource;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_proto::node::node_request::Request;

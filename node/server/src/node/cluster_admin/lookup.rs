@@ -5,8 +5,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use raftpool_api::bans::types::{NodeBan, NodeRejection};
 use raftpool_api::control::{Lookup, LookupSubject};
+use raftpool_api::node::types::{NodeBan, NodeRejection};
 use raftpool_ledger::bans::IpNetwork;
 use raftpool_proto::node::lookup_request::Subject;
 use raftpool_proto::node::node_request::Request;

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health, MemberChange};
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
 use raftpool_api::control::{Connections, ConnectionsQuery, Lookup, LookupSubject, ShareCap};
+use raftpool_api::node::types::MemberChange;
 use raftpool_api::{ClusterControl, MemberChangeError, MemberChangeStatus};
 use raftpool_coin_traits::TemplateInfo;
 use raftpool_health::LedgerReport;

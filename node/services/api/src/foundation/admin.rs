@@ -8,8 +8,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::http::HeaderValue;
-use axum::response::{IntoResponse, Response};
 use raftpool_ledger::access::credited_addresses;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, Currency};
@@ -27,28 +25,26 @@ use super::input::trimmed;
 use super::issuer::TokenIssuer;
 use super::naming::is_control_or_line_break;
 use super::node::control::ClusterControl;
-use super::problem::{self, INDEX_HEADER, Problem};
+use super::problem::{self, Problem};
 use super::proposing::{self, Audience};
 use super::reading::{At, Reader};
 use super::summary::Summary;
-use crate::accounts::{Accounts, Caller};
+use crate::auth::{Accounts, Caller};
 use crate::backups::BackupControl;
 use crate::bans::LocalBans;
 use crate::cluster::drain::DrainControl;
-use crate::finance::undo::Undone;
 use crate::gateways::provider_fees::{FEES_TTL, ProviderFees};
 use crate::incentives::forecast::PendingForecasts;
 use crate::ledger::verify::Verifier;
 use crate::miners::stats::MinerStatsCache;
 use crate::payouts::PayoutInspector;
-use crate::server::public::main_site;
-use crate::status::types::Changed;
 
 pub(crate) use body::{
     AdminResult, Authored, ChangeRequest, JsonBody, body_address, parse_body, path_address,
 };
 pub(crate) use titles::{account_title, title};
 pub use types::Source;
+pub use types::{Changed, Undone};
 
 /// Maximum length of an author's name.
 const AUTHOR_BYTES_MAX: usize = 64;
@@ -286,7 +282,7 @@ impl Admin {
         change: ChangeKind,
         body: Body,
     ) -> Result<Changed, Problem> {
-        main_site::check_operator(&*self.control)?;
+        check_operator(&*self.control)?;
         self.check_credited(&body).await?;
         let starts_cumulative_period =
             author.session_hash.is_some() && self.starts_cumulative_period(body.clone()).await?;
@@ -376,13 +372,6 @@ impl Admin {
     }
 }
 
-impl IntoResponse for Changed {
-    fn into_response(self) -> Response {
-        let index = HeaderValue::from(self.index);
-        ([(INDEX_HEADER, index)], axum::Json(self)).into_response()
-    }
-}
-
 pub(crate) fn check_line(field: &str, value: &str, bytes_max: usize) -> Result<(), Problem> {
     let problem = if trimmed(value).is_empty() {
         "must not be empty".to_owned()
@@ -395,6 +384,15 @@ pub(crate) fn check_line(field: &str, value: &str, bytes_max: usize) -> Result<(
         return Ok(());
     };
     Err(Problem::field(field, problem))
+}
+
+/// Rejects an operator's change, or a request to the panel, if this node is mining-only.
+pub(crate) fn check_operator(control: &dyn ClusterControl) -> Result<(), Problem> {
+    if !control.is_mining_only() {
+        return Ok(());
+    }
+    let detail = "this node is mining-only: use the command line or the admin panel on a voter";
+    Err(Problem::new(problem::MAIN_SITE_REQUIRED, detail))
 }
 
 #[cfg(test)]

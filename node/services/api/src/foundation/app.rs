@@ -7,6 +7,7 @@ use axum::extract::FromRef;
 use ipnet::IpNet;
 use raftpool_ledger::branding::Branding;
 use raftpool_ledger::coin::{Coin, CoinId};
+use raftpool_ledger::worker_state::OfflineAfter;
 use raftpool_ledger::{Clock, Cluster};
 use tokio::sync::watch;
 
@@ -18,7 +19,7 @@ use super::origins::Origins;
 use super::problem::Problem;
 use super::rate_limit::IpRateLimiter;
 use super::reading::Reader;
-use crate::accounts::UserService;
+use crate::auth::UserService;
 use crate::blocks::weights::WeightsCache;
 use crate::compatibility::ActivityCache;
 use crate::events::Hub;
@@ -28,7 +29,6 @@ use crate::miners::stats::MinerStatsCache;
 use crate::miners::totals::TotalsReader;
 use crate::pool::summary::PoolCache;
 use crate::site::Site;
-use crate::workers::types::OfflineAfter;
 
 /// Maximum time that a page waits for the branding.
 const BRANDING_TIMEOUT: Duration = Duration::from_secs(1);

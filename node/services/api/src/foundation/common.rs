@@ -1,15 +1,12 @@
 //! Helpers shared by the endpoints: the result type, "not found" errors and allowed methods.
 
-use axum::extract::MatchedPath;
-use axum::http::{Method, Uri, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::Uri;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 
 use super::input::shorten;
 use super::problem::{self, Problem};
 use super::reading::{At, Reader};
-use crate::server::endpoints::{READ_METHODS, methods_of};
 
 pub(crate) type ApiResult<T> = Result<At<T>, Problem>;
 
@@ -48,14 +45,4 @@ pub(crate) async fn unknown_path(uri: Uri) -> Problem {
     let path = shorten(uri.path());
     let detail = format!("no endpoint at {path}; start with /api/v1/pool");
     Problem::new(problem::UNKNOWN_PATH, detail)
-}
-
-/// Fallback for unsupported methods.
-pub(crate) async fn method_not_allowed(method: Method, path: Option<MatchedPath>) -> Response {
-    let method = shorten(method.as_str());
-    let allowed = path.and_then(|path| methods_of(path.as_str()));
-    let allowed = allowed.unwrap_or(READ_METHODS);
-    let detail = format!("method {method} is not allowed; use {allowed}");
-    let problem = Problem::new(problem::METHOD_NOT_ALLOWED, detail);
-    ([(header::ALLOW, allowed)], problem).into_response()
 }

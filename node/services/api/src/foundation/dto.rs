@@ -17,24 +17,14 @@ pub mod page;
 
 use std::collections::BTreeMap;
 
-use open_enum::{ApiEnum, OpenEnum};
 use raftpool_ledger::command::RejectReason;
 use raftpool_ledger::view::reject_reason_name;
-
-use super::problem::Problem;
-use crate::settings::types::Choice;
+use serde::{Deserialize, Deserializer};
 
 pub use page::{Page, PageBack};
 pub(crate) use raftpool_dto::number;
 pub use raftpool_dto::number::{Decimal, Hash};
 pub use raftpool_dto::{enums, open_enum};
-
-/// Parses the value of the request field `field` as a known variant, ignoring case.
-pub(crate) fn known_variant<T: ApiEnum>(value: &OpenEnum<T>, field: &str) -> Result<T, Problem> {
-    Choice::<T>::parse(value.as_str())
-        .map(|choice| choice.0)
-        .map_err(|reason| Problem::field(field, reason))
-}
 
 /// Converts the ledger's rejected share counts to a map keyed by reason name.
 pub(crate) fn rejects(counts: &BTreeMap<i32, u64>) -> BTreeMap<&'static str, u64> {
@@ -57,4 +47,13 @@ pub fn rejects_by_name(counts: BTreeMap<RejectReason, u64>) -> BTreeMap<&'static
 pub(crate) fn with_string_keys<T>(by_name: BTreeMap<&'static str, T>) -> BTreeMap<String, T> {
     let by_name = by_name.into_iter();
     by_name.map(|(name, value)| (name.into(), value)).collect()
+}
+
+/// Distinguishes a null field, `Some(None)`, from an absent one, `None`.
+pub(crate) fn deserialize_present<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
+where
+    T: Deserialize<'de>,
+    D: Deserializer<'de>,
+{
+    Option::<T>::deserialize(deserializer).map(Some)
 }

@@ -4,6 +4,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use raftpool_ledger::tokens::{TOKEN_ENDING_BYTES_MAX, TOKEN_PREFIX, token_hash, token_id};
+use sha2::{Digest, Sha256};
 
 /// Provides randomness for tokens, canonicalizes addresses and verifies signatures.
 pub trait TokenIssuer: Send + Sync + 'static {
@@ -69,4 +70,19 @@ impl NewToken {
     pub(crate) fn id(&self) -> String {
         hex::encode(token_id(&self.hash))
     }
+}
+
+/// Returns a random non-zero ID, as the ledger requires.
+pub(crate) fn random_id(issuer: &dyn TokenIssuer) -> u64 {
+    short_id(&issuer.random()).max(1)
+}
+
+/// Hashes `bytes` to a 64-bit ID.
+pub(crate) fn short_id(bytes: &[u8]) -> u64 {
+    u64::from_be_bytes(first_bytes(Sha256::digest(bytes).into()))
+}
+
+pub(crate) fn first_bytes<const N: usize>(bytes: [u8; 32]) -> [u8; N] {
+    const { assert!(N <= 32) };
+    std::array::from_fn(|index| bytes[index])
 }

@@ -2,3 +2,4 @@
 
 pub mod control;
 pub(crate) mod info;
+pub mod types;

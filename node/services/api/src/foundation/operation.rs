@@ -18,10 +18,8 @@ use super::endpoint::{SchemaFn, Schemas, register, schema_ref};
 use super::parameters::path_params::{PathParams, PathSpec};
 use super::parameters::{QueryParams, QuerySpec};
 use super::private::Object;
-use super::problem::Problem;
 use super::reading::At;
 use super::transport::Transport;
-use crate::accounts::{AccountRequest, Caller, UserService};
 
 pub(crate) const JSON: &str = "application/json";
 
@@ -37,7 +35,7 @@ pub(crate) struct Operation {
 }
 
 /// The credential that an endpoint requires. This only documents it: the handler must enforce it,
-/// through [`Caller`] or [`crate::owners::owner_of`].
+/// through `Caller` or `owner_of`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Auth {
     Anyone,
@@ -95,10 +93,6 @@ impl Extractor for Parts {}
 impl Extractor for Request {}
 impl Extractor for Result<Bytes, BytesRejection> {}
 impl Extractor for Transport {}
-impl Extractor for UserService {}
-impl Extractor for AccountRequest {}
-impl Extractor for Result<AccountRequest, Problem> {}
-impl Extractor for Caller {}
 
 /// axum identifies a handler by a tuple of a marker type and the types of its arguments.
 macro_rules! impl_extractor_for_arguments {

@@ -6,9 +6,7 @@
 use std::cmp::Reverse;
 
 use raftpool_ledger::StateError;
-use raftpool_ledger::view::{BlockPart, LedgerView, Payout};
-
-use crate::payouts::types::PayoutSummary;
+use raftpool_ledger::view::{BlockPart, LedgerView};
 
 /// Replaces a hidden address in free text.
 const PLACEHOLDER: &str = "[hidden]";
@@ -134,18 +132,4 @@ pub(crate) fn redact(view: &LedgerView<'_>, text: &mut String) -> Result<(), Sta
 /// The payout's total cannot be withheld instead, because the journal and the pool's totals give it.
 pub(crate) fn reveals_amount(view: &LedgerView<'_>, payees: usize) -> Result<bool, StateError> {
     Ok(payees == 1 && view.are_miners_hidden()?)
-}
-
-/// Returns a payout's summary for a request that names none of its payees.
-pub(crate) fn public_summary(
-    view: &LedgerView<'_>,
-    payout: &Payout,
-) -> Result<PayoutSummary, StateError> {
-    let is_private = reveals_amount(view, payout.payees.len())?;
-    let summary = PayoutSummary::from(payout);
-    Ok(if is_private {
-        PayoutSummary { tx_hash: None, block_hash: None, topoheight: None, ..summary }
-    } else {
-        summary
-    })
 }

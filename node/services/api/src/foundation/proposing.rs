@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use raftpool_ledger::cluster::{Committed, ProposeError};
 use raftpool_ledger::command::Command;
-use raftpool_ledger::{Cluster, Outcome, Rejection};
+use raftpool_ledger::{Cluster, Outcome, Rejection, UserRejection};
 
 use super::problem::{self, Problem};
-use crate::accounts::rejection_problem;
 
 /// Maximum wait for a proposal, in case the cluster has no timeout of its own.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -98,4 +97,33 @@ fn not_committed(error: &ProposeError, audience: Audience) -> Problem {
             Problem::new(kind, advice)
         }
     }
+}
+
+/// Converts a ledger rejection to an API problem.
+pub(crate) fn rejection_problem(rejection: &Rejection) -> Problem {
+    use UserRejection as Why;
+    let kind = match rejection {
+        Rejection::Invalid { field, problem } => return Problem::field(field, problem),
+        Rejection::User(why) => match why {
+            Why::SessionExpired => problem::LOGIN_REQUIRED,
+            Why::StepUpNeeded => problem::STEP_UP_REQUIRED,
+            Why::SecondFactorNeeded => problem::SECOND_FACTOR_REQUIRED,
+            Why::SecretsChanged | Why::InvalidProof => problem::LOGIN_WRONG,
+            Why::Locked { .. } | Why::DailyLimitReached { .. } => problem::TOO_MANY_REQUESTS,
+            Why::Unknown(_) | Why::NotFollowed(_) => problem::NOT_FOUND,
+            Why::Pending
+            | Why::Suspended
+            | Why::SessionNeeded
+            | Why::RoleNeeded(_)
+            | Why::OperatorAccount
+            | Why::OperatorFactorNeeded
+            | Why::OperatorFactorPending
+            | Why::ApproverNotConfirmed
+            | Why::ApprovalsWeakened
+            | Why::SocketOnly => problem::FORBIDDEN,
+            _ => problem::REFUSED,
+        },
+        _ => problem::REFUSED,
+    };
+    Problem::rejected(kind, rejection)
 }

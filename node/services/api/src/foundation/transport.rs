@@ -1,17 +1,26 @@
 //! The rule that passwords, sessions and tokens travel only over HTTPS or within one machine.
 
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::extract::{ConnectInfo, FromRequestParts, Request};
 use axum::http::request::Parts;
 use axum::http::uri::{Scheme, Uri};
-use axum::http::{HeaderMap, Version};
+use axum::http::{HeaderMap, HeaderName, Version, header};
 use ipnet::IpNet;
 use raftpool_net::ip::is_private;
 
 use super::client_ip::is_in_networks;
 use super::problem::{self, Problem};
-use crate::server::listener::https::PROXY_HEADERS;
+
+/// Headers that proxies add and browsers never send.
+pub(crate) const PROXY_HEADERS: [HeaderName; 4] = [
+    HeaderName::from_static("x-forwarded-proto"),
+    HeaderName::from_static("x-forwarded-for"),
+    header::FORWARDED,
+    header::VIA,
+];
 
 /// A connection from the browser that may carry secrets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -108,6 +117,22 @@ fn is_loopback(text: &str) -> bool {
         let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
         host == "localhost" || host.ends_with(".localhost") || ip.is_ok_and(|ip| ip.is_loopback())
     })
+}
+
+/// Marks a response that streams for as long as the client listens, which exempts it from the
+/// connection's maximum age.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct StreamingFlag(Arc<AtomicBool>);
+
+impl StreamingFlag {
+    /// Marks the response as streaming. From then on, it decides when it ends.
+    pub(crate) fn set(&self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_set(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@
 
 pub(crate) mod access;
 pub(crate) mod endpoints;
+pub(crate) mod operator;
 mod routes;
 mod socket;
 

@@ -15,8 +15,8 @@ use hyper::service::Service;
 use hyper_util::service::TowerToHyperService;
 use raftpool_ledger::coin::CoinId;
 
-use super::paths::{API_ROOTS, COIN_PREFIX};
 use crate::foundation::coins::Coins;
+use crate::foundation::paths::{API_ROOTS, split_page};
 use crate::foundation::problem::Problem;
 
 /// The only per-coin endpoint outside the API roots.
@@ -44,13 +44,6 @@ pub(crate) fn by_coin(coins: Arc<Coins>, by_id: BTreeMap<CoinId, Router>) -> Rou
     let default = by_id.get(&CoinId::DEFAULT).cloned().unwrap_or_default();
     let routers = Arc::new(Routers { coins, by_id });
     Router::new().fallback_service(default).layer(middleware::from_fn_with_state(routers, dispatch))
-}
-
-/// Splits a path that starts with `/coins/{name}` into the coin name and the remainder.
-pub(crate) fn split_page(path: &str) -> Option<(&str, &str)> {
-    let remainder = path.strip_prefix(COIN_PREFIX)?;
-    let (name, rest) = remainder.split_at(remainder.find('/').unwrap_or(remainder.len()));
-    (!name.is_empty()).then_some((name, rest))
 }
 
 async fn dispatch(

@@ -53,12 +53,16 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use axum::Router;
-use axum::http::Method;
+use axum::extract::MatchedPath;
+use axum::http::{Method, header};
+use axum::response::{IntoResponse, Response};
 use axum::routing::MethodFilter;
 
 use crate::foundation::app::App;
 use crate::foundation::endpoint::{self, Endpoint};
+use crate::foundation::input::shorten;
 use crate::foundation::operation::{Auth, Operation};
+use crate::foundation::problem::{self, Problem};
 
 pub(crate) type PublicEndpoint<S = App> = Endpoint<S, Operation>;
 
@@ -129,4 +133,14 @@ pub(crate) fn is_public_read(method: &Method, path: &str) -> bool {
 
 fn login<S: 'static>() -> Vec<PublicEndpoint<S>> {
     accounts::login().into_iter().map(Endpoint::with_any_state).collect()
+}
+
+/// Fallback for unsupported methods.
+pub(crate) async fn method_not_allowed(method: Method, path: Option<MatchedPath>) -> Response {
+    let method = shorten(method.as_str());
+    let allowed = path.and_then(|path| methods_of(path.as_str()));
+    let allowed = allowed.unwrap_or(READ_METHODS);
+    let detail = format!("method {method} is not allowed; use {allowed}");
+    let problem = Problem::new(problem::METHOD_NOT_ALLOWED, detail);
+    ([(header::ALLOW, allowed)], problem).into_response()
 }

@@ -20,10 +20,10 @@ use tokio::sync::watch;
 use tower_http::set_header::SetResponseHeaderLayer;
 
 use super::coin_routing::{Unserved, by_coin};
+use super::endpoints::method_not_allowed;
 use super::listener::accept::{Acceptor, Listener, ListenerLimits};
 use super::listener::serving::ConnectionTimeouts;
 use crate::foundation::coins::Coins;
-use crate::foundation::common::method_not_allowed;
 use crate::foundation::node::info::NodeInfoSource;
 use crate::foundation::problem::Problem;
 use crate::foundation::reading::Reader;

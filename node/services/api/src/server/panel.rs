@@ -15,7 +15,6 @@ mod permissions;
 mod public_data;
 pub(crate) mod routes;
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,13 +23,15 @@ use axum::{Router, middleware};
 use tokio::sync::watch;
 
 use super::admin::AdminServer;
+use super::admin::operator::HasContactUrl;
 use super::coin_routing::by_coin;
 use super::listener::accept::{Acceptor, Listener, ListenerLimits};
 use super::listener::https;
 use super::listener::serving::ConnectionTimeouts;
 use super::listener::tls::{ApiTls, TlsPort};
 use super::public::ApiServer;
-use crate::accounts::{ListenerKind, UserService};
+use crate::auth::{ListenerKind, UserService};
+use crate::health::admin::Runbooks;
 use crate::site::{Site, SiteFile};
 use guard::Guard;
 
@@ -49,9 +50,6 @@ const TIMEOUTS: ConnectionTimeouts = ConnectionTimeouts {
     header_timeout: Duration::from_secs(10),
     connection_age_max: Duration::from_secs(300),
 };
-
-/// The Markdown of each runbook, by name.
-pub type Runbooks = BTreeMap<&'static str, &'static str>;
 
 /// The panel's dependencies.
 pub struct PanelDeps<'a> {
@@ -128,7 +126,7 @@ fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, Pa
     let guard = Arc::new(Guard::new(config, Arc::clone(&default.control))?);
     let site = Arc::new(Site::new(deps.site.clone(), &default.coins.default));
     let runbooks = Arc::new(deps.runbooks.clone());
-    let contact = routes::HasContactUrl(deps.has_contact_url);
+    let contact = HasContactUrl(deps.has_contact_url);
     let routers = admins.iter().cloned().map(|mut admin| {
         admin.reader = reader.for_cluster(&admin.cluster);
         let (id, service) = (admin.coin_id, service.for_coin(&admin.cluster, &admin.issuer));

@@ -20,7 +20,7 @@ use super::listener::accept::{Acceptor, Listener, ListenerLimits};
 use super::listener::https;
 use super::listener::serving::ConnectionTimeouts;
 use super::listener::tls::{ApiTls, TlsPort};
-use crate::accounts::Accounts;
+use crate::auth::Accounts;
 use crate::foundation::app::App;
 use crate::foundation::issuer::TokenIssuer;
 use crate::foundation::node::control::ClusterControl;

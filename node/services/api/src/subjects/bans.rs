@@ -7,7 +7,7 @@ pub mod types;
 
 use std::net::IpAddr;
 
-use crate::bans::types::NodeBan;
+use crate::foundation::node::types::NodeBan;
 
 /// Bans known only to this process.
 ///

@@ -1,7 +1,7 @@
 //! The pool's own money: fees, income, moves between accounts, imports and the wallet.
 
 pub mod admin;
-pub(crate) mod funds;
+pub mod funds;
 pub mod import;
 pub mod undo;
-pub(crate) mod wallet;
+pub mod wallet;

@@ -1,14 +1,13 @@
 //! Presents the result of [`raftpool_health`] to operators, and serves the probes.
 
+pub(crate) mod admin;
 pub(crate) mod probes;
 
-use raftpool_health::{ClusterStatus, HealthFinding, Service, causes, merge_coin_findings};
-use raftpool_ledger::coin::CoinId;
+use raftpool_health::{ClusterStatus, HealthFinding, Service, causes};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::cluster::miner_addresses::public_name_problems;
-use crate::foundation::admin::Admin;
 use crate::foundation::dto::enums::PaymentMethodName;
 
 /// Response of `GET /admin/v1/health`.
@@ -47,32 +46,5 @@ impl PoolHealth {
             cluster,
             public_name_problems,
         }
-    }
-}
-
-impl Admin {
-    /// Returns this coin's status with the findings of all coins. `amend` is first applied to each
-    /// coin's own status.
-    pub(crate) async fn status_of_all_coins(
-        &self,
-        amend: impl Fn(CoinId, &mut ClusterStatus) + Send + Sync,
-    ) -> ClusterStatus {
-        let mut own = self.control.status().await;
-        amend(self.coin_id, &mut own);
-        let mut all = Vec::new();
-        for coin in self.coins.served().await {
-            let id = coin.params.id;
-            let findings = match self.controls.get(&id) {
-                Some(control) if id != self.coin_id => {
-                    let mut status = control.status().await;
-                    amend(id, &mut status);
-                    status.findings
-                }
-                _ => own.findings.clone(),
-            };
-            all.push((coin, findings));
-        }
-        merge_coin_findings(&mut own, all);
-        own
     }
 }

@@ -1,5 +1,6 @@
 //! Miners: details, rankings, rewards, earnings and search.
 
+pub(crate) mod admin;
 pub mod admin_types;
 pub(crate) mod earnings;
 pub mod history;

@@ -2,12 +2,11 @@
 //! hours (`hours`), delivery history (`history`) and the unsubscribe link (`unsubscribe`).
 //!
 //! Regular notifications are delivered through the ledger's outbox. This module sends only
-//! verification codes and test messages, through the [`DirectSender`]. The ledger counts each one
+//! verification codes and test messages, through the `DirectSender`. The ledger counts each one
 //! before it is sent, so the limits apply across all nodes.
 
 mod confirmation;
 pub(crate) mod contacts;
-mod direct_sender;
 pub(crate) mod history;
 pub(crate) mod hours;
 mod recipients;
@@ -23,9 +22,8 @@ use serde_json::{Value, json};
 
 use crate::notifications::types::{Contact, Notification, NotificationSettings};
 
-pub use direct_sender::{ContactChannel, DirectMessage, DirectSender, Recipient};
 pub(crate) use hours::canonical_zone;
-pub(crate) use recipients::{display_contact, fingerprints};
+pub(crate) use recipients::display_contact;
 pub use unsubscribe::unsubscribe_url;
 
 /// Returns an account's notification data for the data export. Contact addresses are omitted.

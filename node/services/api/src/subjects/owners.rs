@@ -33,7 +33,7 @@ use raftpool_ledger::owners::{SESSION_PREFIX, session_hash};
 use raftpool_ledger::users::followed;
 use raftpool_ledger::{Rejection, UserRejection, compose};
 
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::app::App;
 use crate::foundation::common::unknown_miner;
 use crate::foundation::input::without_whitespace;

@@ -3,6 +3,7 @@
 
 pub(crate) mod admin;
 pub mod admin_types;
+pub(crate) mod export;
 pub(crate) mod public;
 pub(crate) mod readers;
 pub mod reconcile;
@@ -11,8 +12,7 @@ pub mod types;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_payout::{Payment, Reconciliation, Statements};
 
-use crate::finance::import::PastPayments;
-use crate::payouts::admin_types::{NonceStatus, Simulation};
+use crate::payouts::admin_types::{NonceStatus, PastPayments, Simulation};
 
 /// A block's mining time and network difficulty, according to this node's daemons.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -17,8 +17,8 @@ use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User};
 
-use crate::accounts::Caller;
 use crate::accounts::admin_types::UserRow;
+use crate::auth::Caller;
 use crate::bans::types::Blockers;
 use crate::foundation::admin::{Admin, AdminResult, Peer};
 use crate::foundation::node::control::{Lookup, LookupSubject};

@@ -1,5 +1,6 @@
 //! The pool settings.
 
 pub(crate) mod admin;
+pub mod admin_types;
 pub(crate) mod review;
 pub mod types;

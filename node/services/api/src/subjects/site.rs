@@ -23,8 +23,8 @@ use crate::coins::types::CoinSummary;
 use crate::compatibility::is_root_endpoint;
 use crate::foundation::app::App;
 use crate::foundation::common::unknown_path;
+use crate::foundation::paths::split_page;
 use crate::foundation::reading::entity_tag;
-use crate::server::coin_routing::split_page;
 
 const UNBUILT: &str = include_str!("site/unbuilt.html");
 

@@ -1,4 +1,4 @@
 //! The operator's summary of payouts, stray blocks, settings and recent changes.
 
-mod readers;
+pub(crate) mod admin;
 pub mod types;

@@ -3,9 +3,8 @@
 use std::net::IpAddr;
 
 use anyhow::{Context, ensure};
-use raftpool_api::bans::types::NodeBan;
 use raftpool_api::control::Connections;
-use raftpool_api::miners::admin_types::WorkerSource;
+use raftpool_api::node::types::{NodeBan, WorkerSource};
 use raftpool_ledger::Outcome;
 use raftpool_ledger::testing::ban_worker;
 use raftpool_ledger::view::LedgerView;

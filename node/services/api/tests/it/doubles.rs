@@ -6,15 +6,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
-use raftpool_api::bans::types::NodeBan;
 use raftpool_api::cluster::drain::DrainStatus;
 use raftpool_api::cluster::node_types::Daemon;
-use raftpool_api::cluster::types::{ClusterStatus, MemberChange};
+use raftpool_api::cluster::types::ClusterStatus;
 use raftpool_api::control::{Connections, ConnectionsQuery, Lookup, LookupSubject};
-use raftpool_api::finance::import::PastPayments;
-use raftpool_api::miners::rejection_types::{IpRejection, RejectedWorker};
-use raftpool_api::payouts::admin_types::{NonceStatus, Simulation};
-use raftpool_api::workers::types::Session;
+use raftpool_api::node::types::{IpRejection, MemberChange, NodeBan, RejectedWorker, Session};
+use raftpool_api::payouts::admin_types::{NonceStatus, PastPayments, Simulation};
 use raftpool_api::{
     BuildInfo, ClusterControl, DrainControl, LocalBans, MemberChangeError, MemberChangeStatus,
     NodeInfo, NodeInfoSource, PayoutInfo, PayoutInspector, TokenIssuer,

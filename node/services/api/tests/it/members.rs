@@ -3,7 +3,7 @@
 use std::sync::{Arc, PoisonError};
 
 use anyhow::ensure;
-use raftpool_api::cluster::types::MemberChange;
+use raftpool_api::node::types::MemberChange;
 use raftpool_ledger::testing::MemoryCluster;
 use reqwest::Method;
 use serde_json::{Value, json};

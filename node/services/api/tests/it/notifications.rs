@@ -6,7 +6,7 @@ mod settings;
 use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, Result};
-use raftpool_api::notifications::{ContactChannel, DirectMessage, DirectSender, Recipient};
+use raftpool_api::{ContactChannel, DirectMessage, DirectSender, Recipient};
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::{
     Finding, NotificationEvent, NotificationKind, RaiseNotifications, command::Body,

@@ -1,8 +1,7 @@
 //! The verifier of a node that has neither a checkpoint nor an archive.
 
 use raftpool_api::Verifier;
-use raftpool_api::ledger::archive_types::{ArchiveStatus, VerifyProgress};
-use raftpool_api::status::types::Verified;
+use raftpool_api::ledger::archive_types::{ArchiveStatus, Verified, VerifyProgress};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 

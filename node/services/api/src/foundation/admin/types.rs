@@ -1,8 +1,15 @@
-//! Identifies the node that produced an admin response.
+//! The parts that admin responses share.
 
+use axum::http::HeaderValue;
+use axum::response::{IntoResponse, Response};
 use raftpool_ledger::cluster::Leadership;
+use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::foundation::dto::Decimal;
+use crate::foundation::dto::enums::ChangeName;
+use crate::foundation::problem::INDEX_HEADER;
 
 /// The node that produced a response, and its view of the cluster.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
@@ -22,5 +29,51 @@ impl Source {
     pub(crate) fn new(leadership: Leadership, is_current: bool) -> Self {
         let Leadership { node_id, term, leader_id } = leadership;
         Self { node_id, leader_id, term, is_current }
+    }
+}
+
+/// The result of a change that has been committed and applied.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Changed {
+    /// Log index of the change.
+    pub index: u64,
+    /// The type of change.
+    pub change: ChangeName,
+    /// The type of change in the words of the audit log.
+    pub title: String,
+    /// ID of the affected payout; null if the change does not concern a payout.
+    #[schema(required = true)]
+    pub payout_id: Option<u64>,
+    /// Present and true if this change from the panel makes the payouts of the next 24 hours count
+    /// together towards the approval limit.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub starts_cumulative_period: bool,
+    /// What a reversal, debit or hold meant for payments; absent if it concerned none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undone: Option<Undone>,
+}
+
+/// What a reversal, debit or hold means for the payments to its addresses.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
+pub struct Undone {
+    /// The part that is in payments that have not left. They are cancelled and planned again.
+    pub stopped_atomic: Decimal,
+    /// The part that has already been signed or sent. For a debit, it becomes the miner's debt.
+    pub too_late_atomic: Decimal,
+}
+
+impl From<view::Undone> for Undone {
+    fn from(undone: view::Undone) -> Self {
+        Self {
+            stopped_atomic: undone.stopped_atomic.into(),
+            too_late_atomic: undone.too_late_atomic.into(),
+        }
+    }
+}
+
+impl IntoResponse for Changed {
+    fn into_response(self) -> Response {
+        let index = HeaderValue::from(self.index);
+        ([(INDEX_HEADER, index)], axum::Json(self)).into_response()
     }
 }

@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use raftpool_coin_traits::TemplateInfo;
+use raftpool_health::ClusterStatus;
 use raftpool_ledger::bans::IpNetwork;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::command::Settings;
 
-use crate::bans::types::{NodeBan, NodeRejection};
-use crate::cluster::types::{ClusterStatus, MemberChange};
-use crate::miners::admin_types::WorkerSource;
+use crate::foundation::node::types::{MemberChange, NodeBan, NodeRejection, WorkerSource};
 
 /// The API's source of information about other nodes, and its only way to change the membership.
 pub trait ClusterControl: Send + Sync + 'static {

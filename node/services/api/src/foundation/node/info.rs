@@ -4,10 +4,9 @@ use std::net::IpAddr;
 
 use raftpool_alarms::{Alarm, AlarmKind};
 use raftpool_coin_traits::{Condition, TemplateInfo};
+use raftpool_health::Daemon;
 
-use crate::cluster::node_types::Daemon;
-use crate::miners::rejection_types::{IpRejection, RejectedWorker};
-use crate::workers::types::Session;
+use crate::foundation::node::types::{IpRejection, RejectedWorker, Session};
 
 /// Provides information about this node that is not in the ledger.
 ///

@@ -217,3 +217,16 @@ fn text() -> ObjectBuilder {
 pub(crate) fn pattern_schema(pattern: &str, length_max: Option<usize>) -> Object {
     text().pattern(Some(pattern)).max_length(length_max).build()
 }
+
+impl ParamValue for bool {
+    fn param_schema() -> Object {
+        ObjectBuilder::new().schema_type(Type::Boolean).build()
+    }
+
+    fn read(name: &str, text: &str) -> Result<Self, Problem> {
+        text.to_ascii_lowercase().parse().map_err(|_| {
+            let problem = format!("invalid value \"{}\": expected true or false", shorten(text));
+            Problem::parameter(name, problem)
+        })
+    }
+}

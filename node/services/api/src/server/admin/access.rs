@@ -9,8 +9,8 @@ use utoipa::{PartialSchema, ToSchema};
 
 use crate::foundation::admin::Admin;
 use crate::foundation::endpoint::{Endpoint, SchemaFn, Schemas, schema_ref};
+use crate::foundation::paths::{Get, Post};
 use crate::foundation::reading::At;
-use crate::server::paths::{Get, Post};
 
 /// A row of the table. Without a permission, the panel denies every request to it.
 pub(crate) type AdminEndpoint = Endpoint<Admin, Option<Permission>>;

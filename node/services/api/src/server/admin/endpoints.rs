@@ -15,12 +15,14 @@ use raftpool_ledger::access::role_for_paths;
 use raftpool_ledger::command::Role::{Owner, Viewer};
 
 use super::access::{
-    AdminEndpoint, change, pause, query, read, read_unindexed, socket_change, socket_only,
+    AdminEndpoint, Permission, change, pause, query, read, read_unindexed, socket_change,
+    socket_only,
 };
-use super::routes;
+use super::operator;
+use super::operator::Operator;
 use crate::accounts::admin_types::{
-    CreateUserRequest, MinersFound, Operator, PasswordRequest, PoolOverview, ResealRequest,
-    ResealStep, RoleRequest, Runbook, SuspendRequest, UserDetail, UserRequest, Users,
+    CreateUserRequest, PasswordRequest, ResealRequest, ResealStep, RoleRequest, SuspendRequest,
+    UserDetail, UserRequest, Users,
 };
 use crate::accounts::invitation_types::{InvitationCreated, Invitations, InviteRequest};
 use crate::audit::types::ChangeByHand;
@@ -33,47 +35,49 @@ use crate::branding::types::{BrandingRequest, BrandingSettings};
 use crate::cluster::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::cluster::types::{ClusterStatus, MemberChangeResponse, MemberRequest, NodeInvitations};
 use crate::coins::types::CoinList;
-use crate::finance::admin::{IncomePage, PoolFees, ReviewRequest, SettingsReview, WithdrawRequest};
+use crate::finance::admin::{IncomePage, PoolFees, WithdrawRequest};
+use crate::finance::funds::{MoveRequest, ReverseRequest};
 use crate::finance::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
 use crate::finance::undo::UndoPreview;
-use crate::foundation::admin::ChangeRequest;
+use crate::finance::wallet::MoveWalletRequest;
+use crate::foundation::admin::{ChangeRequest, Changed};
 use crate::foundation::dto::PageBack;
 use crate::foundation::endpoint::Endpoint;
-use crate::foundation::export;
 use crate::foundation::export::ExportPart;
+use crate::foundation::paths::{Get, Post};
 use crate::foundation::reading::At;
 use crate::gateways::types::{
     DestinationConfirmation, GatewayRequest, GatewayStatus, RefundSettlement, SaleDecision,
     SaleRecord, SaleResolution, SalesExport, SalesPage,
 };
 use crate::health::PoolHealth;
+use crate::health::admin::Runbook;
 use crate::incentives::types::PayeeConfirmation;
 use crate::ledger::account_types::AccountsAndReserve;
-use crate::ledger::archive_types::{ArchiveStatus, VerifyProgress};
+use crate::ledger::archive_types::{ArchiveStatus, Verified, VerifyProgress};
 use crate::ledger::types::BlockProof;
-use crate::miners::admin_types::{LargestMiners, MinerWorkers};
+use crate::miners::admin_types::{LargestMiners, MinerTerms, PreferencesRequest};
 use crate::payouts::admin_types::{
-    AbandonRequest, DecisionRequest, History, HoldRequest, Holds, MinerTerms, PayMinerRequest,
-    PreferencesRequest, Simulation,
+    AbandonRequest, DecisionRequest, History, HoldRequest, Holds, PauseRequest, PayMinerRequest,
+    ReleaseRequest, Simulation,
 };
 use crate::payouts::reconcile::{ReconcileRequest, Reconciliation};
 use crate::payouts::types::PaymentProof;
-use crate::pool::types::Pool;
+use crate::pool::types::{Pool, PoolOverview};
 use crate::price::types::{PriceRequest, PriceStatus};
-use crate::search::types::SearchResults;
-use crate::server::panel;
-use crate::server::paths::{Get, Post};
-use crate::settings::types::incentives::{ForecastRequest, ForecastResponse};
-use crate::status::types::{
-    Changed, MoveRequest, MoveWalletRequest, PauseRequest, ReleaseRequest, ReverseRequest,
-    SettingsInForce, SettingsRequest, Status, Verified,
+use crate::search::types::{MinersFound, SearchResults};
+use crate::settings::admin_types::{
+    ReviewRequest, SettingsInForce, SettingsRequest, SettingsReview,
 };
+use crate::settings::types::incentives::{ForecastRequest, ForecastResponse};
+use crate::status::types::Status;
 use crate::tokens::types::{
     CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest, TokenCreated, TokenRules, Tokens,
 };
+use crate::workers::admin_types::MinerWorkers;
 use crate::{
-    accounts, audit, backups, bans, blocks, branding, cluster, finance, gateways, incentives,
-    ledger, payouts, pool, price, search, settings, tokens, workers,
+    accounts, audit, backups, bans, blocks, branding, cluster, coins, finance, gateways, health,
+    incentives, ledger, miners, payouts, pool, price, search, settings, status, tokens, workers,
 };
 
 /// Declares a typed constant for each row, and a list of all rows.
@@ -97,10 +101,10 @@ macro_rules! endpoints {
 endpoints! {
     /// Lists the pool's coins.
     COINS: Get<At<CoinList>> = "/admin/v1/coins"
-        => routes::coins, read(Viewer);
+        => coins::admin::coins, read(Viewer);
     /// The state of payouts, and the latest audit log entries.
     STATUS: Get<At<Status>> = "/admin/v1/status"
-        => routes::status, read(Viewer);
+        => status::admin::status, read(Viewer);
     /// The audit log, newest first (`search`, `before`, `limit`).
     CHANGES: Get<At<PageBack<ChangeByHand>>> = "/admin/v1/changes"
         => audit::admin::changes, read(Viewer);
@@ -112,7 +116,7 @@ endpoints! {
         => search::search, read(Viewer), panel_only();
     /// The logged-in operator, and the changes that their role permits.
     OPERATOR: Get<Operator> = "/admin/v1/operator"
-        => panel::routes::operator, read_unindexed(Viewer), panel_only();
+        => operator::operator, read_unindexed(Viewer), panel_only();
     /// The main figures of a coin.
     OVERVIEW: Get<At<PoolOverview>> = "/admin/v1/overview"
         => pool::admin::show, read(Viewer), panel_only();
@@ -121,10 +125,10 @@ endpoints! {
         => pool::admin::summary, socket_only();
     /// The health findings and the status of the nodes.
     HEALTH: Get<At<PoolHealth>> = "/admin/v1/health"
-        => panel::routes::health, read(Viewer), panel_only();
+        => health::admin::health, read(Viewer), panel_only();
     /// The runbook for a finding.
     RUNBOOK: Get<Runbook> = "/admin/v1/runbooks/{name}"
-        => panel::routes::runbook, read_unindexed(Viewer), panel_only();
+        => health::admin::runbook, read_unindexed(Viewer), panel_only();
 
     /// The current settings.
     SETTINGS: Get<At<SettingsInForce>> = "/admin/v1/settings"
@@ -208,7 +212,7 @@ endpoints! {
         => payouts::admin::history, read(Viewer);
     /// One month's confirmed transfers as CSV (`month`, `before`).
     EXPORT_PAYOUTS: Get<At<ExportPart>> = "/admin/v1/payouts/export"
-        => export::payouts, read(Viewer);
+        => payouts::export::payouts, read(Viewer);
     /// The transaction key of a confirmed payout.
     PAYMENT_PROOF: Get<At<PaymentProof>> = "/admin/v1/payouts/{id}/proof"
         => payouts::admin::proof, socket_only();
@@ -292,16 +296,16 @@ endpoints! {
         => search::listing::search, read(Viewer);
     /// The miners with the highest hashrate (`limit`).
     TOP_MINERS: Get<At<LargestMiners>> = "/admin/v1/miners/top"
-        => workers::admin::largest, read(Viewer);
+        => miners::admin::largest, read(Viewer);
     /// A miner's workers, with their connections on all nodes (`search`, `after`, `limit`).
     MINER_WORKERS: Get<At<MinerWorkers>> = "/admin/v1/miners/{address}/workers"
         => workers::admin::list, read(Viewer);
     /// A miner's payout terms.
     MINER_TERMS: Get<At<MinerTerms>> = "/admin/v1/miners/{address}"
-        => payouts::admin::miner, read(Viewer);
+        => miners::admin::miner, read(Viewer);
     /// Sets a miner's payout threshold and scheme.
     SET_PREFERENCES: Post<PreferencesRequest, Changed> = "/admin/v1/miners/preferences"
-        => payouts::admin::set_preferences, change("SetMinerPreferences");
+        => miners::admin::set_preferences, change("SetMinerPreferences");
 
     /// Lists bans (`after_miner`, `after_worker`).
     BANS: Get<At<Bans>> = "/admin/v1/bans"
@@ -410,7 +414,7 @@ endpoints! {
     NODE_INVITATIONS: Get<At<NodeInvitations>> = "/admin/v1/node-invitations"
         => cluster::admin::invitations, socket_only();
     /// Changes the membership. `{change}` is the change's
-    /// [name](crate::cluster::types::MemberChange::name).
+    /// [name](crate::foundation::node::types::MemberChange::name).
     CHANGE_MEMBERS: Post<MemberRequest, MemberChangeResponse> = "/admin/v1/cluster/{change}"
         => cluster::admin::change, socket_only();
     /// This node's drain status.
@@ -451,4 +455,9 @@ change_requests! {
     ReconcileRequest, RefundSettlement, ReleaseRequest, RequireTokenRequest, ReverseRequest,
     RevokeTokenRequest, RoleRequest, SaleDecision, SaleRecord, SaleResolution, SettingsRequest,
     SuspendRequest, UserRequest, WithdrawRequest,
+}
+
+/// Returns the path and permission of each endpoint that some role may call.
+pub(crate) fn permissions() -> impl Iterator<Item = (&'static str, &'static Permission)> {
+    ENDPOINTS.iter().filter_map(|endpoint| Some((endpoint.path, endpoint.description.as_ref()?)))
 }

@@ -1,20 +1,15 @@
-//! The admin socket's router, and the handlers that belong to no single subject.
+//! The admin socket's router.
 
-use axum::extract::{DefaultBodyLimit, OriginalUri, State};
+use axum::extract::{DefaultBodyLimit, OriginalUri};
 use axum::http::Method;
 use axum::{Extension, Router};
 
 use super::endpoints::ENDPOINTS;
-use crate::cluster::types::ClusterStatus;
-use crate::coins::types::CoinList;
-use crate::foundation::admin::{Admin, AdminResult};
+use crate::foundation::admin::Admin;
 use crate::foundation::endpoint;
 use crate::foundation::input::shorten;
-use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
 use crate::server::coin_routing::Unserved;
-use crate::status::types::Status;
 
 /// Maximum request body size. The largest valid body has two sets of settings with 200 addresses
 /// each.
@@ -27,25 +22,6 @@ pub(crate) fn router(admin: Admin) -> Router {
         .method_not_allowed_fallback(method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .with_state(admin)
-}
-
-pub(crate) async fn coins(
-    State(admin): State<Admin>,
-    params: QueryParams,
-) -> AdminResult<At<CoinList>> {
-    admin.coins.list(&admin.reader, params.min_index).await
-}
-
-pub(crate) async fn status(
-    State(admin): State<Admin>,
-    params: QueryParams,
-) -> AdminResult<At<Status>> {
-    let source = admin.source().await;
-    let nonce = admin.payouts.nonce();
-    // Only the leader knows why a payout is stalled.
-    let ClusterStatus { nodes, leader_id, .. } = admin.control.status().await;
-    let leader = nodes.into_iter().find(|node| Some(node.id) == leader_id);
-    admin.reader.read(params.min_index, move |view| Status::read(view, source, nonce, leader)).await
 }
 
 /// Fallback for unknown paths.

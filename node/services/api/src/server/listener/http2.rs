@@ -25,8 +25,9 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::client::Client;
-use super::serving::{ConnectionTimeouts, Responder, StreamingFlag, run};
+use super::serving::{ConnectionTimeouts, Responder, run};
 use crate::foundation::problem::{self, Problem};
+use crate::foundation::transport::StreamingFlag;
 
 /// Maximum size of a request's headers.
 const HEADERS_BYTES_MAX: u32 = 16 * 1024;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderName, HeaderValue, Method, StatusCode, header};
+use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use ipnet::IpNet;
@@ -16,15 +16,8 @@ use tokio::sync::watch;
 
 use super::tls::ApiTls;
 use crate::foundation::client_ip::is_in_networks;
+use crate::foundation::transport::PROXY_HEADERS;
 use crate::site;
-
-/// Headers that proxies add and browsers never send.
-pub(crate) const PROXY_HEADERS: [HeaderName; 4] = [
-    HeaderName::from_static("x-forwarded-proto"),
-    HeaderName::from_static("x-forwarded-for"),
-    header::FORWARDED,
-    header::VIA,
-];
 
 /// Marks a request that did not arrive directly over plain HTTP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

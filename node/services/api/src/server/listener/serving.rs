@@ -3,8 +3,6 @@
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use axum::Router;
@@ -22,27 +20,12 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::https::ConnectionKind;
+use crate::foundation::transport::StreamingFlag;
 
 /// Size of a connection's buffer, which must hold the request headers.
 const BUFFER_BYTES_MAX: usize = 16 * 1024;
 /// How long a connection that has reached its maximum age may take to finish its request.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Marks a response that streams for as long as the client listens, which exempts it from the
-/// connection's maximum age.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct StreamingFlag(Arc<AtomicBool>);
-
-impl StreamingFlag {
-    /// Marks the response as streaming. From then on, it decides when it ends.
-    pub(crate) fn set(&self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-
-    pub(super) fn is_set(&self) -> bool {
-        self.0.load(Ordering::Relaxed)
-    }
-}
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ConnectionTimeouts {

@@ -8,10 +8,10 @@ use raftpool_ledger::operators::role_name;
 use serde_json::{Value, json};
 use utoipa::{PartialSchema, ToSchema};
 
-use super::permissions::permissions;
 use crate::foundation::dto::enums::ProblemReasonName;
 use crate::foundation::endpoint::{SchemaFn, Schemas};
 use crate::foundation::problem::{AcceptedFactors, ProblemBody, ProblemCode};
+use crate::server::admin::endpoints::permissions;
 use crate::server::openapi::PROBLEM_TYPE;
 use crate::server::openapi::normalize::normalize;
 

@@ -13,7 +13,8 @@ use axum::response::{IntoResponse, Response};
 use ipnet::IpNet;
 
 use super::config::{PanelConfig, PanelError, normalize_host};
-use crate::accounts::UserService;
+use crate::auth::UserService;
+use crate::foundation::admin::check_operator;
 use crate::foundation::client_ip::{self, is_in_networks};
 use crate::foundation::input::shorten;
 use crate::foundation::node::control::ClusterControl;
@@ -22,7 +23,6 @@ use crate::foundation::rate_limit::IpRateLimiter;
 use crate::foundation::transport::Transport;
 use crate::server::coin_routing::Unserved;
 use crate::server::public::guard::HEADERS;
-use crate::server::public::main_site;
 
 /// Maximum requests per minute from one IP address, excluding static assets.
 const REQUESTS_PER_MINUTE_MAX: u32 = 1_200;
@@ -48,7 +48,7 @@ pub(super) async fn guard(
     let checked = guard
         .check_client(&request)
         .and_then(|()| guard.check_host(&request))
-        .and_then(|()| main_site::check_operator(&*guard.control))
+        .and_then(|()| check_operator(&*guard.control))
         .and_then(|()| Unserved::of(&request).map_or(Ok(()), Err));
     let mut response = match checked {
         Ok(()) => run_with_timeout(request, next).await.into_response(),

@@ -8,16 +8,11 @@ use axum::middleware::Next;
 use axum::response::Response;
 use raftpool_ledger::operators::role_name;
 
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::admin::Peer;
 use crate::foundation::problem::{self, Problem};
-use crate::server::admin::access::{Effect, Permission};
-use crate::server::admin::endpoints::ENDPOINTS;
-
-/// Returns the path and permission of each endpoint that some role may call.
-pub(super) fn permissions() -> impl Iterator<Item = (&'static str, &'static Permission)> {
-    ENDPOINTS.iter().filter_map(|endpoint| Some((endpoint.path, endpoint.description.as_ref()?)))
-}
+use crate::server::admin::access::Effect;
+use crate::server::admin::endpoints::permissions;
 
 /// Middleware that admits a request only if the table allows it for the caller's role.
 pub(super) async fn authorize(

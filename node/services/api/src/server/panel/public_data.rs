@@ -9,7 +9,7 @@ use axum::response::Response;
 use axum::routing::MethodFilter;
 use raftpool_ledger::command::Role;
 
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::app::App;
 use crate::foundation::endpoint;
 use crate::foundation::operation::Auth;

@@ -12,7 +12,7 @@ use raftpool_net::limit::ConnectionLimiter;
 use tokio::sync::watch;
 
 use super::{ApiConfig, ApiDeps, ApiError, CoinDeps};
-use crate::accounts::{ListenerKind, UserService};
+use crate::auth::{ListenerKind, UserService};
 use crate::events::Hub;
 use crate::foundation::app::App;
 use crate::foundation::coins::Coins;

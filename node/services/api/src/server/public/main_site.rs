@@ -8,7 +8,6 @@ use axum::http::Method;
 
 use crate::accounts::is_account_path;
 use crate::foundation::app::App;
-use crate::foundation::node::control::ClusterControl;
 use crate::foundation::problem::{self, Problem};
 use crate::server::endpoints::is_public_read;
 
@@ -33,13 +32,4 @@ pub(super) fn rejection(app: &App, method: &Method, route: &str) -> Option<Probl
             format!("this server offers only public data; use {site} for accounts and settings");
         Problem::new(problem::MAIN_SITE_REQUIRED, detail)
     })
-}
-
-/// Rejects an operator's change, or a request to the panel, if this node is mining-only.
-pub(crate) fn check_operator(control: &dyn ClusterControl) -> Result<(), Problem> {
-    if !control.is_mining_only() {
-        return Ok(());
-    }
-    let detail = "this node is mining-only: use the command line or the admin panel on a voter";
-    Err(Problem::new(problem::MAIN_SITE_REQUIRED, detail))
 }

@@ -10,7 +10,6 @@ use tower_http::compression::CompressionLayer;
 use super::guard;
 use crate::foundation::app::App;
 use crate::foundation::coins::Coins;
-use crate::foundation::common;
 use crate::server::coin_routing::by_coin;
 use crate::server::{endpoints, openapi};
 use crate::{compatibility, health, metrics, site};
@@ -39,7 +38,7 @@ fn coin_router(app: App, compatible: Router<App>, miners: Router) -> Router {
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
         .merge(miners.with_state(()))
         .fallback(site::show)
-        .method_not_allowed_fallback(common::method_not_allowed)
+        .method_not_allowed_fallback(endpoints::method_not_allowed)
         .layer(middleware::from_fn_with_state(app.clone(), guard::guard))
         .with_state(app)
 }

@@ -11,8 +11,9 @@ use raftpool_ledger::command::FollowAddress;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::users::{addresses_in, by_user};
 
-use super::types::{AccountMiner, AccountMiners, ChallengeRequest, SignedText, SigningPurpose};
-use super::{AccountRequest, Caller, UserService, bad_field, canonical_name};
+use super::canonical_name;
+use super::types::{AccountMiner, AccountMiners, ChallengeRequest, SigningPurpose};
+use crate::auth::{AccountRequest, Caller, UserService};
 use crate::foundation::app::App;
 use crate::foundation::common::unknown_miner;
 use crate::foundation::input::trimmed;
@@ -21,6 +22,7 @@ use crate::foundation::parameters::path_params::{OfMiner, PathParams};
 use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
 use crate::foundation::problem::{self, Problem};
 use crate::miners::types::MinerDetail;
+use crate::owners::types::SignedText;
 use crate::owners::{self, ChallengePurpose};
 
 pub(crate) async fn account_addresses(
@@ -120,7 +122,7 @@ async fn known_miner(service: &UserService, typed: &str) -> Result<String, Probl
 
 pub(super) fn canonical(service: &UserService, typed: &str) -> Result<String, Problem> {
     let miner = service.issuer.canonical_address(trimmed(typed));
-    miner.map_err(|error| bad_field("address", error))
+    miner.map_err(|error| Problem::field("address", error))
 }
 
 pub(super) fn follow_change(miner: String) -> Change {

@@ -16,15 +16,15 @@ use crate::accounts::admin_types::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserDetail, UserReferrals,
     UserRequest, UserRow, Users,
 };
-use crate::foundation::admin::{Admin, AdminResult, Authored, Peer};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, Peer};
 use crate::foundation::dto::Page;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::{address_of_username, shorten, trimmed};
+use crate::foundation::issuer::random_id;
 use crate::foundation::parameters::{QueryParams, Rows, query_params};
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
 use crate::incentives::types::PayeeConfirmation;
-use crate::status::types::Changed;
 
 query_params! {
     /// A page of accounts.
@@ -137,7 +137,7 @@ pub(crate) async fn create(
 ) -> AdminResult<Changed> {
     let name = accounts::canonical_name(&request.name)?;
     let role = parse_role(request.role.as_deref())?;
-    let user_id = accounts::random_id(&*admin.issuer);
+    let user_id = random_id(&*admin.issuer);
     let sealed_password = seal(&admin, user_id, &name, &request.password).await?;
     let body = Body::CreateUser(CreateUser {
         user_id,

@@ -1,102 +1,15 @@
-//! Types for operators: accounts, miners and account management.
+//! Types with which operators manage accounts.
 
-use raftpool_health::outcomes::RecentBlocks;
 use raftpool_ledger::command::{CredentialKind, Role, UserState};
 use raftpool_ledger::{users, view};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::accounts::Accounts;
+use crate::auth::Accounts;
 use crate::foundation::admin::Source;
+use crate::foundation::dto::Page;
 use crate::foundation::dto::enums::OperatorRoleName;
-use crate::foundation::dto::{Decimal, Page};
 use crate::gateways::destination_types::PaymentDestination;
-use crate::pool::types::{Active, PayoutState};
-use crate::price::types::Price;
-use crate::series::types::Series;
-use crate::settings::types::SettingField;
-
-/// Response of `GET /admin/v1/operator`: the operator who is logged in to the admin panel.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct Operator {
-    /// Username, which is recorded as the author of the operator's changes.
-    pub name: String,
-    /// The operator's role.
-    pub role: OperatorRoleName,
-    /// Whether two-factor authentication (2FA) is enabled.
-    pub has_second_factor: bool,
-    /// The endpoints to which the role may send POST requests. The price's is omitted while the
-    /// price can be changed only on the command line.
-    pub may_post: Vec<String>,
-    /// The endpoints of `may_post` that reject this operator until their 2FA is set up and counts.
-    pub blocked_by_second_factor: Vec<String>,
-    /// When the operator's first 2FA method starts to count; null unless changes wait for that.
-    pub second_factor_counts_from_ms: Option<u64>,
-    /// Whether miners can contact the pool: it has `public.contact_url` or a footer link.
-    pub has_contact: bool,
-    /// Form fields for the settings that this node supports.
-    pub setting_fields: Vec<SettingField>,
-    /// The currencies whose amounts have no decimals; all others have two.
-    pub whole_currencies: Vec<&'static str>,
-    /// URL of the public site, where operators set up 2FA; null if it is not configured.
-    pub site_url: Option<String>,
-    /// When the pool was created; null until it has settings.
-    pub pool_created_at_ms: Option<u64>,
-    /// Current time on the responding node.
-    pub now_ms: u64,
-}
-
-/// Response of `GET /admin/v1/overview`: the main figures of one coin.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct PoolOverview {
-    /// Estimated hashrate over approximately the last ten minutes, in hashes per second.
-    pub hashrate: u64,
-    /// Online miners and workers; at most ten seconds old.
-    pub active: Active,
-    /// The pool's work in the last 24 hours, by hour.
-    pub series: Series,
-    /// Total owed to miners.
-    pub liabilities_atomic: Decimal,
-    /// The price in use; null if there is none.
-    pub price: Option<Price>,
-    /// Time at which the latest block was found; null before the first block.
-    pub last_block_found_at_ms: Option<u64>,
-    /// The newest blocks beside the expected number; null until a node has counted them.
-    pub recent_blocks: Option<RecentBlocks>,
-    /// Current state of payouts.
-    pub payouts: PayoutState,
-}
-
-/// Response of `GET /admin/v1/runbooks/{name}`.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct Runbook {
-    /// The runbook, in Markdown.
-    pub markdown: String,
-}
-
-/// Response of `GET /admin/v1/miners`.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct MinersFound {
-    /// The miners, ordered by address. A page of search results may be short or empty even if more
-    /// pages follow.
-    #[serde(flatten)]
-    pub miners: Page<MinerFound>,
-}
-
-/// A miner in the operator's list, which includes miners hidden from the public.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct MinerFound {
-    /// The miner's address.
-    pub address: String,
-    /// Balance available for payout.
-    pub balance_atomic: Decimal,
-    /// Total amount paid to the miner.
-    pub paid_atomic: Decimal,
-    /// Time of the last accepted share.
-    pub last_share_ms: u64,
-    /// Whether the miner's payouts are on hold.
-    pub is_held: bool,
-}
 
 /// Response of `GET /admin/v1/users`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -266,18 +179,6 @@ pub struct ResealStep {
     pub left: u64,
     /// Cursor for the next step; null after the last account.
     pub next_after: Option<String>,
-}
-
-impl MinerFound {
-    pub(crate) fn new(miner: view::Miner, terms: &view::MinerSettings) -> Self {
-        Self {
-            address: miner.address,
-            balance_atomic: miner.balance_atomic.into(),
-            paid_atomic: miner.paid_atomic.into(),
-            last_share_ms: miner.last_share_ms,
-            is_held: terms.hold.is_some(),
-        }
-    }
 }
 
 impl From<&view::User> for UserRow {

@@ -7,7 +7,7 @@ use raftpool_ledger::command::{RecoveryCodes, SetTotp};
 use raftpool_secrets::{Purpose, recovery, totp};
 
 use super::types::{NewPassword, NewTotp, RecoveryCodesCreated, TotpOffer};
-use super::{Caller, bad_field};
+use crate::auth::Caller;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, created, no_content, parse_body};
 use crate::foundation::problem::Problem;
@@ -48,12 +48,12 @@ pub(crate) async fn set_totp(
     let (service, input) = (&caller.service, parse_body(body)?);
     let secret = totp::decode_secret(&input.secret);
     let secret = secret.ok_or_else(|| {
-        bad_field("secret", "must be the secret that the pool generated, unchanged")
+        Problem::field("secret", "must be the secret that the pool generated, unchanged")
     })?;
     let step = totp::matching_step(&secret, &input.code, service.clock.now_ms());
     let why =
         "does not match the current authenticator code; check the secret and the device's clock";
-    let step = step.ok_or_else(|| bad_field("code", why))?;
+    let step = step.ok_or_else(|| Problem::field("code", why))?;
     let change = |recovery_codes| {
         Change::SetTotp(SetTotp {
             sealed_secret: service.seal(Purpose::TOTP, caller.user, &secret),

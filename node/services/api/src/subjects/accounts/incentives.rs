@@ -10,7 +10,7 @@ use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::LedgerView;
 
 use super::addresses::canonical;
-use super::{Caller, bad_field};
+use crate::auth::Caller;
 use crate::foundation::dto::PageBack;
 use crate::foundation::input::without_whitespace;
 use crate::foundation::parameters::QueryParams;
@@ -42,10 +42,10 @@ pub(crate) async fn set_referrer(
 ) -> Result<Response, Problem> {
     let issuer = &*caller.service.issuer;
     let payee = issuer.canonical_address(&without_whitespace(&parse_body(body)?.payee));
-    let payee = payee.map_err(|error| bad_field("payee", error))?;
+    let payee = payee.map_err(|error| Problem::field("payee", error))?;
     let settings = caller.service.reader.read(None, |view| view.settings()).await?;
     let checked = issuer.check_payee(&payee, &settings.value.unwrap_or_default().pool_address);
-    checked.map_err(|error| bad_field("payee", error))?;
+    checked.map_err(|error| Problem::field("payee", error))?;
     let referrer = SetReferrer { payee, code: referral_code::generate(issuer) };
     let index = caller.change(Change::SetReferrer(referrer)).await?;
     Ok(uncached(caller.read_own(Some(index), read).await?))

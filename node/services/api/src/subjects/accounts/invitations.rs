@@ -11,11 +11,12 @@ use super::admin::parse_role;
 use super::invitation_types::{Invitation, InvitationCreated, Invitations, InviteRequest};
 use crate::accounts::admin_types::UserRequest;
 use crate::accounts::canonical_name;
-use crate::foundation::admin::{Admin, AdminResult, Author, Authored, JsonBody, Peer, parse_body};
+use crate::foundation::admin::{
+    Admin, AdminResult, Author, Authored, Changed, JsonBody, Peer, parse_body,
+};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::reading::At;
-use crate::status::types::Changed;
 
 pub(crate) async fn list(
     State(admin): State<Admin>,

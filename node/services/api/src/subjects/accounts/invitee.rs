@@ -11,7 +11,8 @@ use raftpool_ledger::view::Invitation;
 use raftpool_secrets::password;
 
 use super::invitation_types::{AcceptRequest, InvitationLookup, InvitationOffer};
-use super::{AccountRequest, random_id};
+use crate::auth::AccountRequest;
+use crate::foundation::issuer::random_id;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, no_content, parse_body};
 use crate::foundation::problem::{self, Problem};

@@ -8,8 +8,9 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{CredentialKind, NewCredential};
 use raftpool_ledger::users::{credential_hash, credential_id};
 
+use super::ACCOUNT_SECRET_PREFIXES;
 use super::types::{AccountKeyCreated, CreateAccountLink, CreateAccountToken};
-use super::{ACCOUNT_SECRET_PREFIXES, Caller, UserService, bad_field};
+use crate::auth::{Caller, UserService};
 use crate::foundation::naming;
 use crate::foundation::parameters::path_params::{PathParams, path_params};
 use crate::foundation::parameters::{QueryParams, pattern_schema};
@@ -113,7 +114,7 @@ async fn create(
     if wanted.expires_at_ms.is_some_and(|revoke| revoke <= caller.now_ms) {
         let why =
             "must be a future time in milliseconds since the Unix epoch, or null for no expiry";
-        return Err(bad_field("expires_at_ms", why));
+        return Err(Problem::field("expires_at_ms", why));
     }
     let (secret, credential) = generate(&caller.service, kind);
     let id = format_id(credential_id(&credential.hash));

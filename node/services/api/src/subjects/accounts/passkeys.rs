@@ -14,10 +14,12 @@ use raftpool_ledger::view::User;
 use raftpool_secrets::Purpose;
 use raftpool_secrets::passkey::{self, Assertion};
 
+use super::factors;
 use super::keys::{self, OfCredential};
 use super::proof::login_error;
 use super::types::{NewPasskey, PasskeyAssertion, PasskeyChallenge, PasskeyOptions};
-use super::{AccountRequest, Caller, UserService, bad_field, factors, short_id};
+use crate::auth::{AccountRequest, Caller, UserService};
+use crate::foundation::issuer::short_id;
 use crate::foundation::naming;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::path_params::PathParams;
@@ -73,7 +75,7 @@ pub(crate) async fn add_passkey(
         &decode_field("client_data_json", &input.client_data_json)?,
         &decode_field("attestation_object", &input.attestation_object)?,
     );
-    let registered = registered.map_err(|error| bad_field("passkey", error))?;
+    let registered = registered.map_err(|error| Problem::field("passkey", error))?;
     verify_challenge(&caller.service, &registered.response.challenge, &caller.hash).await?;
     let change = |recovery_codes| {
         Change::AddPasskey(AddPasskey {
@@ -171,5 +173,5 @@ async fn verify_challenge(
 
 fn decode_field(field: &str, text: &str) -> Result<Vec<u8>, Problem> {
     let bytes = URL_SAFE_NO_PAD.decode(text.trim_end_matches('='));
-    bytes.map_err(|_| bad_field(field, "must be base64url"))
+    bytes.map_err(|_| Problem::field(field, "must be base64url"))
 }

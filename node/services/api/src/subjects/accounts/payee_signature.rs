@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
 
-use super::Caller;
+use crate::auth::Caller;
 use crate::foundation::app::App;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};

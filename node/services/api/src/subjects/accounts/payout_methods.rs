@@ -9,27 +9,27 @@ use axum::response::Response;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{Provider, SetDestination};
-use raftpool_ledger::sales::{Destination, awaits_signature, provider_title};
+use raftpool_ledger::sales::{awaits_signature, provider_title};
 use raftpool_ledger::users::{addresses_in, pending_until_ms};
 use raftpool_ledger::view::LedgerView;
 use raftpool_secrets::Purpose;
 
 use super::addresses::canonical;
-use super::{Accounts, Caller, bad_field, random_id};
+use crate::auth::{Caller, OnboardingError};
 use crate::foundation::app::App;
-use crate::foundation::dto::known_variant;
+use crate::foundation::choice::known_variant;
 use crate::foundation::input::trimmed;
+use crate::foundation::issuer::random_id;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::path_params::{OfMiner, PathParams};
+use crate::foundation::paths::for_coin;
 use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
 use crate::foundation::problem::{self, Problem};
-use crate::gateways::OnboardingError;
 use crate::gateways::sale_types::{
     ChoosePayoutMethod, GatewayTerms, OnboardingLink, PayoutMethod, PayoutMethods, SaleQuote,
     StartOnboarding,
 };
 use crate::owners::site;
-use crate::server::paths::for_coin;
 
 const TICKET: Purpose = Purpose("stripe onboarding");
 /// PayPal's limit on the length of a receiver.
@@ -153,15 +153,6 @@ pub(super) fn methods(
     Ok(methods)
 }
 
-impl Accounts {
-    /// Decrypts a user's destination, if this node has its key.
-    pub(crate) fn open_destination(&self, user: u64, destination: &Destination) -> Option<String> {
-        let (keys, user) = (&self.deps.keys, user.to_be_bytes());
-        let plain = keys.open(Purpose::DESTINATION, &user, &destination.sealed);
-        String::from_utf8(plain.ok()?).ok()
-    }
-}
-
 /// Returns the canonical address if the caller owns it and the provider is offered. The ledger
 /// checks both again; this check keeps invalid requests from reaching the provider.
 async fn eligible(caller: &Caller, typed: &str, provider: Provider) -> Result<String, Problem> {
@@ -173,7 +164,7 @@ async fn eligible(caller: &Caller, typed: &str, provider: Provider) -> Result<St
     let terms = caller.service.lookup(|view, _| view.gateway_settings()).await?;
     if !terms.providers.contains(&i32::from(provider)) {
         let why = format!("this pool does not offer {}", provider_title(provider));
-        return Err(bad_field("provider", why));
+        return Err(Problem::field("provider", why));
     }
     Ok(miner)
 }
@@ -209,7 +200,7 @@ fn account_of(caller: &Caller, ticket: &str) -> Result<String, Problem> {
     let sealed = hex::decode(ticket).ok();
     let plain = sealed.and_then(|sealed| keys.open(TICKET, &user, &sealed).ok());
     let account = plain.and_then(|plain| String::from_utf8(plain).ok());
-    account.ok_or_else(|| bad_field("ticket", "expected the ticket of this user's onboarding"))
+    account.ok_or_else(|| Problem::field("ticket", "expected the ticket of this user's onboarding"))
 }
 
 /// Validates and normalizes an email address. The error omits the input, to keep it out of logs.
@@ -228,7 +219,7 @@ fn email(typed: &str) -> Result<String, Problem> {
             "expected an address such as name@example.com, of at most {EMAIL_BYTES_MAX} ASCII \
              characters"
         );
-        return Err(bad_field("email", why));
+        return Err(Problem::field("email", why));
     }
     Ok(email)
 }
@@ -238,14 +229,14 @@ fn country(typed: &str) -> Result<String, Problem> {
     if matches!(code.len(), 0 | 2) && code.bytes().all(|byte| byte.is_ascii_uppercase()) {
         Ok(code)
     } else {
-        Err(bad_field("country", "expected two letters, such as DE"))
+        Err(Problem::field("country", "expected two letters, such as DE"))
     }
 }
 
 fn onboarding_problem(error: OnboardingError) -> Problem {
     match error {
         OnboardingError::UnsupportedCountry => {
-            bad_field("country", "Stripe cannot pay this country from this pool")
+            Problem::field("country", "Stripe cannot pay this country from this pool")
         }
         OnboardingError::Unavailable(detail) => unavailable(detail),
     }

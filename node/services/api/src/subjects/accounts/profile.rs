@@ -18,15 +18,14 @@ use super::keys::format_id;
 use super::recovery_types::RecoveryKind;
 use super::sessions::{NewSession, logged_out};
 use super::types::{
-    Access, AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey,
-    AccountSecurity, AccountService, AccountServiceState, AccountSession, ExportedCoin, LoggedIn,
-    PendingKind, RegisterAccount,
+    AccountAddress, AccountExport, AccountKey, AccountOverview, AccountPasskey, AccountSecurity,
+    AccountService, AccountServiceState, AccountSession, ExportedCoin, LoggedIn, PendingKind,
+    RegisterAccount,
 };
-use super::{
-    AccountRequest, Caller, ListenerKind, addresses, canonical_name, incentives, random_id, reset,
-    sales, securing, short_id,
-};
+use super::{addresses, canonical_name, incentives, reset, sales, securing};
+use crate::auth::{Access, AccountRequest, Caller, ContactChannel, ListenerKind};
 use crate::foundation::dto::number::time_ms;
+use crate::foundation::issuer::{random_id, short_id};
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, created, parse_body, uncached};
 use crate::foundation::problem::{self, Problem};
@@ -66,8 +65,7 @@ pub(crate) async fn account_service(
             settings.is_some_and(|settings| settings.registration() != Registration::Closed);
         service.can_reset_by_mail = reset::can_mail(&request.service);
         let sender = request.service.accounts.sender();
-        service.has_mail_alerts =
-            sender.transports().contains(&notifications::ContactChannel::Mail);
+        service.has_mail_alerts = sender.transports().contains(&ContactChannel::Mail);
         service.has_telegram_alerts = sender.telegram_bot().is_some();
     }
     Ok(Json(service))

@@ -13,9 +13,10 @@ use raftpool_ledger::view::User;
 use raftpool_ledger::{Rejection, UserRejection};
 use raftpool_secrets::{Purpose, password, recovery, totp};
 
-use super::hashing::Hashing;
+use super::passkeys;
 use super::types::{Factors, PasskeyAssertion};
-use super::{AccountRequest, UserService, bad_field, passkeys};
+use crate::auth::hashing::Hashing;
+use crate::auth::{AccountRequest, UserService};
 use crate::foundation::problem::{self, Problem};
 
 /// Minimum time from hashing a wrong password to responding. It hides the commit that happens only
@@ -35,7 +36,9 @@ pub(super) async fn check(
     let user = match (has_password, factors.password) {
         (false, _) => user.ok_or_else(passkeys::unknown)?,
         (true, Some(typed)) => check_password(request, lane, user, typed, source).await?,
-        (true, None) => return Err(bad_field("password", "required unless a passkey is used")),
+        (true, None) => {
+            return Err(Problem::field("password", "required unless a passkey is used"));
+        }
     };
     let proof = second_factor(request, &user, factors.code, factors.passkey, source).await?;
     Ok((user, Proof { has_password, ..proof }))

@@ -9,7 +9,7 @@ use raftpool_ledger::compose;
 use raftpool_ledger::users::RESEALED_MAX;
 
 use crate::accounts::admin_types::{ResealRequest, ResealStep};
-use crate::accounts::{Accounts, key_missing};
+use crate::auth::{Accounts, key_missing};
 use crate::foundation::admin::{Admin, AdminResult, Author, JsonBody, Peer, parse_body};
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::proposing;

@@ -20,14 +20,13 @@ use raftpool_secrets::{Purpose, password};
 
 use super::recovery_types::ResetProof;
 use super::types::{PasswordReset, ResetMailRequest, WalletProof};
-use super::{
-    AccountRequest, UserService, addresses, bad_field, canonical_name, first_bytes, proof, securing,
-};
+use super::{addresses, canonical_name, proof, securing};
+use crate::auth::{AccountRequest, ContactChannel, DirectMessage, Recipient, UserService};
 use crate::foundation::app::App;
+use crate::foundation::issuer::first_bytes;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, no_content, parse_body};
 use crate::foundation::problem::{self, AcceptedFactors, Problem};
-use crate::notifications::{ContactChannel, DirectMessage, Recipient};
 use crate::owners::{self, ChallengePurpose, VerifiedChallenge};
 
 const LINK: Purpose = Purpose("password reset");
@@ -151,7 +150,7 @@ async fn identify(
     match (&input.token, &input.wallet) {
         (Some(token), None) => by_mail(service, token).await,
         (None, Some(wallet)) => by_wallet(app, request, wallet).await,
-        _ => Err(bad_field("token", "specify exactly one of token and wallet")),
+        _ => Err(Problem::field("token", "specify exactly one of token and wallet")),
     }
 }
 

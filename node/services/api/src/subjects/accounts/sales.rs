@@ -7,7 +7,8 @@ use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::LedgerView;
 
 use super::addresses::canonical;
-use super::{Caller, payout_methods};
+use super::payout_methods;
+use crate::auth::Caller;
 use crate::foundation::dto::PageBack;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::path_params::{OfMiner, OfSale, PathParams};

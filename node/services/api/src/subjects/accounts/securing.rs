@@ -15,7 +15,7 @@ use super::recovery_types::{
 };
 use super::sessions::logged_out;
 use super::types::{NewPassword, PendingChange, PendingKind};
-use super::{Caller, UserService, bad_field};
+use crate::auth::{Caller, UserService};
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, parse_body, uncached};
 use crate::foundation::problem::Problem;
@@ -116,7 +116,7 @@ async fn removals(caller: &Caller, ids: &[String]) -> Result<SecureAndRemove, Pr
     let methods = caller.read_own(None, recovery_methods).await?.value;
     if !ids.iter().all(|id| methods.iter().any(|it| it.id == *id)) {
         let problem = "invalid ID: expected one of recovery_methods in /api/v1/account/security";
-        return Err(bad_field("remove", problem));
+        return Err(Problem::field("remove", problem));
     }
     let mut command = SecureAndRemove::default();
     for method in methods.into_iter().filter(|it| ids.contains(&it.id)) {

@@ -11,7 +11,9 @@ use raftpool_secrets::Purpose;
 
 use super::keys::{self, OfCredential};
 use super::types::{AccountLogIn, Factors, LoggedIn};
-use super::{AccountRequest, Caller, ListenerKind, bad_field, client, passkeys, proof, short_id};
+use super::{client, passkeys, proof};
+use crate::auth::{AccountRequest, Caller, ListenerKind};
+use crate::foundation::issuer::short_id;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::path_params::PathParams;
 use crate::foundation::private::{JsonBody, created, no_content, parse_body};
@@ -155,6 +157,6 @@ async fn find_login_user(
             service.lookup(move |view, _| view.user(id)).await
         }
         (None, Some(name)) => service.find_user(name).await,
-        (None, None) => Err(bad_field("name", "required unless a passkey is used")),
+        (None, None) => Err(Problem::field("name", "required unless a passkey is used")),
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::recovery_types::RecoveryMethod;
+use crate::auth::Access;
 use crate::gateways::sale_types::ExportedSales;
 use crate::incentives::types::ExportedIncentives;
 use crate::miners::types::MinerDetail;
@@ -42,20 +43,6 @@ pub enum AccountServiceState {
     Off,
     /// Accounts are unavailable over plain HTTP.
     TlsRequired,
-}
-
-/// The type of credential that authenticates a request for an account.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Access {
-    /// A session cookie.
-    Session,
-    /// An API token.
-    Token,
-    /// An API token with read-only access.
-    ReadOnlyToken,
-    /// A read-only link.
-    Link,
 }
 
 /// A user account.
@@ -407,16 +394,6 @@ pub struct ChallengeRequest {
     pub name: String,
     /// Wallet address.
     pub address: String,
-}
-
-/// Request body that proves that the account owns an address.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct SignedText {
-    /// The challenge text that was signed.
-    pub text: String,
-    /// The signature, as returned by the coin's wallet.
-    pub signature: String,
 }
 
 /// Request body for sending a password reset email.

@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::description::describe;
-use crate::finance::undo::Undone;
-use crate::foundation::admin::title;
+use crate::foundation::admin::{Undone, title};
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::ChangeName;
 use crate::settings::types::AdminSettings;

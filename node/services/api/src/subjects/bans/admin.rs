@@ -1,18 +1,25 @@
 //! Listing and lifting bans.
 
 use axum::extract::State;
+use raftpool_ledger::StateError;
 use raftpool_ledger::bans::{BanTarget, IpNetwork};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{LiftBan, LiftBroadBan};
+use raftpool_ledger::view::LedgerView;
 
-use super::types::{Bans, LiftRequest};
-use crate::foundation::admin::{Admin, AdminResult, Author, Authored, body_address};
+use super::types::{Ban, Bans, BroadBan, LiftRequest};
+use crate::foundation::admin::{
+    Admin, AdminResult, Author, Authored, Changed, Source, body_address,
+};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::trimmed;
+use crate::foundation::node::types::NodeBan;
 use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::status::types::Changed;
+
+/// Maximum number of ledger bans in a response.
+const BANS_SHOWN: usize = 500;
 
 query_params! {
     /// The cursor of a page of bans.
@@ -152,4 +159,32 @@ async fn local_lift_response(
         starts_cumulative_period: false,
         undone: None,
     })
+}
+
+impl Bans {
+    pub(crate) fn read(
+        view: &LedgerView<'_>,
+        source: Source,
+        after: Option<(String, String)>,
+        of_this_node: Vec<NodeBan>,
+        now_ms: u64,
+    ) -> Result<Self, StateError> {
+        let after = after.as_ref().map(|(miner, worker)| (&**miner, &**worker));
+        let mut bans = view.bans(after, BANS_SHOWN + 1, now_ms)?;
+        let has_more = bans.len() > BANS_SHOWN;
+        bans.truncate(BANS_SHOWN);
+        let last = bans.last().filter(|_| has_more).cloned();
+        let (next_after_miner, next_after_worker) =
+            last.map_or((None, None), |ban| (Some(ban.miner), Some(ban.worker)));
+        let broad = view.broad_bans(now_ms)?;
+        Ok(Self {
+            source,
+            in_force: view.active_ban_count(now_ms)? + broad.len() as u64,
+            broad: broad.into_iter().map(BroadBan::from).collect(),
+            bans: bans.into_iter().map(Ban::from).collect(),
+            next_after_miner,
+            next_after_worker,
+            of_this_node,
+        })
+    }
 }

@@ -7,9 +7,8 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::foundation::admin::Source;
-use crate::foundation::dto::enums::{BanKind, BanKindName};
-use crate::status::types::Changed;
+use crate::foundation::admin::{Changed, Source};
+use crate::foundation::node::types::{NodeBan, NodeRejection};
 
 /// Response of `GET /admin/v1/bans`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -68,24 +67,6 @@ pub struct BroadBan {
     pub author: String,
 }
 
-/// A ban that applies on one node only: an IP address, or a worker whose ban could not be stored.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct NodeBan {
-    /// The type of ban.
-    pub kind: BanKindName,
-    /// The miner's address; null for an IP address.
-    pub miner: Option<String>,
-    /// The worker's name; null for an IP address.
-    pub worker: Option<String>,
-    /// The IP address, or the first address of a /64 network; null for a worker.
-    #[schema(value_type = Option<String>)]
-    pub ip: Option<IpAddr>,
-    /// Reason for the ban.
-    pub reason: String,
-    /// Expiry time of the ban.
-    pub until_ms: u64,
-}
-
 /// Response of `GET /admin/v1/rejections`: what keeps some miners from mining, on all nodes.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Blockers {
@@ -116,27 +97,6 @@ pub struct ActiveBan {
     pub reason: String,
     /// Expiry time of the ban.
     pub until_ms: u64,
-}
-
-/// The logins and shares of one worker, or the connections from one IP address, that a node
-/// rejected.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct NodeRejection {
-    /// ID of the node.
-    pub node_id: u64,
-    /// The IP address, or the first address of a /64 network.
-    #[schema(value_type = String)]
-    pub ip: IpAddr,
-    /// The miner's address; null if the mistake preceded a valid one.
-    pub miner: Option<String>,
-    /// The worker's name, as sent at login; null without a miner.
-    pub worker: Option<String>,
-    /// Number of rejections.
-    pub count: u64,
-    /// Time of the last rejection.
-    pub last_at_ms: u64,
-    /// The last error message sent to the miner.
-    pub last_message: String,
 }
 
 /// Request body for `POST /admin/v1/bans`: `address` with or without `worker`, or `network`.
@@ -227,24 +187,5 @@ impl From<view::BroadBan> for BroadBan {
             until_ms: ban.until_ms,
             author: ban.author,
         }
-    }
-}
-
-impl NodeBan {
-    /// A worker whose ban could not be stored.
-    pub fn of_worker(miner: String, worker: String, reason: String, until_ms: u64) -> Self {
-        Self {
-            kind: BanKind::Worker.into(),
-            miner: Some(miner),
-            worker: Some(worker),
-            ip: None,
-            reason,
-            until_ms,
-        }
-    }
-
-    /// Creates a ban of an IP address, or of a /64 identified by its first address.
-    pub fn of_ip(ip: IpAddr, reason: String, until_ms: u64) -> Self {
-        Self { kind: BanKind::Ip.into(), miner: None, worker: None, ip: Some(ip), reason, until_ms }
     }
 }

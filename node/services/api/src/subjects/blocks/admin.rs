@@ -6,14 +6,13 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, SettleBlock};
 
 use super::stray_types::{AcknowledgeRequest, ConfirmRequest, StrayBlocks};
-use crate::foundation::admin::{Admin, AdminResult, Authored};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::parse_hash;
 use crate::foundation::input::shorten;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::status::types::Changed;
 
 pub(crate) async fn list(
     State(admin): State<Admin>,

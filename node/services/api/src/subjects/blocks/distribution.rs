@@ -13,13 +13,12 @@ use tokio::time::{Instant, sleep};
 use super::admin::read_hash;
 use super::stray_types::{DistributeRequest, Distribution, DistributionPart};
 use crate::finance::funds::check_in_wallet;
-use crate::foundation::admin::{Admin, AdminResult, Authored, body_address};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::{shorten, trimmed};
 use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::status::types::Changed;
 
 /// Maximum number of miners listed in a preview.
 pub(super) const PARTS_MAX: usize = 100;

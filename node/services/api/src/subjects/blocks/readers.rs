@@ -1,16 +1,25 @@
-//! Reads the public view of blocks, and a miner's rewards from them.
+//! Reads blocks, their effort, stray blocks, and a miner's rewards.
 
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, BlockStatus, LedgerView};
 
+use super::effort_types::{Effort, RecentEffort};
+use super::stray_types::{StrayBlock, StrayBlocks, StrayCounts};
 use super::types::Block;
 use super::weights::WeightsCache;
 use crate::blocks::reward_types::Reward;
-use crate::foundation::dto::Hash;
+use crate::foundation::admin::Source;
 use crate::foundation::dto::enums::BlockState;
-use crate::foundation::dto::number::ratio;
+use crate::foundation::dto::number::{blocks_of_work, ratio};
 use crate::foundation::dto::page::Numbered;
+use crate::foundation::dto::{Hash, PageBack};
 use crate::foundation::privacy::redact;
+
+/// Maximum number of stray blocks in a response.
+const STRAYS_SHOWN: usize = 1_000;
+
+/// Numbers of recent blocks over which the effort is averaged.
+const EFFORT_WINDOWS: [usize; 2] = [10, 100];
 
 impl Block {
     /// Returns the public view of a block, without hidden addresses.
@@ -120,5 +129,68 @@ impl Reward {
             amount_atomic: part.into(),
             is_expected: status == BlockState::Maturing,
         }))
+    }
+}
+
+impl StrayCounts {
+    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
+        let view::StrayCounts { total: kept, unacknowledged } = view.stray_counts()?;
+        Ok(Self { kept, unacknowledged })
+    }
+}
+
+impl StrayBlocks {
+    pub(crate) fn read(
+        view: &LedgerView<'_>,
+        source: Source,
+        scanned_topoheight: Option<u64>,
+        stable_topoheight: Option<u64>,
+    ) -> Result<Self, StateError> {
+        let mut blocks = view.stray_blocks()?;
+        if blocks.len() > STRAYS_SHOWN {
+            blocks.sort_by_key(|block| block.acknowledgement.is_some());
+            blocks.truncate(STRAYS_SHOWN);
+        }
+        let rescanned =
+            view.wallet_history()?.rescan.map(|it| it.first_topoheight.saturating_sub(1));
+        let sampled = view.network_fees()?.map(|fees| fees.last_topoheight);
+        Ok(Self {
+            source,
+            counts: StrayCounts::read(view)?,
+            kept_max: view.stray_blocks_max()?,
+            looked_up_to: rescanned.or(scanned_topoheight.max(sampled)),
+            stable_topoheight,
+            blocks: blocks.into_iter().map(StrayBlock::from).collect(),
+        })
+    }
+}
+
+/// Returns a miner's rewards from blocks numbered below `before`.
+pub(crate) fn rewards_of(
+    view: &LedgerView<'_>,
+    weights: &WeightsCache,
+    address: &str,
+    before: Option<u64>,
+    limit: usize,
+    scan_max: usize,
+) -> Result<PageBack<Reward>, StateError> {
+    let Some(context) = RewardContext::find(view, address, weights)? else {
+        return Ok(PageBack::new(Vec::new(), limit, |_| 0, |row| row));
+    };
+    let read = |before, count| context.blocks(view, before, count);
+    PageBack::filtered(before, limit, scan_max, read, |block| Reward::read(view, &block, &context))
+}
+
+impl Effort {
+    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
+        let items = EFFORT_WINDOWS.into_iter().map(|blocks_max| {
+            let sum = view.recent_effort(blocks_max)?;
+            Ok(RecentEffort::new(blocks_max, sum))
+        });
+        Ok(Self {
+            round_effort: blocks_of_work(view.totals()?.round_score),
+            items: items.collect::<Result<_, StateError>>()?,
+            luck: view.pool_luck()?.map(Into::into),
+        })
     }
 }

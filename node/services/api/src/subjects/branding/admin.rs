@@ -9,13 +9,12 @@ use raftpool_ledger::command::{BrandLink, BrandLinks, SetBranding};
 use raftpool_ledger::text::sanitize;
 
 use super::types::{BrandingRequest, BrandingSettings};
-use crate::foundation::admin::{Admin, AdminResult, Authored};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::without_whitespace;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::Problem;
 use crate::foundation::reading::At;
-use crate::status::types::Changed;
 
 /// Fits the largest logo in base64 together with the longest terms.
 pub(crate) const BODY_BYTES_MAX: usize = 256 * 1024;

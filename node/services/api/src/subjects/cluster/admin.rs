@@ -2,19 +2,22 @@
 
 use axum::extract::{Path, State};
 use axum::{Extension, Json};
+use raftpool_health::merge_coin_findings;
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::node_invitations::invitation_id;
 
 use super::types::{
-    ClusterStatus, MemberChange, MemberChangeResponse, MemberRequest, NodeInvitation,
-    NodeInvitations,
+    ClusterStatus, MemberChangeResponse, MemberRequest, NodeInvitation, NodeInvitations,
 };
-use crate::foundation::admin::{Admin, AdminResult, Author, JsonBody, Peer, parse_body};
+use crate::foundation::admin::{
+    Admin, AdminResult, Author, JsonBody, Peer, check_operator, parse_body,
+};
 use crate::foundation::input::shorten;
 use crate::foundation::node::control::{MemberChangeError, MemberChangeStatus};
+use crate::foundation::node::types::MemberChange;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::server::public::main_site;
 
 pub(crate) async fn status(
     State(admin): State<Admin>,
@@ -69,7 +72,7 @@ pub(crate) async fn change(
     let Author { name, uid, .. } = author;
     let is_change = change != MemberChange::JoinStatus;
     if is_change {
-        main_site::check_operator(&*admin.control)?;
+        check_operator(&*admin.control)?;
         tracing::info!(author = name, uid, ?change, "membership change requested");
     }
     let (is_done, detail) = match admin.control.change(change, name.clone()).await {
@@ -94,5 +97,32 @@ fn problem_of(rejection: MemberChangeError) -> Problem {
             problem::OUTCOME_UNKNOWN,
             format!("{detail}; check `raftpool cluster status` before retrying"),
         ),
+    }
+}
+
+impl Admin {
+    /// Returns this coin's status with the findings of all coins. `amend` is first applied to each
+    /// coin's own status.
+    pub(crate) async fn status_of_all_coins(
+        &self,
+        amend: impl Fn(CoinId, &mut ClusterStatus) + Send + Sync,
+    ) -> ClusterStatus {
+        let mut own = self.control.status().await;
+        amend(self.coin_id, &mut own);
+        let mut all = Vec::new();
+        for coin in self.coins.served().await {
+            let id = coin.params.id;
+            let findings = match self.controls.get(&id) {
+                Some(control) if id != self.coin_id => {
+                    let mut status = control.status().await;
+                    amend(id, &mut status);
+                    status.findings
+                }
+                _ => own.findings.clone(),
+            };
+            all.push((coin, findings));
+        }
+        merge_coin_findings(&mut own, all);
+        own
     }
 }

@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::{DrainPhaseName, PaymentMethodName, RoleName};
+use crate::foundation::node::types::MemberChange;
 
 pub use raftpool_health::{ClusterNode, ClusterStatus, Endpoint, Health, PublicInfo};
 
@@ -133,137 +134,6 @@ pub struct NodeInvitation {
     /// The voter that the new node replaces.
     pub replaces_node_id: Option<u64>,
     pub is_mining_only: bool,
-}
-
-/// A membership change or other cluster-wide operation.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
-pub enum MemberChange {
-    /// Bootstraps a cluster on the receiving node, which must be waiting with an empty data
-    /// directory.
-    Init,
-    /// Adds a node that is waiting with an empty data directory, as a learner.
-    Add {
-        /// Must match the ID in the node's certificate.
-        node_id: u64,
-        /// The node's peer address.
-        address: String,
-    },
-    /// Records an invitation with which one node can join.
-    Invite {
-        /// BLAKE3 hash of the invitation's secret, in hexadecimal.
-        hash: String,
-        lifetime_ms: u64,
-        /// The voter that the new node replaces.
-        #[serde(default)]
-        replaces_node_id: Option<u64>,
-        #[serde(default)]
-        is_mining_only: bool,
-        /// One line, recorded in the ledger.
-        reason: String,
-    },
-    /// Makes an unused invitation unusable.
-    CancelInvitation {
-        /// See [`NodeInvitation::id`].
-        id: String,
-        /// One line, recorded in the ledger.
-        reason: String,
-    },
-    /// Replaces the CA and every member's certificate, and cancels all invitations.
-    RotateCa {
-        /// The current CA's key, for a node that does not hold it. It is not stored.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        ca_key: Option<PrivateKey>,
-    },
-    /// Gives the receiving node's consent to one rotation without the CA key.
-    AllowRotation {
-        /// The voter that may coordinate it.
-        node_id: u64,
-    },
-    /// Reports how far the receiving node has joined, and changes nothing.
-    JoinStatus,
-    /// Promotes learners to voters.
-    Promote {
-        node_ids: Vec<u64>,
-        /// Proceed even if the result is two voters.
-        #[serde(default)]
-        is_forced: bool,
-    },
-    /// Replaces a member with a node that is waiting with an empty data directory.
-    Replace {
-        old_node_id: u64,
-        new_node_id: u64,
-        /// The new node's peer address.
-        address: String,
-    },
-    /// Removes a node permanently.
-    Remove {
-        node_id: u64,
-        /// Proceed even if two voters remain.
-        #[serde(default)]
-        is_forced: bool,
-    },
-    /// Makes a learner a mining-only node, permanently.
-    Restrict {
-        node_id: u64,
-        /// One line, recorded in the ledger.
-        reason: String,
-    },
-    /// Transfers leadership to another node.
-    Transfer { node_id: u64 },
-    /// Revokes all of a member's certificates that are older than its current one.
-    Revoke { node_id: u64 },
-    /// Enables commands up to the highest version that the receiving node supports, provided that
-    /// every member supports it.
-    Finalize {
-        /// Only check whether finalizing is possible.
-        #[serde(default)]
-        is_check: bool,
-        /// One line, recorded in the ledger unless `is_check` is set.
-        #[serde(default)]
-        reason: String,
-    },
-    /// Rewinds the ledger time to the receiving node's clock.
-    SetTime {
-        /// One line, recorded in the ledger.
-        reason: String,
-        /// Trust that clock even if neither the chain nor the other nodes confirm it.
-        #[serde(default)]
-        is_forced: bool,
-    },
-}
-
-impl MemberChange {
-    /// Returns the last segment of the endpoint's path under `/admin/v1/cluster/`.
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Init => "init",
-            Self::Add { .. } => "add",
-            Self::Invite { .. } => "invite",
-            Self::CancelInvitation { .. } => "cancel-invitation",
-            Self::RotateCa { .. } => "rotate-ca",
-            Self::AllowRotation { .. } => "allow-rotation",
-            Self::JoinStatus => "join-status",
-            Self::Promote { .. } => "promote",
-            Self::Replace { .. } => "replace",
-            Self::Remove { .. } => "remove",
-            Self::Restrict { .. } => "restrict",
-            Self::Transfer { .. } => "transfer",
-            Self::Revoke { .. } => "revoke",
-            Self::Finalize { .. } => "finalize",
-            Self::SetTime { .. } => "set-time",
-        }
-    }
-}
-
-/// A private key as PEM. Changes are logged, so its `Debug` output omits it.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PrivateKey(pub String);
-
-impl std::fmt::Debug for PrivateKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("PrivateKey")
-    }
 }
 
 /// Request body for `POST /admin/v1/cluster/...`.

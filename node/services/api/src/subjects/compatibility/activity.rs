@@ -12,7 +12,7 @@ use raftpool_ledger::view::{LedgerView, SeriesQuery};
 use tokio::sync::Mutex;
 
 use crate::foundation::app::App;
-use crate::pool::types::Active;
+use crate::miners::types::Active;
 
 /// Maximum number of worker series in one scan. A larger pool charts only its current numbers.
 const WORKERS_MAX: usize = 20_000;

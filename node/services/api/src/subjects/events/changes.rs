@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::types::{BlockChange, PayoutChange};
 use crate::blocks::types::Block;
 use crate::foundation::json::to_text;
-use crate::foundation::privacy::public_summary;
+use crate::payouts::readers::public_summary;
 
 /// Maximum number of changes per read. A client that is further behind must fetch its data again.
 pub(super) const CHANGES_MAX: usize = 200;

@@ -12,7 +12,7 @@ use crate::foundation::app::App;
 use crate::foundation::input::shorten;
 use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::problem::Problem;
-use crate::server::listener::serving::StreamingFlag;
+use crate::foundation::transport::StreamingFlag;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 

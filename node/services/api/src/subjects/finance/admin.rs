@@ -3,17 +3,15 @@
 use axum::extract::State;
 use raftpool_ledger::command::WithdrawFees;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::{Rejection, view};
+use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::foundation::admin::{Admin, AdminResult, Authored, body_address};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::reading::At;
-use crate::settings::types::AdminSettings;
-use crate::status::types::Changed;
 
 /// Maximum number of journal entries read for one page of income.
 const INCOME_ENTRIES_MAX: usize = 20_000;
@@ -124,44 +122,6 @@ impl From<view::IncomePage> for IncomePage {
             net_atomic: income.net_atomic().to_string(),
         });
         Self { days: days.collect(), next_from_index: page.next_index }
-    }
-}
-
-/// Request body for `POST /admin/v1/settings/review`.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ReviewRequest {
-    /// The proposed settings.
-    pub settings: AdminSettings,
-}
-
-/// Response of `POST /admin/v1/settings/review`.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct SettingsReview {
-    /// Changes that are allowed, but are likely mistakes or have an immediate effect on funds.
-    pub warnings: Vec<String>,
-    /// Why the change would be rejected. Only the first cause is reported.
-    pub errors: Vec<SettingError>,
-}
-
-/// A cause for which a change of settings would be rejected.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct SettingError {
-    /// Key of the setting, such as `gateway.min_minor`; null if the cause is not a single setting.
-    pub field: Option<String>,
-    /// What is wrong with it.
-    pub problem: String,
-    /// Whether the value is valid, but two approvals restrict the change to the command line.
-    pub is_restricted: bool,
-}
-
-impl SettingError {
-    pub(crate) fn new(rejection: Rejection, is_restricted: bool) -> Self {
-        let (field, problem) = match rejection {
-            Rejection::Invalid { field, problem } => (Some(field.to_owned()), problem),
-            other => (None, other.to_string()),
-        };
-        Self { field, problem, is_restricted }
     }
 }
 

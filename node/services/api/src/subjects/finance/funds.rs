@@ -4,12 +4,55 @@ use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveFunds, ReverseMove};
 use raftpool_ledger::view::account_by_name;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
-use crate::foundation::admin::{Admin, AdminResult, Authored, body_address};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
+use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::shorten;
 use crate::foundation::problem::{self, Problem};
-use crate::status::types::{Changed, MoveRequest, ReverseRequest};
+
+/// Request body for `POST /admin/v1/funds/move`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MoveRequest {
+    /// Author of the change. The panel uses the logged-in account.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// Name of the source ledger account.
+    pub from: String,
+    /// Name of the destination ledger account.
+    pub to: String,
+    /// The miner whose balance changes, if `from` or `to` is "mature".
+    #[serde(default)]
+    pub miner: Option<String>,
+    /// Amount to move.
+    pub amount_atomic: Decimal,
+    /// Accept a deposit that the wallet does not show, or a debit of coins that have already left.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_forced: bool,
+    /// `next_move` from `GET /admin/v1/fees`. If it is given, a repeated request is rejected.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<u64>,
+}
+
+/// Request body for `POST /admin/v1/funds/reverse`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReverseRequest {
+    /// Author of the change. The panel uses the logged-in account.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// Log index of the move, as shown in the audit log.
+    pub index: u64,
+}
 
 pub(crate) async fn move_funds(
     State(admin): State<Admin>,

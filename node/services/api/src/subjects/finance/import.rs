@@ -8,11 +8,13 @@ use raftpool_ledger::command::{ImportBalances, OpeningBalance};
 use serde::{Deserialize, Serialize};
 
 use super::funds::check_in_wallet;
-use crate::foundation::admin::{Admin, AdminResult, Authored, JsonBody, body_address, parse_body};
+use crate::foundation::admin::{
+    Admin, AdminResult, Authored, Changed, JsonBody, body_address, parse_body,
+};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::Decimal;
 use crate::foundation::problem::{self, Problem};
-use crate::status::types::Changed;
+use crate::payouts::admin_types::PastPayments;
 
 /// Fits a full batch of the longest addresses.
 pub(crate) const BODY_BYTES_MAX: usize = 1 << 20;
@@ -69,30 +71,6 @@ pub struct ImportWallet {
     pub surplus_atomic: Decimal,
     #[serde(flatten)]
     pub history: PastPayments,
-}
-
-/// Payments that the wallet sent before this pool's first payout.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub struct PastPayments {
-    /// The known transfers, by recipient.
-    pub recipients: Vec<PastRecipient>,
-    /// Number of transactions whose recipients are unknown to the wallet.
-    pub unexplained_transactions: u64,
-}
-
-/// The wallet's past transfers to one recipient.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct PastRecipient {
-    /// The plain address.
-    pub address: String,
-    /// The data of an integrated address, as JSON text.
-    pub data: Option<String>,
-    /// Sum of all transfers.
-    pub total_atomic: Decimal,
-    /// Amount of the latest transfer.
-    pub last_atomic: Decimal,
-    /// Transaction hash of the latest transfer.
-    pub last_tx_hash: String,
 }
 
 pub(crate) async fn import(

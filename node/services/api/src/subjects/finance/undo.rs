@@ -3,12 +3,11 @@
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, HoldAddress, MoveFunds, ReverseMove};
-use raftpool_ledger::{compose, view};
+use raftpool_ledger::compose;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::foundation::admin::{Admin, AdminResult, body_address};
-use crate::foundation::dto::Decimal;
+use crate::foundation::admin::{Admin, AdminResult, Undone, body_address};
 use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::problem::Problem;
 use crate::foundation::reading::At;
@@ -17,15 +16,6 @@ use crate::gateways::sales::rejection;
 /// The author and the reason of a command that is only tried.
 const PREVIEW: &str = "preview";
 
-/// What a reversal, debit or hold means for the payments to its addresses.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
-pub struct Undone {
-    /// The part that is in payments that have not left. They are cancelled and planned again.
-    pub stopped_atomic: Decimal,
-    /// The part that has already been signed or sent. For a debit, it becomes the miner's debt.
-    pub too_late_atomic: Decimal,
-}
-
 /// Response of `GET /admin/v1/undo/preview`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct UndoPreview {
@@ -33,15 +23,6 @@ pub struct UndoPreview {
     pub undone: Option<Undone>,
     /// Why the change would be rejected; null if it would not.
     pub rejection: Option<String>,
-}
-
-impl From<view::Undone> for Undone {
-    fn from(undone: view::Undone) -> Self {
-        Self {
-            stopped_atomic: undone.stopped_atomic.into(),
-            too_late_atomic: undone.too_late_atomic.into(),
-        }
-    }
 }
 
 query_params! {

@@ -6,11 +6,23 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{HoldAddress, MoveWallet};
 use raftpool_ledger::compose;
 use raftpool_ledger::view::Hold;
+use serde::{Deserialize, Serialize};
 
-use crate::foundation::admin::{Admin, AdminResult, Authored};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::problem::{self, Problem};
-use crate::status::types::{Changed, MoveWalletRequest};
+
+/// Request body for `POST /admin/v1/wallet/move`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MoveWalletRequest {
+    pub author: String,
+    pub reason: String,
+    /// The network, as in the configuration.
+    pub network: String,
+    /// Address of the new wallet.
+    pub address: String,
+}
 
 pub(crate) async fn move_wallet(
     State(admin): State<Admin>,

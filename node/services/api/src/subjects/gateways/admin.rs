@@ -12,14 +12,15 @@ use super::sale_types::GatewayTerms;
 use super::types::{
     DestinationConfirmation, GatewayBudget, GatewayRequest, GatewayState, GatewayStatus, SaleDetail,
 };
-use crate::foundation::admin::{Admin, AdminResult, Author, Authored, Source, body_address};
+use crate::foundation::admin::{
+    Admin, AdminResult, Author, Authored, Changed, Source, body_address,
+};
+use crate::foundation::choice::known_variant;
 use crate::foundation::dto::enums::ChangeKind;
-use crate::foundation::dto::known_variant;
 use crate::foundation::input::trimmed;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::status::types::Changed;
 
 /// Proposes a change to a gateway, sale or destination.
 pub(crate) async fn propose(admin: &Admin, author: &Author, body: Body) -> AdminResult<Changed> {
@@ -133,7 +134,7 @@ pub(crate) async fn confirm(
     if let Some(verified) = &request.account {
         let accounts = admin.accounts.as_ref();
         let stored = accounts.and_then(|it| it.open_destination(user, &destination));
-        let stored = stored.ok_or_else(crate::accounts::key_missing)?;
+        let stored = stored.ok_or_else(crate::auth::key_missing)?;
         if !stored.eq_ignore_ascii_case(trimmed(verified)) {
             let detail = "the stored destination is a different account; nothing has changed";
             return Err(Problem::new(problem::OVERTAKEN, detail));

@@ -7,7 +7,7 @@ use raftpool_ledger::view::LedgerView;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::accounts::Accounts;
+use crate::auth::Accounts;
 use crate::foundation::dto::enums::ProviderName;
 
 /// The PayPal or Stripe account to which an address's balance is paid.

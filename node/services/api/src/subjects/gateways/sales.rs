@@ -12,13 +12,13 @@ use super::admin::propose;
 use super::types::{
     RefundSettlement, SaleDecision, SaleDetail, SaleRecord, SaleResolution, SalesPage,
 };
-use crate::foundation::admin::{Admin, AdminResult, Authored, body_address};
-use crate::foundation::dto::{PageBack, known_variant};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
+use crate::foundation::choice::known_variant;
+use crate::foundation::dto::PageBack;
 use crate::foundation::input::{shorten, trimmed};
 use crate::foundation::parameters::{QueryParams, Rows, query_params};
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::status::types::Changed;
 
 query_params! {
     /// A page of sales.

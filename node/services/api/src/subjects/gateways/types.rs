@@ -11,7 +11,7 @@ use crate::foundation::admin::Source;
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::{ProviderName, SaleStateName};
 use crate::foundation::dto::number::time_ms;
-use crate::status::types::{Approval, MovedFunds};
+use crate::payouts::admin_types::{Approval, MovedFunds};
 
 /// Response of `GET /admin/v1/gateways`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

@@ -9,12 +9,12 @@ use raftpool_ledger::text::{WORKER_CHARS_MAX, is_worker_char};
 use raftpool_ledger::users::LABEL_BYTES_MAX;
 use raftpool_ledger::view::User;
 
-use super::params::{OfGroup, address, invalid_field, new_id};
+use super::params::{OfGroup, address, new_id};
 use super::reads::unknown_group;
 use super::types::{
     ChangeGroup, ChangeWorkers, ClearWorkers, CreateGroup, GroupCreated, GroupPrefix,
 };
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::input::{shorten, trimmed};
 use crate::foundation::naming;
 use crate::foundation::parameters::QueryParams;
@@ -72,20 +72,22 @@ pub(crate) async fn change_workers(
     let request = parse_body(body)?;
     let count = request.workers.len();
     if !(1..=WORKERS_PER_CHANGE_MAX).contains(&count) {
-        return Err(invalid_field(
+        return Err(Problem::field(
             "workers",
             format!("must list 1 to {WORKERS_PER_CHANGE_MAX} workers, got {count}"),
         ));
     }
     let assignment = match (request.group, request.by_prefix == Some(true)) {
-        (Some(_), true) => return Err(invalid_field("by_prefix", "cannot be combined with group")),
+        (Some(_), true) => {
+            return Err(Problem::field("by_prefix", "cannot be combined with group"));
+        }
         (Some(group), false) => Some(Place::GroupId(group)),
         (None, is_by_prefix) => is_by_prefix.then_some(Place::ByPrefix(true)),
     };
     let name = request.private_name.map(|name| label("private_name", &name));
     if assignment.is_none() && name.is_none() && request.is_cleared.is_none() {
         let reason = "specify at least one of group, by_prefix, private_name and is_cleared";
-        return Err(invalid_field("workers", reason));
+        return Err(Problem::field("workers", reason));
     }
     let mut workers = Vec::with_capacity(count);
     for target in request.workers {
@@ -127,10 +129,10 @@ async fn find_group(caller: &Caller, id: u64) -> Result<Group, Problem> {
 
 fn label(field: &str, input: &str) -> Result<String, Problem> {
     let label =
-        naming::label(input).map_err(|_| invalid_field(field, "must be a single line of text"))?;
+        naming::label(input).map_err(|_| Problem::field(field, "must be a single line of text"))?;
     match label.len() {
         ..=LABEL_BYTES_MAX => Ok(label),
-        bytes => Err(invalid_field(
+        bytes => Err(Problem::field(
             field,
             format!("is {bytes} bytes long; the maximum is {LABEL_BYTES_MAX}"),
         )),
@@ -139,7 +141,7 @@ fn label(field: &str, input: &str) -> Result<String, Problem> {
 
 fn group_name(input: &str) -> Result<String, Problem> {
     let name = Some(label("name", input)?).filter(|name| !name.is_empty());
-    name.ok_or_else(|| invalid_field("name", "a group name is required"))
+    name.ok_or_else(|| Problem::field("name", "a group name is required"))
 }
 
 /// Validates name prefixes. A trailing `*` is stripped, because users write `rack1-*` for `rack1-`.
@@ -153,7 +155,7 @@ fn prefixes(user: &User, request: Vec<GroupPrefix>) -> Result<Vec<Prefix>, Probl
                  letters, digits and the characters -_.:@",
                 shorten(text)
             );
-            return Err(invalid_field("prefixes", reason));
+            return Err(Problem::field("prefixes", reason));
         }
         Ok(Prefix { miner: address(user, request.address.as_deref())?, text: text.to_owned() })
     };

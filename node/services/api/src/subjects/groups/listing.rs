@@ -7,10 +7,9 @@ use raftpool_ledger::worker_state::Presence;
 use super::types::AccountWorker;
 use super::worker_list::{WORKERS_READ_MAX, addresses_of, group_of};
 use crate::foundation::dto::Page;
-use crate::foundation::dto::open_enum::ApiEnum;
 use crate::foundation::parameters::shared::ByName;
-use crate::foundation::parameters::{Address, EnumParam, query_params};
-use crate::workers::types::{OfflineAfter, WorkerHealth};
+use crate::foundation::parameters::{Address, query_params};
+use crate::workers::types::{OfflineAfter, WorkerFilter, WorkerHealth};
 
 const WORKERS_PER_READ: usize = 500;
 
@@ -29,40 +28,6 @@ query_params! {
         ..page: ByName
     }
 }
-
-/// The state by which workers are filtered. Every worker is in exactly one.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum WorkerFilter {
-    Active,
-    Offline,
-    Cleared,
-}
-
-impl WorkerFilter {
-    /// Returns the state of a worker that is not hidden.
-    pub(crate) fn of(presence: &Presence) -> Self {
-        if *presence == Presence::Online { Self::Active } else { Self::Offline }
-    }
-}
-
-impl ApiEnum for WorkerFilter {
-    const NAME: &'static str = "WorkerSort";
-    const DESCRIPTION: &'static str = "Whether a worker is online, offline or hidden.";
-
-    fn all() -> impl Iterator<Item = Self> {
-        [Self::Active, Self::Offline, Self::Cleared].into_iter()
-    }
-
-    fn wire_name(self) -> &'static str {
-        match self {
-            Self::Active => "active",
-            Self::Offline => "offline",
-            Self::Cleared => "cleared",
-        }
-    }
-}
-
-impl EnumParam for WorkerFilter {}
 
 impl WorkersParams {
     /// Returns a page of matching workers. If the scan limit is reached, the page may be short or

@@ -12,7 +12,7 @@ use raftpool_ledger::view::{LedgerView, User};
 use super::series::GroupSlice;
 use super::types::{GroupEarnings, GroupSeries};
 use super::worker_list::addresses_of;
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::app::App;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::shared::SeriesRange;

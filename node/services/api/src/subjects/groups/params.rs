@@ -30,12 +30,7 @@ fn id(text: String) -> Result<u64, Problem> {
 /// Returns a random ID for use within one account. It is positive and small enough for any JSON
 /// parser.
 pub(crate) fn new_id(issuer: &dyn TokenIssuer) -> u64 {
-    crate::accounts::random_id(issuer) % (1 << 48) + 1
-}
-
-/// Returns an error for an invalid body field.
-pub(crate) fn invalid_field(field: &str, reason: impl std::fmt::Display) -> Problem {
-    Problem::field(field, reason)
+    crate::foundation::issuer::random_id(issuer) % (1 << 48) + 1
 }
 
 /// Resolves an address of the account to its canonical form. `None` becomes the empty string, which
@@ -48,6 +43,6 @@ pub(crate) fn address(user: &User, input: Option<&str>) -> Result<String, Proble
     let found = tracked.find(|miner| miner.eq_ignore_ascii_case(input));
     found.cloned().ok_or_else(|| {
         let input = shorten(input);
-        invalid_field("address", format!("the account does not track \"{input}\""))
+        Problem::field("address", format!("the account does not track \"{input}\""))
     })
 }

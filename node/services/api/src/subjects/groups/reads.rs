@@ -15,7 +15,7 @@ use super::params::OfGroup;
 use super::series::GroupSlice;
 use super::types::{GroupEarnings, GroupSeries, Groups};
 use super::worker_list::{UNGROUPED, WorkerList};
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::app::App;
 use crate::foundation::input::trimmed;
 use crate::foundation::parameters::path_params::PathParams;

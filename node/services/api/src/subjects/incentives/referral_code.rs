@@ -1,8 +1,7 @@
 //! Generation and parsing of referral codes.
 
-use crate::accounts::random_id;
 use crate::foundation::input::{shorten, trimmed, without_whitespace};
-use crate::foundation::issuer::TokenIssuer;
+use crate::foundation::issuer::{TokenIssuer, random_id};
 use crate::foundation::problem::Problem;
 
 /// Excludes 0, o, 1, i and l, which are easily confused.

@@ -6,9 +6,9 @@ use utoipa::ToSchema;
 use super::types::Reserve;
 use crate::foundation::admin::Source;
 use crate::foundation::dto::Decimal;
-use crate::foundation::dto::enums::DifferenceName;
 use crate::foundation::dto::keys::AccountName;
 use crate::gateways::provider_fees::ProviderFees;
+use crate::payouts::reconcile::Difference;
 
 /// Response of `GET /admin/v1/accounts`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -49,17 +49,4 @@ pub struct AccountAmount {
     pub account: String,
     /// Balance in atomic units, as a decimal string; negative for external sources of funds.
     pub amount_atomic: String,
-}
-
-/// A difference between the ledger and the chain or the wallet.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct Difference {
-    /// The type of the difference.
-    pub kind: DifferenceName,
-    /// The amount; 0 if unknown.
-    pub amount_atomic: Decimal,
-    /// Hash of the block or transaction; null if unknown.
-    pub hash: Option<String>,
-    /// A description in one line.
-    pub detail: String,
 }

@@ -1,6 +1,7 @@
 //! Archive status and verification progress, for the admin socket.
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 /// Response of `GET /admin/v1/ledger/archive`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -37,4 +38,13 @@ pub struct VerifyProgress {
     pub done: u64,
     /// The total work of that phase.
     pub total: u64,
+}
+
+/// Response of `GET /admin/v1/ledger/verify`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct Verified {
+    /// Digest of the verified ledger, in hexadecimal.
+    pub digest: String,
+    /// A description of each violated invariant; empty if all hold.
+    pub violations: Vec<String>,
 }

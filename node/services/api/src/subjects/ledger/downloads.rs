@@ -18,6 +18,7 @@ use raftpool_ledger::view::{
 
 use super::export::{ExportCoin, miners_accounts};
 use super::statement::statement_page;
+use crate::blocks::readers::rewards_of;
 use crate::foundation::app::App;
 use crate::foundation::dto::PageBack;
 use crate::foundation::parameters::path_params::{OfMiner, PathParams};
@@ -25,7 +26,6 @@ use crate::foundation::parameters::{QueryParams, Year, query_params};
 use crate::foundation::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
 use crate::foundation::reading::{At, DOWNLOAD_ARCHIVE_ROWS_MAX};
 use crate::foundation::spreadsheet::CsvWriter;
-use crate::miners::public::rewards_of;
 use crate::payouts::types::MinerPayout;
 
 /// Maximum number of rows in a file.

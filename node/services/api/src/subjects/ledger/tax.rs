@@ -15,7 +15,7 @@ use raftpool_ledger::view::{LedgerView, Payout};
 use super::downloads::{
     ARCHIVED_PAYEES_MAX, ROWS_MAX, csv_file, payout_rows, period_of, year_or_current,
 };
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::app::App;
 use crate::foundation::dto::PageBack;
 use crate::foundation::parameters::path_params::{OfMiner, PathParams};

@@ -3,16 +3,11 @@
 use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
-use utoipa::openapi::Object;
-use utoipa::openapi::schema::{ObjectBuilder, Type};
 
-use super::archive_types::{ArchiveStatus, VerifyProgress};
+use super::archive_types::{ArchiveStatus, Verified, VerifyProgress};
 use crate::foundation::admin::{Admin, AdminResult};
-use crate::foundation::input::shorten;
-use crate::foundation::parameters::{ParamValue, QueryParams, query_params};
-use crate::foundation::problem::Problem;
+use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::reading::At;
-use crate::status::types::Verified;
 
 /// Checks that need the node's checkpoint and archive files. The methods may block.
 pub trait Verifier: Send + Sync + 'static {
@@ -59,15 +54,15 @@ pub(crate) async fn archive(
     admin.reader.read(params.min_index, move |view| verifier.archive(view)).await
 }
 
-impl ParamValue for bool {
-    fn param_schema() -> Object {
-        ObjectBuilder::new().schema_type(Type::Boolean).build()
-    }
-
-    fn read(name: &str, text: &str) -> Result<Self, Problem> {
-        text.to_ascii_lowercase().parse().map_err(|_| {
-            let problem = format!("invalid value \"{}\": expected true or false", shorten(text));
-            Problem::parameter(name, problem)
+impl Verified {
+    /// Verifies the entire ledger.
+    pub fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
+        let violations = view.verify()?.into_iter();
+        Ok(Self {
+            digest: hex::encode(view.digest()?),
+            violations: violations
+                .map(|violation| format!("{}: {}", violation.id, violation.detail))
+                .collect(),
         })
     }
 }

@@ -10,9 +10,8 @@ use raftpool_ledger::view::{self, LedgerView};
 
 use super::rejection_types::Rejections;
 use super::types::{Miner, MinerDetail, MinerEarnings, TopMiners};
-use crate::blocks::readers::RewardContext;
+use crate::blocks::readers::rewards_of;
 use crate::blocks::reward_types::Reward;
-use crate::blocks::weights::WeightsCache;
 use crate::foundation::app::App;
 use crate::foundation::common::{ApiResult, unknown_miner, unknown_worker};
 use crate::foundation::dto::enums::Ranking;
@@ -25,9 +24,8 @@ use crate::foundation::privacy::listed;
 use crate::foundation::problem::{INDEX_NOT_REACHED, Problem};
 use crate::foundation::reading::At;
 use crate::gateways::sale_types::MinerSale;
-use crate::groups::listing::WorkerFilter;
 use crate::payouts::types::MinerPayout;
-use crate::workers::types::{WorkerDetail, WorkerHealth};
+use crate::workers::types::{WorkerDetail, WorkerFilter, WorkerHealth};
 
 /// Maximum number of sessions in a response.
 const SESSIONS_MAX: usize = 100;
@@ -189,22 +187,6 @@ pub(crate) async fn rewards(
 
 /// Maximum number of blocks that one request scans for a miner's rewards.
 const REWARDS_SCAN_MAX: usize = 1_000;
-
-/// Returns a miner's rewards from blocks numbered below `before`.
-pub(crate) fn rewards_of(
-    view: &LedgerView<'_>,
-    weights: &WeightsCache,
-    address: &str,
-    before: Option<u64>,
-    limit: usize,
-    scan_max: usize,
-) -> Result<PageBack<Reward>, StateError> {
-    let Some(context) = RewardContext::find(view, address, weights)? else {
-        return Ok(PageBack::new(Vec::new(), limit, |_| 0, |row| row));
-    };
-    let read = |before, count| context.blocks(view, before, count);
-    PageBack::filtered(before, limit, scan_max, read, |block| Reward::read(view, &block, &context))
-}
 
 pub(crate) async fn top_miners(
     State(app): State<App>,

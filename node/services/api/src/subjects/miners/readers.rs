@@ -7,7 +7,7 @@ use raftpool_ledger::command::Scheme;
 use raftpool_ledger::settings::fee_bps;
 use raftpool_ledger::view::{self, LedgerView};
 
-use super::admin_types::{MinerFunds, NextPayout};
+use super::admin_types::{MinerFunds, NextPayout, Preferences};
 use super::history::WorkHistory;
 use super::stats::MinerStats;
 use super::totals::{TotalsReader, WorkerTotals};
@@ -16,7 +16,6 @@ use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::Ranking;
 use crate::foundation::dto::number::blocks_of_work;
 use crate::network::next_block::NextBlock;
-use crate::payouts::admin_types::Preferences;
 use crate::payouts::types::{MinerPayout, PayoutSummary};
 use crate::workers::types::{Hashrates, last_day};
 

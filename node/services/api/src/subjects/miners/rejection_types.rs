@@ -1,12 +1,11 @@
 //! Rejected logins and shares that only the responding node knows about.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::foundation::dto::keys::RejectCounts;
+use crate::foundation::node::types::{IpRejection, RejectedWorker};
 
 /// Maximum number of workers in a response. Anyone can log in with any address, so the number is
 /// otherwise unbounded.
@@ -28,39 +27,6 @@ pub struct Rejections {
     /// the miner's address, most recent first. Only these show mistakes that precede a valid address,
     /// such as a wrong port or TLS setting.
     pub from_your_ip: Vec<IpRejection>,
-}
-
-/// The connections, logins and requests from one IP address that one coin's ports rejected for one
-/// reason.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
-pub struct IpRejection {
-    /// The reason, as in the node's log, such as `tls_on_plain` or `address`.
-    pub reason: &'static str,
-    /// Number of rejections.
-    pub count: u64,
-    /// Time of the last rejection.
-    pub last_at_ms: u64,
-    /// Description of the last mistake.
-    pub last_message: String,
-}
-
-/// The rejections of one worker.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
-#[schema(as = RefusedWorker)]
-pub struct RejectedWorker {
-    /// Worker name, as sent at login.
-    pub name: String,
-    /// Time of the first rejection.
-    pub first_at_ms: u64,
-    /// Time of the last rejection.
-    pub last_at_ms: u64,
-    /// Rejected shares by reason, counted until the worker's first accepted share.
-    #[schema(value_type = RejectCounts)]
-    pub rejects: BTreeMap<&'static str, u64>,
-    /// Rejected logins, by reason.
-    pub logins: BTreeMap<&'static str, u64>,
-    /// The last error message sent to the miner.
-    pub last_words: String,
 }
 
 impl Rejections {

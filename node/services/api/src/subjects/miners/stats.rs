@@ -14,7 +14,7 @@ use super::totals::{FarmCache, TotalsReader};
 use crate::foundation::problem::Problem;
 use crate::foundation::reading::{At, Reader};
 use crate::foundation::summary::Summary;
-use crate::pool::types::Active;
+use crate::miners::types::Active;
 use crate::workers::types::{OfflineAfter, WorkerCounts};
 
 /// Minimum time between two scans for the counts and rankings of miners.

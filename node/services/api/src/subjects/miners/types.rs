@@ -13,7 +13,7 @@ use crate::foundation::dto::keys::RejectCounts;
 use crate::foundation::dto::number::{ratio, time_ms};
 use crate::foundation::dto::{Decimal, rejects, with_string_keys};
 use crate::gateways::queue::NextSale;
-use crate::payouts::admin_types::Preferences;
+use crate::miners::admin_types::Preferences;
 use crate::workers::types::{Hashrates, WorkerCounts};
 
 /// A miner's balances and counters.
@@ -161,6 +161,15 @@ pub struct WorkerSums {
     /// Total rejected shares, by reason.
     #[schema(value_type = RejectCounts)]
     pub rejects: BTreeMap<String, u64>,
+}
+
+/// Workers in the state `ok` or `low`, and the miners that have such a worker.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Active {
+    /// Number of online miners.
+    pub miners: u64,
+    /// Number of online workers.
+    pub workers: u64,
 }
 
 impl Miner {

@@ -1,6 +1,7 @@
 //! Chain state and the network's average transaction fees, with the samples behind the average.
 
-use raftpool_ledger::view;
+use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::{StateError, view};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -164,5 +165,20 @@ impl From<view::NetworkSample> for NetworkSample {
             published_at_ms: sample.published_at_ms,
             is_counted: sample.is_counted,
         }
+    }
+}
+
+impl NetworkFees {
+    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
+        let fees = view.network_fees()?;
+        let samples = view.network_samples()?;
+        Ok(Self {
+            average_fees_atomic: fees.map_or(0, |fees| fees.average_fees_atomic).into(),
+            blocks: fees.map_or(0, |fees| fees.blocks),
+            blocks_max: view.coin_params()?.map_or(0, |it| it.network_blocks_kept),
+            first_topoheight: fees.map(|fees| fees.first_topoheight),
+            last_topoheight: fees.map(|fees| fees.last_topoheight),
+            items: samples.into_iter().map(NetworkSample::from).collect(),
+        })
     }
 }

@@ -14,10 +14,9 @@ use raftpool_secrets::Purpose;
 use super::recipients::fingerprint;
 use super::sending::send;
 use super::types::Sending;
-use super::{ContactChannel, Recipient};
-use crate::accounts::{Caller, random_id};
+use crate::auth::{Caller, ContactChannel, Recipient};
+use crate::foundation::issuer::random_id;
 use crate::foundation::problem::Problem;
-use crate::groups::params::invalid_field;
 
 const CODE: Purpose = Purpose("contact code");
 const CODE_DIGITS: usize = 8;
@@ -66,7 +65,7 @@ pub(super) async fn try_code(
 ) -> Result<u64, Problem> {
     let code: String = input.chars().filter(char::is_ascii_digit).collect();
     if code.len() != CODE_DIGITS {
-        return Err(invalid_field(
+        return Err(Problem::field(
             "code",
             format!("must have {CODE_DIGITS} digits, got {}", code.len()),
         ));
@@ -93,5 +92,5 @@ pub(super) fn wrong_code(contact: &Contact) -> Problem {
         0 => "request a new code".into(),
         remaining => format!("attempts remaining: {remaining}"),
     };
-    invalid_field("code", format!("does not match the most recent code; {next}"))
+    Problem::field("code", format!("does not match the most recent code; {next}"))
 }

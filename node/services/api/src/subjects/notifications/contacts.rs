@@ -8,14 +8,14 @@ use raftpool_ledger::command::{self, CountMessage};
 use raftpool_ledger::notifications::CONTACTS_MAX;
 use raftpool_ledger::view;
 
+use super::confirmation;
 use super::recipients::{self, decrypt_recipient};
 use super::rules::parse_kind;
 use super::sending::send;
 use super::types::{
     AddContact, ChangeContact, ConfirmContact, Contact, ContactAdded, ContactState, Contacts,
 };
-use super::{ContactChannel, confirmation};
-use crate::accounts::{Caller, UserService};
+use crate::auth::{Caller, ContactChannel, UserService};
 use crate::foundation::json::SanitizedJson;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::path_params::PathParams;

@@ -5,8 +5,8 @@ use raftpool_ledger::coin::Coin;
 use raftpool_ledger::view;
 
 use super::sending::{NOT_DELIVERED, may_read_errors};
-use super::types::{ContactChannel, Notification, NotificationState, NotificationSubject};
-use crate::accounts::Caller;
+use super::types::{Notification, NotificationState, NotificationSubject};
+use crate::auth::{Caller, ContactChannel};
 use crate::foundation::dto::PageBack;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::shared::NewestFirst;

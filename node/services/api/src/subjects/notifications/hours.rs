@@ -7,12 +7,11 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::view::User;
 
 use super::types::NotificationHours;
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::input::{shorten, trimmed};
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, no_content, parse_body};
 use crate::foundation::problem::Problem;
-use crate::groups::params::invalid_field;
 
 pub(crate) async fn set_notice_hours(
     _: QueryParams,
@@ -41,14 +40,14 @@ fn time_zone(input: &str) -> Result<String, Problem> {
         let input = shorten(input);
         let detail =
             format!("unknown time zone \"{input}\": expected a name such as Europe/Berlin or UTC");
-        invalid_field("time_zone", detail)
+        Problem::field("time_zone", detail)
     })
 }
 
 fn quiet_hours(request: &NotificationHours) -> Result<QuietHours, Problem> {
     let read = |field, input: &Option<String>| {
         let minute = input.as_deref().and_then(parse_minute_of_day);
-        minute.ok_or_else(|| invalid_field(field, "must be a time from 00:00 to 24:00"))
+        minute.ok_or_else(|| Problem::field(field, "must be a time from 00:00 to 24:00"))
     };
     if request.quiet_from.is_none() && request.quiet_until.is_none() {
         return Ok(QuietHours::default());
@@ -56,7 +55,7 @@ fn quiet_hours(request: &NotificationHours) -> Result<QuietHours, Problem> {
     let from_minute = read("quiet_from", &request.quiet_from)?;
     let until_minute = read("quiet_until", &request.quiet_until)?;
     if from_minute == until_minute {
-        return Err(invalid_field("quiet_until", "must differ from quiet_from"));
+        return Err(Problem::field("quiet_until", "must differ from quiet_from"));
     }
     Ok(QuietHours { from_minute, until_minute })
 }

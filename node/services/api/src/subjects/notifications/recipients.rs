@@ -4,14 +4,12 @@ use axum::http::Uri;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use raftpool_ledger::view::Contact;
-use raftpool_secrets::{Keyring, Purpose};
+use raftpool_secrets::Purpose;
 
 use super::types::AddContact;
-use super::{ContactChannel, Recipient};
-use crate::accounts::UserService;
+use crate::auth::{ContactChannel, Recipient, UserService, fingerprints};
 use crate::foundation::input::trimmed;
 use crate::foundation::problem::{self, Problem};
-use crate::groups::params::invalid_field;
 
 /// Maximum length of a recipient or token.
 const TEXT_BYTES_MAX: usize = 1_024;
@@ -26,16 +24,16 @@ pub(super) fn parse_recipient(
 ) -> Result<Recipient, Problem> {
     let (sender, transport) = (service.accounts.sender(), request.way);
     if !sender.transports().contains(&transport) {
-        return Err(invalid_field("way", "this pool does not offer this channel"));
+        return Err(Problem::field("way", "this pool does not offer this channel"));
     }
     let input = trimmed(&request.to);
     if input.len() > TEXT_BYTES_MAX || input.contains(char::is_control) {
-        return Err(invalid_field(
+        return Err(Problem::field(
             "to",
             format!("must be a single line of at most {TEXT_BYTES_MAX} bytes"),
         ));
     }
-    let to = sender.check(transport, input).map_err(|detail| invalid_field("to", detail))?;
+    let to = sender.check(transport, input).map_err(|detail| Problem::field("to", detail))?;
     let token = request.token.as_deref().map(trimmed);
     let secret = match (transport, token.filter(|token| !token.is_empty())) {
         (ContactChannel::Webhook, None) => {
@@ -44,9 +42,9 @@ pub(super) fn parse_recipient(
         (_, None) => None,
         (ContactChannel::Ntfy, Some(token)) if is_token(token) => Some(token.to_owned()),
         (ContactChannel::Ntfy, Some(_)) => {
-            return Err(invalid_field("token", "must be a single word, such as tk_…"));
+            return Err(Problem::field("token", "must be a single word, such as tk_…"));
         }
-        (_, Some(_)) => return Err(invalid_field("token", "is supported only for ntfy")),
+        (_, Some(_)) => return Err(Problem::field("token", "is supported only for ntfy")),
     };
     Ok(Recipient { transport, to, secret })
 }
@@ -74,22 +72,6 @@ pub(super) fn decrypt_recipient(
 pub(super) fn fingerprint(service: &UserService, recipient: &Recipient) -> Vec<u8> {
     let first = fingerprints(service.keys(), recipient).into_iter().next();
     first.map(Vec::from).unwrap_or_default()
-}
-
-/// Returns the fingerprint under each key, starting with the sealing key.
-pub(crate) fn fingerprints(keys: &Keyring, recipient: &Recipient) -> Vec<[u8; 32]> {
-    let to = recipient.to.to_lowercase();
-    let canonical = match (recipient.transport, to.rsplit_once('@')) {
-        (ContactChannel::Mail, Some((name, domain))) => {
-            let name = name.split('+').next().unwrap_or(name);
-            match domain.trim_end_matches('.') {
-                "gmail.com" | "googlemail.com" => format!("{}@gmail.com", name.replace('.', "")),
-                domain => format!("{name}@{domain}"),
-            }
-        }
-        _ => to,
-    };
-    keys.hashes(Purpose::CONTACT, &[canonical.as_bytes()])
 }
 
 /// Formats a stored contact for its owner. Returns `None` if it cannot be decrypted.

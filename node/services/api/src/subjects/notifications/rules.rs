@@ -13,12 +13,12 @@ use super::types::{
     ChangeNotificationRules, NotificationHours, NotificationKindName, NotificationRule,
     NotificationScope, NotificationSettings, NotificationSwitch,
 };
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::input::{shorten, trimmed};
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
 use crate::foundation::problem::Problem;
-use crate::groups::params::{address, invalid_field};
+use crate::groups::params::address;
 
 pub(crate) async fn notice_settings(
     query: QueryParams,
@@ -52,7 +52,7 @@ pub(crate) async fn change_notice_rules(
 pub(super) fn parse_kind(input: &NotificationKindName) -> Result<NotificationKind, Problem> {
     KINDS.into_iter().find(|kind| input == kind).ok_or_else(|| {
         let (known, input) = (KINDS.map(kind_name).join(", "), shorten(input.as_str()));
-        invalid_field("kind", format!("must be one of {known}, got \"{input}\""))
+        Problem::field("kind", format!("must be one of {known}, got \"{input}\""))
     })
 }
 
@@ -67,7 +67,7 @@ fn parse_rule(user: &User, input: &NotificationRule) -> Result<command::Notifica
         _ => {
             let detail = "each rule must specify a group, an address, an address and a worker, or \
                        none of these";
-            return Err(invalid_field("rules", detail));
+            return Err(Problem::field("rules", detail));
         }
     };
     if scope > finest_scope(kind) {
@@ -75,13 +75,13 @@ fn parse_rule(user: &User, input: &NotificationRule) -> Result<command::Notifica
             NotificationScope::Account => "the account as a whole",
             _ => "addresses, not to workers or groups",
         };
-        return Err(invalid_field("kind", format!("{} applies only to {target}", input.kind)));
+        return Err(Problem::field("kind", format!("{} applies only to {target}", input.kind)));
     }
     let percent = match input.percent {
         None => 0,
         Some(percent @ 1..=100) if has_limit(kind) => percent,
         Some(_) => {
-            return Err(invalid_field(
+            return Err(Problem::field(
                 "percent",
                 "must be from 1 to 100, and applies only to low hashrate and rejected share \
                  notifications",

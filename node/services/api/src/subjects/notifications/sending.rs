@@ -7,8 +7,7 @@ use raftpool_ledger::text;
 use raftpool_ledger::view::User;
 
 use super::types::{Sending, SendingResult};
-use super::{ContactChannel, DirectMessage, Recipient};
-use crate::accounts::Caller;
+use crate::auth::{Caller, ContactChannel, DirectMessage, Recipient};
 
 /// Maximum length of a server's error message.
 const ERROR_CHARS_MAX: usize = 500;

@@ -9,7 +9,7 @@ use raftpool_secrets::{Purpose, StartToken};
 
 use super::recipients::decrypt_recipient;
 use super::types::TelegramLink;
-use crate::accounts::Caller;
+use crate::auth::Caller;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::created;
 use crate::foundation::problem::{self, Problem};

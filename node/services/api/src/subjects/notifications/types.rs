@@ -1,25 +1,12 @@
 //! An account's notification contacts, settings and delivery history.
 
-use raftpool_ledger::command::{Channel, NotificationKind};
+use raftpool_ledger::command::NotificationKind;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::auth::ContactChannel;
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::open_enum::OpenEnum;
-
-/// A notification channel.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-#[allow(missing_docs)]
-#[schema(as = Way)]
-pub enum ContactChannel {
-    Mail,
-    Sms,
-    Webhook,
-    Telegram,
-    Discord,
-    Ntfy,
-}
 
 /// The type of a notification.
 pub type NotificationKindName = OpenEnum<NotificationKind>;
@@ -284,31 +271,4 @@ pub enum NotificationState {
     Failed,
     Unknown,
     Dropped,
-}
-
-impl ContactChannel {
-    /// Converts from the ledger's channel. Returns `None` for a channel unknown to this version.
-    pub fn from_channel(channel: Channel) -> Option<Self> {
-        match channel {
-            Channel::Unspecified => None,
-            Channel::Email => Some(Self::Mail),
-            Channel::Sms => Some(Self::Sms),
-            Channel::Webhook => Some(Self::Webhook),
-            Channel::Telegram => Some(Self::Telegram),
-            Channel::Discord => Some(Self::Discord),
-            Channel::Ntfy => Some(Self::Ntfy),
-        }
-    }
-
-    /// Converts to the ledger's channel.
-    pub fn channel(self) -> Channel {
-        match self {
-            Self::Mail => Channel::Email,
-            Self::Sms => Channel::Sms,
-            Self::Webhook => Channel::Webhook,
-            Self::Telegram => Channel::Telegram,
-            Self::Discord => Channel::Discord,
-            Self::Ntfy => Channel::Ntfy,
-        }
-    }
 }

@@ -13,7 +13,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::ContactState;
 use raftpool_secrets::{Keyring, Purpose};
 
-use crate::accounts::UserService;
+use crate::auth::UserService;
 use crate::foundation::parameters::path_params::{PathParams, path_params};
 use crate::foundation::parameters::{QueryParams, pattern_schema};
 use crate::foundation::private::no_content;

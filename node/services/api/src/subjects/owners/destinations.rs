@@ -8,14 +8,14 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use raftpool_ledger::command::{ChangeByOwner, Provider};
 
-use crate::accounts::key_missing;
-use crate::accounts::types::SignedText;
+use crate::auth::key_missing;
 use crate::foundation::app::App;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::path_params::{OfMiner, PathParams};
 use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
 use crate::foundation::problem::Problem;
 use crate::foundation::transport::Transport;
+use crate::owners::types::SignedText;
 use crate::owners::{self, ChallengePurpose, owner_of};
 
 pub(crate) async fn destination_challenge(

@@ -1,12 +1,12 @@
 //! Request and response types for the owner of an address.
 
 use raftpool_ledger::view::{self, RestoreInfo};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::request_types::PayoutRequest;
-use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::SchemeName;
+use crate::foundation::dto::{Decimal, deserialize_present};
 use crate::gateways::destination_types::PaymentDestination;
 
 /// A challenge for the owner of an address to sign.
@@ -33,6 +33,17 @@ pub struct OpenSession {
 
 /// A newly created session.
 // No `Debug`, to keep the session secret out of logs.
+
+/// Request body that proves that the account owns an address.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SignedText {
+    /// The challenge text that was signed.
+    pub text: String,
+    /// The signature, as returned by the coin's wallet.
+    pub signature: String,
+}
+
 #[derive(Serialize, ToSchema)]
 pub struct SessionOpened {
     /// Log index at which the session was created.
@@ -172,15 +183,6 @@ pub struct OwnTokenCreated {
     pub id: String,
     /// The token, to use as the password in the mining software. It is returned only once.
     pub token: String,
-}
-
-/// Distinguishes a null field, `Some(None)`, from an absent one, `None`.
-pub(crate) fn deserialize_present<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
-where
-    T: Deserialize<'de>,
-    D: Deserializer<'de>,
-{
-    Option::<T>::deserialize(deserializer).map(Some)
 }
 
 impl ChangeSettings {

@@ -1,39 +1,29 @@
-//! Operator endpoints for payouts: pauses, approvals, cancellation, holds, abandonment, preferences,
-//! history and simulation.
+//! Operator endpoints for payouts: pauses, approvals, cancellation, holds, abandonment, history
+//! and simulation.
 
-use axum::Extension;
-use axum::extract::rejection::PathRejection;
-use axum::extract::{Path, State};
+use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     AbandonPayout, ApprovePayout, HoldAddress, PausePayouts, RejectPayout, ReleasePayout,
-    RequestPayout, Scheme, SetMinerPreferences,
+    RequestPayout,
 };
 use raftpool_ledger::settings::REASON_BYTES_MAX;
 use raftpool_ledger::{Rejection, Rule, view};
 
 use super::admin_types::{
-    AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, MinerTerms,
-    PayMinerRequest, PreferencesRequest, Simulation,
+    AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, PauseRequest,
+    PayMinerRequest, ReleaseRequest, Simulation,
 };
 use super::readers::payment_proof;
 use super::types::PaymentProof;
-use crate::foundation::admin::{
-    Admin, AdminResult, Author, Authored, Peer, body_address, path_address,
-};
+use crate::foundation::admin::{Admin, AdminResult, Author, Authored, Changed, body_address};
 use crate::foundation::dto::enums::ChangeKind;
-use crate::foundation::dto::{Decimal, Page, PageBack};
+use crate::foundation::dto::{Page, PageBack};
 use crate::foundation::parameters::path_params::{OfPayout, PathParams};
 use crate::foundation::parameters::shared::ByName;
 use crate::foundation::parameters::{QueryParams, Rows, query_params};
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::gateways::destination_types::PaymentDestination;
-use crate::miners::admin_types::MinerFunds;
-use crate::miners::next_payout::PayoutOutlook;
-use crate::miners::scheme::SchemesInEffect;
-use crate::settings::types::scheme;
-use crate::status::types::{Changed, PauseRequest, ReleaseRequest};
 
 query_params! {
     /// A page of payouts.
@@ -279,64 +269,4 @@ pub(crate) async fn pay_miner(
     let miner = body_address(&admin, &request.address)?;
     let body = Body::RequestPayout(RequestPayout { miner, reason: request.reason });
     admin.lock_and_propose(&author, ChangeKind::PayoutRequested, body).await
-}
-
-pub(crate) async fn miner(
-    State(admin): State<Admin>,
-    Extension(peer): Extension<Peer>,
-    params: QueryParams,
-    path: Result<Path<String>, PathRejection>,
-) -> AdminResult<At<MinerTerms>> {
-    let address = path_address(&admin, path)?;
-    let unknown = format!("{address} has no accepted shares on this pool");
-    let source = admin.source().await;
-    // Without the keys, the destination is not decrypted.
-    let accounts = admin.accounts.clone().filter(|_| peer.may_see_contacts());
-    let now_ms = admin.now_ms();
-    let (cluster, currency) = (admin.control.status().await, admin.currency()?);
-    let found = admin.reader.read(params.min_index, move |view| {
-        let Some(miner) = view.miner(&address)? else {
-            return Ok(None);
-        };
-        let terms = view.miner_settings(&address)?;
-        let destination = PaymentDestination::read(view, accounts.as_ref(), &address, now_ms)?;
-        let schemes = SchemesInEffect::read(view, &address)?;
-        let luck = view.miner_luck(&address)?.map(Into::into);
-        let outlook =
-            PayoutOutlook { miner: &miner, terms: &terms, cluster: &cluster, currency, now_ms };
-        let funds = MinerFunds::read(view, &miner, outlook.next_payout(view)?)?;
-        let approved = view.approved_sales(now_ms)?.into_iter().find(|it| it.sale.miner == address);
-        Ok(Some(MinerTerms {
-            approved_sale: approved.map(Into::into),
-            ..MinerTerms::new(source, miner, luck, terms, &schemes, destination, funds)
-        }))
-    });
-    found.await?.or_not_found(|| unknown)
-}
-
-pub(crate) async fn set_preferences(
-    State(admin): State<Admin>,
-    Authored(author, request): Authored<PreferencesRequest>,
-) -> AdminResult<Changed> {
-    let miner = body_address(&admin, &request.address)?;
-    let Decimal(threshold) = request.payout_threshold_atomic;
-    let payout_threshold_atomic = u64::try_from(threshold).map_err(|_| {
-        let detail = format!("payout_threshold_atomic: {threshold} exceeds the maximum amount");
-        Problem::new(problem::BAD_BODY, detail)
-    })?;
-    let wanted = match request.scheme.as_ref().and_then(Option::as_ref) {
-        None => Scheme::Unspecified,
-        Some(name) => scheme("scheme", name)
-            .map_err(|error| Problem::new(problem::BAD_BODY, error.to_string()))?,
-    };
-    let command = SetMinerPreferences {
-        miner,
-        payout_threshold_atomic,
-        scheme: wanted.into(),
-        reason: request.reason,
-        keeps_threshold: request.keeps_threshold,
-        keeps_scheme: request.keeps_scheme || request.scheme.is_none(),
-    };
-    let _lock = admin.lock_changes().await?;
-    admin.propose(&author, ChangeKind::PreferencesSet, Body::SetMinerPreferences(command)).await
 }

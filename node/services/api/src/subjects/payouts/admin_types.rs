@@ -1,21 +1,15 @@
-//! Operator types for payouts: approvals, holds, miner preferences, history and simulation.
+//! Operator types for payouts: approvals, holds, history and simulation.
 
 use std::collections::BTreeMap;
 
-use raftpool_ledger::command::Scheme;
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::types::{PayoutSummary, Transfer, transfers_of};
-use crate::blocks::effort_types::Luck;
 use crate::foundation::admin::Source;
-use crate::foundation::dto::enums::{LeftOutName, SchemeName};
+use crate::foundation::dto::enums::LeftOutName;
 use crate::foundation::dto::{Decimal, Page, PageBack};
-use crate::gateways::destination_types::PaymentDestination;
-use crate::gateways::types::ApprovedSale;
-use crate::miners::admin_types::MinerFunds;
-use crate::miners::scheme::SchemesInEffect;
 
 /// Request body for `POST /admin/v1/payouts/approve` and `.../reject`.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
@@ -75,84 +69,6 @@ pub struct PayMinerRequest {
     pub address: String,
 }
 
-/// Request body for `POST /admin/v1/miners/preferences`. It replaces the miner's preferences,
-/// except those that it keeps.
-#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct PreferencesRequest {
-    /// Author of the change. The panel uses the logged-in account.
-    #[serde(default)]
-    #[schema(ignore)]
-    pub author: String,
-    /// Reason for the change.
-    pub reason: String,
-    /// The miner's address.
-    pub address: String,
-    /// Minimum balance for a payout; "0" means the pool's threshold.
-    pub payout_threshold_atomic: Decimal,
-    /// Reward scheme for shares that do not specify one; null means the pool's default. If it is
-    /// omitted, the miner's scheme stays as it is.
-    #[serde(default, deserialize_with = "crate::owners::types::deserialize_present")]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>)]
-    pub scheme: Option<Option<String>>,
-    /// Whether the miner's threshold stays as it is, whatever `payout_threshold_atomic` says.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub keeps_threshold: bool,
-    /// Whether the miner's scheme stays as it is, whatever `scheme` says.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub keeps_scheme: bool,
-}
-
-/// Response of `/admin/v1/miners/{address}`: the payout terms of one miner.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct MinerTerms {
-    /// The responding node and the current leader.
-    #[serde(flatten)]
-    pub source: Source,
-    /// The address, in canonical form.
-    pub address: String,
-    /// Balance available for payout.
-    pub balance_atomic: Decimal,
-    /// Amount in a payout that is not final yet.
-    pub in_flight_atomic: Decimal,
-    /// Amount received in excess of earnings. It is withheld from future earnings.
-    pub debt_atomic: Decimal,
-    /// Expected and found blocks; null until work has been counted.
-    pub luck: Option<Luck>,
-    /// The miner's preferences and the effective values.
-    pub preferences: Preferences,
-    /// The reward scheme in effect for most of the miner's hashrate.
-    pub scheme: Option<SchemeName>,
-    /// The scheme that PPLNS replaces for a worker, because the reserve is exhausted; otherwise null.
-    pub fallback_from: Option<SchemeName>,
-    /// Author of the preferences; null if none are set.
-    pub preferred_by: Option<String>,
-    /// Time at which the preferences were set; null if none are set.
-    pub preferred_at_ms: Option<u64>,
-    /// The hold on the miner's payouts; null if there is none.
-    pub hold: Option<Hold>,
-    /// The PayPal or Stripe account that the owning account has chosen; null if there is none.
-    pub destination: Option<PaymentDestination>,
-    /// The sale whose approval can still pay the miner; null if there is none.
-    pub approved_sale: Option<ApprovedSale>,
-    /// The miner's funds and payouts.
-    pub funds: MinerFunds,
-}
-
-/// A miner's preferences and the effective values. They are public.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct Preferences {
-    /// The miner's own payout threshold; null if it uses the pool's.
-    pub own_threshold_atomic: Option<Decimal>,
-    /// The effective payout threshold.
-    pub threshold_atomic: Decimal,
-    /// The miner's own reward scheme; null if it uses the pool's default.
-    pub own_scheme: Option<SchemeName>,
-    /// The effective reward scheme for shares that do not specify one.
-    pub scheme: SchemeName,
-}
-
 /// Response of `GET /admin/v1/holds`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Holds {
@@ -191,6 +107,59 @@ pub struct QueuedHold {
     pub since_ms: u64,
     /// Author of the hold.
     pub author: String,
+}
+
+/// Request body for `POST /admin/v1/payouts/pause` and `.../resume`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PauseRequest {
+    /// Author of the change. The panel uses the logged-in account.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change. The reason for a pause is public.
+    pub reason: String,
+}
+
+/// Request body for `POST /admin/v1/payouts/release`, which cancels a payout.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReleaseRequest {
+    /// Author of the change. The panel uses the logged-in account.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the cancellation. It is public.
+    pub reason: String,
+    /// ID of the payout; may be omitted if exactly one payout is open.
+    #[serde(default)]
+    pub payout_id: Option<u64>,
+}
+
+/// An operator's approval to sign a payout.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Approval {
+    /// The approving operator.
+    pub author: String,
+    /// Reason for the approval.
+    pub reason: String,
+    /// Time of the approval.
+    pub approved_at_ms: u64,
+}
+
+/// A part of a payment that one operator moved to its recipient while two approvals were required.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct MovedFunds {
+    /// The recipient.
+    pub address: String,
+    /// The amount.
+    pub amount_atomic: Decimal,
+    /// The operator; null if no recent audit entry names the recipient, as with a bonus.
+    pub author: Option<String>,
+    /// Name of the ledger account that the funds came from; null if `author` is.
+    pub from_account: Option<String>,
+    /// The miner whose balance the funds came from, if any.
+    pub from_address: Option<String>,
 }
 
 /// Response of `GET /admin/v1/payouts`: the payout history, newest first.
@@ -280,51 +249,28 @@ pub struct LeftOut {
     pub detail: Option<String>,
 }
 
-impl Preferences {
-    pub(crate) fn new(terms: &view::MinerSettings) -> Self {
-        let own = terms.own_threshold_atomic;
-        Self {
-            own_threshold_atomic: (own > 0).then(|| own.into()),
-            threshold_atomic: terms.threshold_atomic.into(),
-            own_scheme: match terms.own_scheme {
-                Scheme::Unspecified => None,
-                scheme => Some(scheme.into()),
-            },
-            scheme: terms.scheme.into(),
-        }
-    }
+/// Payments that the wallet sent before this pool's first payout.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct PastPayments {
+    /// The known transfers, by recipient.
+    pub recipients: Vec<PastRecipient>,
+    /// Number of transactions whose recipients are unknown to the wallet.
+    pub unexplained_transactions: u64,
 }
 
-impl MinerTerms {
-    pub(crate) fn new(
-        source: Source,
-        miner: view::Miner,
-        luck: Option<Luck>,
-        terms: view::MinerSettings,
-        schemes: &SchemesInEffect,
-        destination: Option<PaymentDestination>,
-        funds: MinerFunds,
-    ) -> Self {
-        let preferences = Preferences::new(&terms);
-        let (preferred_by, preferred_at_ms) = terms.last_change.unzip();
-        Self {
-            source,
-            address: miner.address,
-            balance_atomic: miner.balance_atomic.into(),
-            in_flight_atomic: miner.in_flight_atomic.into(),
-            debt_atomic: miner.debt_atomic.into(),
-            luck,
-            preferences,
-            scheme: Some(schemes.main.into()),
-            fallback_from: schemes.fallback_from.map(Into::into),
-            preferred_by,
-            preferred_at_ms,
-            hold: terms.hold.map(Hold::from),
-            destination,
-            approved_sale: None,
-            funds,
-        }
-    }
+/// The wallet's past transfers to one recipient.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct PastRecipient {
+    /// The plain address.
+    pub address: String,
+    /// The data of an integrated address, as JSON text.
+    pub data: Option<String>,
+    /// Sum of all transfers.
+    pub total_atomic: Decimal,
+    /// Amount of the latest transfer.
+    pub last_atomic: Decimal,
+    /// Transaction hash of the latest transfer.
+    pub last_tx_hash: String,
 }
 
 impl From<view::Hold> for Hold {
@@ -357,6 +303,29 @@ impl HistoryEntry {
             summary,
             approved_by: authors.reduce(|first, second| format!("{first}, {second}")),
             transfers: with_payees.then(|| transfers_of(payout.payees)),
+        }
+    }
+}
+
+impl From<view::Move> for MovedFunds {
+    fn from(moved: view::Move) -> Self {
+        let origin = moved.origin.as_ref();
+        Self {
+            address: moved.to,
+            amount_atomic: moved.amount_atomic.into(),
+            author: origin.map(|it| it.author.clone()),
+            from_account: origin.map(|it| view::account_name(it.account).to_owned()),
+            from_address: origin.and_then(|it| it.miner.clone()),
+        }
+    }
+}
+
+impl From<view::Approval> for Approval {
+    fn from(approval: view::Approval) -> Self {
+        Self {
+            author: approval.author,
+            reason: approval.reason,
+            approved_at_ms: approval.approved_at_ms,
         }
     }
 }

@@ -10,7 +10,8 @@ use crate::foundation::dto::enums::PayoutStage;
 use crate::foundation::parameters::path_params::{OfPayout, PathParams};
 use crate::foundation::parameters::shared::NewestFirst;
 use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::privacy::{listed, public_summary, reveals_amount};
+use crate::foundation::privacy::{listed, reveals_amount};
+use crate::payouts::readers::public_summary;
 
 /// Maximum number of payouts that one filtered request scans.
 const SCAN_MAX: usize = 500;

@@ -1,9 +1,11 @@
-//! The transaction key of a payout, for the operator and for its payees.
+//! Reads a payout's public summary, and its transaction key.
 
-use raftpool_ledger::view::Payout;
+use raftpool_ledger::StateError;
+use raftpool_ledger::view::{LedgerView, Payout};
 
-use super::types::PaymentProof;
+use super::types::{PaymentProof, PayoutSummary};
 use crate::foundation::dto::Hash;
+use crate::foundation::privacy::reveals_amount;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
 
@@ -29,4 +31,18 @@ pub(crate) fn payment_proof(found: At<Payout>) -> Result<At<PaymentProof>, Probl
         tx_key: hex::encode(&executed.coin_data),
     };
     Ok(found.map(|_| proof))
+}
+
+/// Returns a payout's summary for a request that names none of its payees.
+pub(crate) fn public_summary(
+    view: &LedgerView<'_>,
+    payout: &Payout,
+) -> Result<PayoutSummary, StateError> {
+    let is_private = reveals_amount(view, payout.payees.len())?;
+    let summary = PayoutSummary::from(payout);
+    Ok(if is_private {
+        PayoutSummary { tx_hash: None, block_hash: None, topoheight: None, ..summary }
+    } else {
+        summary
+    })
 }

@@ -1,18 +1,21 @@
 //! Compares the ledger with the chain and the wallet, and records the differences.
 
 use axum::extract::State;
-use raftpool_ledger::command;
+use raftpool_ledger::coin::CoinParams;
+use raftpool_ledger::command::ExecutedSpend;
+use raftpool_ledger::differences::describe;
+use raftpool_ledger::view::{LedgerView, account_name};
+use raftpool_ledger::{StateError, command};
 use raftpool_payout::Statements;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
-use crate::foundation::admin::{Admin, AdminResult, Authored, body_address};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
 use crate::foundation::dto::Decimal;
-use crate::foundation::dto::enums::ChangeKind;
+use crate::foundation::dto::enums::{ChangeKind, DifferenceKind, DifferenceName};
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::ledger::account_types::Difference;
-use crate::status::types::Changed;
 
 /// Request body for `POST /admin/v1/payouts/reconciliation`.
 #[derive(Debug, Serialize, Deserialize)]
@@ -133,6 +136,19 @@ pub struct PaidTo {
     pub balance_atomic: Option<Decimal>,
 }
 
+/// A difference between the ledger and the chain or the wallet.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Difference {
+    /// The type of the difference.
+    pub kind: DifferenceName,
+    /// The amount; 0 if unknown.
+    pub amount_atomic: Decimal,
+    /// Hash of the block or transaction; null if unknown.
+    pub hash: Option<String>,
+    /// A description in one line.
+    pub detail: String,
+}
+
 pub(crate) async fn preview(
     State(admin): State<Admin>,
     params: QueryParams,
@@ -183,4 +199,94 @@ async fn compare_with_chain(
 ) -> AdminResult<raftpool_payout::Reconciliation> {
     let found = admin.payouts.reconciliation(statements).await;
     found.map_err(|error| Problem::new(problem::NOT_RECONCILED, error))
+}
+
+impl Difference {
+    pub(crate) fn list(
+        view: &LedgerView<'_>,
+        found: &[command::Difference],
+    ) -> Result<Vec<Self>, StateError> {
+        let currency = view.coin_params()?.unwrap_or(CoinParams::DEFAULT).currency;
+        let convert = |difference: &command::Difference| Self {
+            kind: DifferenceKind::from(difference.kind()).into(),
+            amount_atomic: difference.amount_atomic.into(),
+            hash: (!difference.hash.is_empty()).then(|| hex::encode(&difference.hash)),
+            detail: describe(difference, currency),
+        };
+        Ok(found.iter().map(convert).collect())
+    }
+}
+
+impl Reconciliation {
+    pub(crate) fn new(
+        view: &LedgerView<'_>,
+        report: raftpool_payout::Reconciliation,
+    ) -> Result<Self, StateError> {
+        let is_reversal = report.is_reversal();
+        let charges = report
+            .charges(view)?
+            .into_iter()
+            .map(|(account, amount_atomic)| Charge {
+                account: account_name(account).into(),
+                amount_atomic: amount_atomic.into(),
+            })
+            .collect();
+        let spends = report.spends.into_iter();
+        Ok(Self {
+            is_wanted: view.must_reconcile_payouts()?,
+            problems: report.problems,
+            differences: Difference::list(view, &report.differences)?,
+            is_reversal,
+            books_nonce: report.ledger_nonce,
+            stable_nonce: report.stable_nonce,
+            top_nonce: report.top_nonce,
+            stable_topoheight: report.stable_topoheight,
+            wallet_atomic: report.wallet_atomic.into(),
+            owed_atomic: report.owed_atomic.into(),
+            charges,
+            spends: spends
+                .map(|spend| Spend::new(view, spend, &report.uncertain))
+                .collect::<Result<_, _>>()?,
+        })
+    }
+}
+
+impl Spend {
+    fn new(
+        view: &LedgerView<'_>,
+        spend: ExecutedSpend,
+        uncertain: &[raftpool_payout::UncertainTransfer],
+    ) -> Result<Self, StateError> {
+        let own = uncertain.iter().filter(|transfer| transfer.tx_hash == spend.tx_hash);
+        let uncertain = Vec::from_iter(own.cloned().map(|transfer| UncertainTransfer {
+            address: transfer.entry.address,
+            data: transfer.entry.data.unwrap_or_default(),
+            amount_atomic: transfer.entry.amount_atomic.into(),
+            guess: transfer.guess,
+            candidates: transfer.candidates,
+        }));
+        let unknown = uncertain.iter().filter(|it| it.guess.is_none());
+        let unknown_atomic = unknown.map(|it| it.amount_atomic.0).reduce(u128::saturating_add);
+        let mut payees = Vec::new();
+        for paid in spend.payees {
+            let miner = view.miner(&paid.address)?;
+            payees.push(PaidTo {
+                address: paid.address,
+                amount_atomic: paid.amount_atomic.into(),
+                balance_atomic: miner.map(|miner| miner.balance_atomic.into()),
+            });
+        }
+        Ok(Self {
+            nonce: spend.nonce,
+            tx_hash: hex::encode(spend.tx_hash),
+            topoheight: spend.topoheight,
+            fee_atomic: spend.fee_atomic.into(),
+            unexplained_atomic: unknown_atomic
+                .map(Decimal)
+                .or((payees.is_empty() && !spend.is_written_off)
+                    .then(|| spend.amount_atomic.into())),
+            payees,
+            uncertain,
+        })
+    }
 }

@@ -4,8 +4,7 @@ use axum::extract::State;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::SeriesQuery;
 
-use super::types::{PayoutQueue, Pool};
-use crate::accounts::admin_types::PoolOverview;
+use super::types::{PayoutQueue, Pool, PoolOverview};
 use crate::foundation::admin::{Admin, AdminResult};
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::reading::At;

@@ -1,16 +1,13 @@
-//! Reads the pool's summary, payout state and luck, and the network's fees.
+//! Reads the pool's summary and payout state.
 
 use raftpool_ledger::StateError;
-use raftpool_ledger::view::{LedgerView, SeriesQuery};
+use raftpool_ledger::view::LedgerView;
 
 use super::types::{PayoutQueue, PayoutState, Pool, PoolSettings, Window};
-use crate::blocks::effort_types::{Effort, RecentEffort};
 use crate::foundation::dto::Hash;
 use crate::foundation::dto::number::{blocks_of_work, ratio, time_ms};
 use crate::foundation::privacy::redact;
-use crate::network::types::{NetworkFees, NetworkSample};
 use crate::payouts::types::PayoutSummary;
-use crate::series::types::Series;
 use crate::workers::types::{Hashrates, last_day};
 
 /// The settings express the PPLNS window in thousandths.
@@ -18,9 +15,6 @@ const MILLI: u128 = 1000;
 
 /// Maximum number of miners counted in the payout queue.
 const QUEUE_MAX: usize = 10_000;
-
-/// Numbers of recent blocks over which the effort is averaged.
-const EFFORT_WINDOWS: [usize; 2] = [10, 100];
 
 impl Pool {
     /// Reads the pool summary, using a previously counted payout queue.
@@ -57,17 +51,6 @@ impl Pool {
     }
 }
 
-impl Series {
-    pub(crate) fn of_pool(view: &LedgerView<'_>, query: SeriesQuery) -> Result<Self, StateError> {
-        let spans = view.pool_series(query)?;
-        let first_share_ms = match spans.first() {
-            Some(oldest) => view.pool_first_share_ms(query.step, oldest)?,
-            None => None,
-        };
-        Ok(Self::new(query.step, spans).with_first_share(first_share_ms))
-    }
-}
-
 impl PayoutState {
     fn read(view: &LedgerView<'_>, queue: PayoutQueue) -> Result<Self, StateError> {
         let last_reserved_at_ms = time_ms(view.last_payout_ms()?);
@@ -93,34 +76,5 @@ impl PayoutQueue {
         let due = view.due_payouts(QUEUE_MAX)?;
         let amount: u128 = due.iter().map(|(_, balance)| u128::from(*balance)).sum();
         Ok(Self { index: view.index()?, miners: due.len() as u64, amount_atomic: amount.into() })
-    }
-}
-
-impl Effort {
-    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
-        let items = EFFORT_WINDOWS.into_iter().map(|blocks_max| {
-            let sum = view.recent_effort(blocks_max)?;
-            Ok(RecentEffort::new(blocks_max, sum))
-        });
-        Ok(Self {
-            round_effort: blocks_of_work(view.totals()?.round_score),
-            items: items.collect::<Result<_, StateError>>()?,
-            luck: view.pool_luck()?.map(Into::into),
-        })
-    }
-}
-
-impl NetworkFees {
-    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
-        let fees = view.network_fees()?;
-        let samples = view.network_samples()?;
-        Ok(Self {
-            average_fees_atomic: fees.map_or(0, |fees| fees.average_fees_atomic).into(),
-            blocks: fees.map_or(0, |fees| fees.blocks),
-            blocks_max: view.coin_params()?.map_or(0, |it| it.network_blocks_kept),
-            first_topoheight: fees.map(|fees| fees.first_topoheight),
-            last_topoheight: fees.map(|fees| fees.last_topoheight),
-            items: samples.into_iter().map(NetworkSample::from).collect(),
-        })
     }
 }

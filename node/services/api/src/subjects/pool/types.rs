@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raftpool_health::outcomes::RecentBlocks;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::settings::{fee_bps, offered};
 use raftpool_ledger::view;
@@ -12,8 +13,10 @@ use crate::foundation::dto::enums::{FeePayer, ProviderName, SchemeName};
 use crate::foundation::dto::keys::RejectCounts;
 use crate::foundation::dto::{Decimal, Hash, rejects, with_string_keys};
 use crate::gateways::queue::SaleGroup;
+use crate::miners::types::Active;
 use crate::payouts::types::PayoutSummary;
 use crate::price::types::Price;
+use crate::series::types::Series;
 use crate::workers::types::Hashrates;
 
 /// A consistent snapshot of the pool's settings, balances and counters.
@@ -63,15 +66,6 @@ pub struct PoolAndNode {
     pub pplns_hashrate: u64,
     /// The responding node.
     pub node: crate::cluster::node_types::Node,
-}
-
-/// Workers in the state `ok` or `low`, and the miners that have such a worker.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Active {
-    /// Number of online miners.
-    pub miners: u64,
-    /// Number of online workers.
-    pub workers: u64,
 }
 
 /// The pool's reward and payout settings.
@@ -239,6 +233,27 @@ pub struct PayoutQueue {
     pub miners: u64,
     /// Sum of their balances.
     pub amount_atomic: Decimal,
+}
+
+/// Response of `GET /admin/v1/overview`: the main figures of one coin.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct PoolOverview {
+    /// Estimated hashrate over approximately the last ten minutes, in hashes per second.
+    pub hashrate: u64,
+    /// Online miners and workers; at most ten seconds old.
+    pub active: Active,
+    /// The pool's work in the last 24 hours, by hour.
+    pub series: Series,
+    /// Total owed to miners.
+    pub liabilities_atomic: Decimal,
+    /// The price in use; null if there is none.
+    pub price: Option<Price>,
+    /// Time at which the latest block was found; null before the first block.
+    pub last_block_found_at_ms: Option<u64>,
+    /// The newest blocks beside the expected number; null until a node has counted them.
+    pub recent_blocks: Option<RecentBlocks>,
+    /// Current state of payouts.
+    pub payouts: PayoutState,
 }
 
 impl From<Settings> for PoolSettings {

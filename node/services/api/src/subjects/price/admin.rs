@@ -6,12 +6,11 @@ use raftpool_ledger::command::{self, PriceAction, SetPrice};
 use raftpool_ledger::price::{JUMP_PERCENT_MAX, format_price, is_jump};
 
 use super::types::{Price, PriceChange, PriceRequest, PriceStatus};
-use crate::foundation::admin::{Admin, AdminResult, Authored};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::status::types::Changed;
 
 pub(crate) async fn show(
     State(admin): State<Admin>,

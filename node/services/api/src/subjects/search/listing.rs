@@ -4,13 +4,13 @@ use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, Miner};
 
-use crate::accounts::admin_types::{MinerFound, MinersFound};
 use crate::foundation::admin::{Admin, AdminResult};
 use crate::foundation::dto::Page;
 use crate::foundation::dto::page::ROWS_MAX;
 use crate::foundation::parameters::{QueryParams, Rows, query_params};
 use crate::foundation::reading::At;
 use crate::search::term::Term;
+use crate::search::types::{MinerFound, MinersFound};
 
 /// Maximum number of miners scanned for one page of results.
 const SCANNED_MAX: usize = 10_000;

@@ -1,11 +1,12 @@
 //! The results of the admin panel's search.
 
+use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::accounts::admin_types::UserRow;
 use crate::bans::types::Blockers;
-use crate::foundation::dto::Decimal;
+use crate::foundation::dto::{Decimal, Page};
 
 /// Response of `GET /admin/v1/search`. Only the first page has more than miners.
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
@@ -36,4 +37,40 @@ pub struct SearchMatch {
     pub balance_atomic: Decimal,
     /// Time of the last accepted share; null if there is none.
     pub last_share_ms: Option<u64>,
+}
+
+/// Response of `GET /admin/v1/miners`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct MinersFound {
+    /// The miners, ordered by address. A page of search results may be short or empty even if more
+    /// pages follow.
+    #[serde(flatten)]
+    pub miners: Page<MinerFound>,
+}
+
+/// A miner in the operator's list, which includes miners hidden from the public.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct MinerFound {
+    /// The miner's address.
+    pub address: String,
+    /// Balance available for payout.
+    pub balance_atomic: Decimal,
+    /// Total amount paid to the miner.
+    pub paid_atomic: Decimal,
+    /// Time of the last accepted share.
+    pub last_share_ms: u64,
+    /// Whether the miner's payouts are on hold.
+    pub is_held: bool,
+}
+
+impl MinerFound {
+    pub(crate) fn new(miner: view::Miner, terms: &view::MinerSettings) -> Self {
+        Self {
+            address: miner.address,
+            balance_atomic: miner.balance_atomic.into(),
+            paid_atomic: miner.paid_atomic.into(),
+            last_share_ms: miner.last_share_ms,
+            is_held: terms.hold.is_some(),
+        }
+    }
 }

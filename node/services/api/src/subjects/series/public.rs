@@ -1,8 +1,9 @@
 //! Time series of the work of the pool, a miner or a worker.
 
 use axum::extract::State;
+use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
-use raftpool_ledger::view::SeriesQuery;
+use raftpool_ledger::view::{LedgerView, SeriesQuery};
 
 use super::types::Series;
 use crate::foundation::app::App;
@@ -63,5 +64,16 @@ impl SeriesRange {
             since_ms: self.since_ms.unwrap_or(0),
             before_ms: self.before_ms.unwrap_or(u64::MAX),
         }
+    }
+}
+
+impl Series {
+    pub(crate) fn of_pool(view: &LedgerView<'_>, query: SeriesQuery) -> Result<Self, StateError> {
+        let spans = view.pool_series(query)?;
+        let first_share_ms = match spans.first() {
+            Some(oldest) => view.pool_first_share_ms(query.step, oldest)?,
+            None => None,
+        };
+        Ok(Self::new(query.step, spans).with_first_share(first_share_ms))
     }
 }

@@ -6,12 +6,12 @@ use raftpool_ledger::command::{ChangeSettings, Settings};
 
 use super::types::AdminSettings;
 use super::types::incentives::canonicalize_addresses;
-use crate::foundation::admin::{Admin, AdminResult, Authored};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
-use crate::status::types::{Changed, SettingsInForce, SettingsRequest};
+use crate::settings::admin_types::{SettingsInForce, SettingsRequest};
 
 pub(crate) async fn show(
     State(admin): State<Admin>,

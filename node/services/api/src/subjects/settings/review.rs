@@ -15,10 +15,10 @@ use raftpool_ledger::{StateError, compose};
 
 use super::admin::complete_settings;
 use crate::cluster::types::ClusterNode;
-use crate::finance::admin::{ReviewRequest, SettingError, SettingsReview};
 use crate::foundation::admin::{Admin, AdminResult, JsonBody, Peer, parse_body};
 use crate::foundation::node::control::ShareCap;
 use crate::foundation::reading::At;
+use crate::settings::admin_types::{ReviewRequest, SettingError, SettingsReview};
 
 /// Raising a fee above this value triggers a warning.
 const USUAL_FEE_BPS_MAX: u32 = 1_000;

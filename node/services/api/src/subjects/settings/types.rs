@@ -21,10 +21,11 @@ use crate::foundation::input::shorten;
 use crate::foundation::problem::Problem;
 use table::KEYS;
 
+pub use crate::foundation::choice::Choice;
 pub(crate) use labelled::labelled_values;
 pub use table::SettingsSection;
 pub(crate) use table::fields;
-pub use values::{Choice, SettingField};
+pub use values::SettingField;
 
 /// A setting that is unknown or invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

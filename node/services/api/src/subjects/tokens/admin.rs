@@ -13,7 +13,7 @@ use super::types::{
     TokenRules, Tokens,
 };
 use crate::foundation::admin::{
-    Admin, AdminResult, Authored, body_address, check_line, path_address,
+    Admin, AdminResult, Authored, Changed, body_address, check_line, path_address,
 };
 use crate::foundation::dto::Page;
 use crate::foundation::dto::enums::ChangeKind;
@@ -24,7 +24,6 @@ use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::shared::ByName;
 use crate::foundation::problem::{self, INDEX_HEADER, Problem};
 use crate::foundation::reading::At;
-use crate::status::types::Changed;
 
 pub(crate) async fn rules(
     State(admin): State<Admin>,

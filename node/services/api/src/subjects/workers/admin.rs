@@ -1,4 +1,4 @@
-//! Handlers for the largest miners, and for a miner's workers with their connections on all nodes.
+//! Lists a miner's workers with their connections on all nodes.
 
 use std::collections::BTreeMap;
 
@@ -10,40 +10,11 @@ use raftpool_ledger::view::{self, LedgerView};
 use super::types::{OfflineAfter, WorkerHealth};
 use crate::foundation::admin::{Admin, AdminResult, path_address};
 use crate::foundation::dto::Page;
-use crate::foundation::dto::number::ratio;
 use crate::foundation::input::trimmed;
 use crate::foundation::node::control::{Connections, ConnectionsQuery};
 use crate::foundation::parameters::{QueryParams, Rows, query_params};
 use crate::foundation::reading::At;
-use crate::miners::admin_types::{
-    LargestMiner, LargestMiners, MinerWorker, MinerWorkers, WorkerSummary,
-};
-
-query_params! {
-    /// The length of a ranking.
-    Largest {
-        /// Maximum number of rows.
-        limit: Rows,
-    }
-}
-
-pub(crate) async fn largest(
-    State(admin): State<Admin>,
-    params: QueryParams<Largest>,
-) -> AdminResult<At<LargestMiners>> {
-    let offline = OfflineAfter::at_interval(admin.control.share_interval_ms());
-    let stats = admin.miner_stats.get(&admin.reader, offline).await?;
-    let rows = stats.value.largest.iter().take(params.params.limit);
-    let items = rows.map(|row| LargestMiner {
-        share_of_pool: ratio(row.hashrate.into(), stats.value.hashrate),
-        ..row.clone()
-    });
-    Ok(At {
-        index: stats.index,
-        ledger_time_ms: stats.ledger_time_ms,
-        value: LargestMiners { items: items.collect() },
-    })
-}
+use crate::workers::admin_types::{MinerWorker, MinerWorkers, WorkerSummary};
 
 query_params! {
     /// A page of a miner's workers.

@@ -9,10 +9,13 @@ use raftpool_ledger::worker_state::Presence;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::foundation::dto::enums::{ProtocolName, SchemeName, WorkerStateName};
+use crate::foundation::dto::enums::{SchemeName, WorkerStateName};
 use crate::foundation::dto::keys::RejectCounts;
 use crate::foundation::dto::number::time_ms;
+use crate::foundation::dto::open_enum::ApiEnum;
 use crate::foundation::dto::{Decimal, rejects};
+use crate::foundation::node::types::Session;
+use crate::foundation::parameters::EnumParam;
 
 pub(crate) use raftpool_ledger::worker_state::OfflineAfter;
 
@@ -96,28 +99,6 @@ pub struct WorkerDetail {
     /// The worker's open sessions on that node; at most 100. This is live data, independent of the
     /// log index.
     pub sessions: Vec<Session>,
-}
-
-/// An open session of a worker.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct Session {
-    /// Mining protocol.
-    pub protocol: ProtocolName,
-    /// Whether the connection uses TLS, as seen by the node.
-    pub is_tls: bool,
-    /// User agent of the mining software; null if it sent none.
-    pub user_agent: Option<String>,
-    /// Connection time.
-    pub connected_at_ms: u64,
-    /// Difficulty of the latest job; null before the first job.
-    pub difficulty: Option<Decimal>,
-    /// Arrival time of the last accepted share; null before the first.
-    pub last_share_at_ms: Option<u64>,
-    /// Accepted shares in this session.
-    pub accepted: u64,
-    /// Rejected shares in this session, by reason.
-    #[schema(value_type = RejectCounts)]
-    pub rejects: BTreeMap<&'static str, u64>,
 }
 
 /// Worker counts by state.
@@ -215,3 +196,37 @@ impl From<view::Worker> for Worker {
         }
     }
 }
+
+/// The state by which workers are filtered. Every worker is in exactly one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WorkerFilter {
+    Active,
+    Offline,
+    Cleared,
+}
+
+impl WorkerFilter {
+    /// Returns the state of a worker that is not hidden.
+    pub(crate) fn of(presence: &Presence) -> Self {
+        if *presence == Presence::Online { Self::Active } else { Self::Offline }
+    }
+}
+
+impl ApiEnum for WorkerFilter {
+    const NAME: &'static str = "WorkerSort";
+    const DESCRIPTION: &'static str = "Whether a worker is online, offline or hidden.";
+
+    fn all() -> impl Iterator<Item = Self> {
+        [Self::Active, Self::Offline, Self::Cleared].into_iter()
+    }
+
+    fn wire_name(self) -> &'static str {
+        match self {
+            Self::Active => "active",
+            Self::Offline => "offline",
+            Self::Cleared => "cleared",
+        }
+    }
+}
+
+impl EnumParam for WorkerFilter {}

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raftpool_api::LocalBans;
-use raftpool_api::bans::types::NodeBan;
+use raftpool_api::node::types::NodeBan;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::{CredentialKind, Role};

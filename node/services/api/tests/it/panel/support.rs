@@ -2,8 +2,8 @@
 //! what a Viewer or a visitor must not see.
 
 use anyhow::{Context, Result};
-use raftpool_api::bans::types::{NodeBan, NodeRejection};
 use raftpool_api::control::{Lookup, LookupSubject};
+use raftpool_api::node::types::{NodeBan, NodeRejection};
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{BatchId, CreditShares, Scheme};

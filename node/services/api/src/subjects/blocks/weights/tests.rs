@@ -13,11 +13,11 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::{Cluster, Outcome, StateRead, compose};
 
 use super::*;
+use crate::blocks::readers::rewards_of;
 use crate::blocks::reward_types::Reward;
 use crate::foundation::reading::DOWNLOAD_ARCHIVE_ROWS_MAX;
 use crate::ledger::export::export;
 use crate::ledger::export::selection::Selection;
-use crate::miners::public::rewards_of;
 
 /// More miners than fit in one weights record.
 const MINERS: u64 = 1_100;

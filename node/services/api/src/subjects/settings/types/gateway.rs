@@ -5,7 +5,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::values::Input::{Money, Number, SomeOf, Text};
-use super::values::{Choice, SettingField, several};
+use super::values::{SettingField, several};
+use crate::foundation::choice::Choice;
 use crate::foundation::input::trimmed;
 
 /// The default spread on a sale of this amount covers PayPal's fee.

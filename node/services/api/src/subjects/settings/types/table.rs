@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 use super::gateway::{self, GatewaySection};
 use super::incentives::IncentivesSection;
 use super::values::Input::{self, Amount, AmountOrNone, Fixed, Number, OneOf, SomeOf, Switch};
-use super::values::{Choice, SettingField, several};
+use super::values::{SettingField, several};
+use crate::foundation::choice::Choice;
 
 const PERCENT: Input = Number(2);
 const SCHEMES: &[(&str, &str)] =

@@ -2,8 +2,10 @@
 //! transports.
 
 use raftpool_ledger::cluster::BoxFuture;
-
-pub use super::types::ContactChannel;
+use raftpool_ledger::command::Channel;
+use raftpool_secrets::{Keyring, Purpose};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 /// Validates contacts and sends messages that bypass the outbox because a user is waiting for them.
 pub trait DirectSender: Send + Sync + 'static {
@@ -78,4 +80,61 @@ impl Recipient {
         let mut lines = plaintext.splitn(2, '\n').map(str::to_owned);
         Self { transport, to: lines.next().unwrap_or_default(), secret: lines.next() }
     }
+}
+
+/// A notification channel.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[allow(missing_docs)]
+#[schema(as = Way)]
+pub enum ContactChannel {
+    Mail,
+    Sms,
+    Webhook,
+    Telegram,
+    Discord,
+    Ntfy,
+}
+
+impl ContactChannel {
+    /// Converts from the ledger's channel. Returns `None` for a channel unknown to this version.
+    pub fn from_channel(channel: Channel) -> Option<Self> {
+        match channel {
+            Channel::Unspecified => None,
+            Channel::Email => Some(Self::Mail),
+            Channel::Sms => Some(Self::Sms),
+            Channel::Webhook => Some(Self::Webhook),
+            Channel::Telegram => Some(Self::Telegram),
+            Channel::Discord => Some(Self::Discord),
+            Channel::Ntfy => Some(Self::Ntfy),
+        }
+    }
+
+    /// Converts to the ledger's channel.
+    pub fn channel(self) -> Channel {
+        match self {
+            Self::Mail => Channel::Email,
+            Self::Sms => Channel::Sms,
+            Self::Webhook => Channel::Webhook,
+            Self::Telegram => Channel::Telegram,
+            Self::Discord => Channel::Discord,
+            Self::Ntfy => Channel::Ntfy,
+        }
+    }
+}
+
+/// Returns the fingerprint under each key, starting with the sealing key.
+pub(crate) fn fingerprints(keys: &Keyring, recipient: &Recipient) -> Vec<[u8; 32]> {
+    let to = recipient.to.to_lowercase();
+    let canonical = match (recipient.transport, to.rsplit_once('@')) {
+        (ContactChannel::Mail, Some((name, domain))) => {
+            let name = name.split('+').next().unwrap_or(name);
+            match domain.trim_end_matches('.') {
+                "gmail.com" | "googlemail.com" => format!("{}@gmail.com", name.replace('.', "")),
+                domain => format!("{name}@{domain}"),
+            }
+        }
+        _ => to,
+    };
+    keys.hashes(Purpose::CONTACT, &[canonical.as_bytes()])
 }

@@ -1,39 +1,35 @@
-//! Reads the operator's view of payouts, bans and stray blocks.
+//! Serves the operator's summary.
 
+use axum::extract::State;
 use raftpool_ledger::command::PausePayouts;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::{StateError, compose};
 
-use super::types::{Approval, OpenPayout, Status, Verified};
+use super::types::{OpenPayout, Status};
 use crate::audit::types::ChangeByHand;
-use crate::bans::types::{Ban, Bans, BroadBan, NodeBan};
-use crate::blocks::stray_types::{StrayBlock, StrayBlocks, StrayCounts};
-use crate::cluster::types::ClusterNode;
-use crate::foundation::admin::Source;
-use crate::payouts::admin_types::NonceStatus;
+use crate::blocks::stray_types::StrayCounts;
+use crate::cluster::types::{ClusterNode, ClusterStatus};
+use crate::foundation::admin::{Admin, AdminResult, Source};
+use crate::foundation::parameters::QueryParams;
+use crate::foundation::reading::At;
+use crate::payouts::admin_types::{Approval, NonceStatus};
 use crate::payouts::types::PayoutDetail;
 use crate::settings::types::AdminSettings;
 
 /// Number of recent audit entries in a status.
 const CHANGES_SHOWN: usize = 5;
-/// Maximum number of stray blocks in a response.
-const STRAYS_SHOWN: usize = 1_000;
 
-/// Maximum number of ledger bans in a response.
-const BANS_SHOWN: usize = 500;
-
-impl Verified {
-    /// Verifies the entire ledger.
-    pub fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
-        let violations = view.verify()?.into_iter();
-        Ok(Self {
-            digest: hex::encode(view.digest()?),
-            violations: violations
-                .map(|violation| format!("{}: {}", violation.id, violation.detail))
-                .collect(),
-        })
-    }
+pub(crate) async fn status(
+    State(admin): State<Admin>,
+    params: QueryParams,
+) -> AdminResult<At<Status>> {
+    let source = admin.source().await;
+    let nonce = admin.payouts.nonce();
+    // Only the leader knows why a payout is stalled.
+    let ClusterStatus { nodes, leader_id, .. } = admin.control.status().await;
+    let leader = nodes.into_iter().find(|node| Some(node.id) == leader_id);
+    admin.reader.read(params.min_index, move |view| Status::read(view, source, nonce, leader)).await
 }
 
 impl Status {
@@ -105,66 +101,5 @@ impl OpenPayout {
             payout: PayoutDetail::from(payout),
             moved: Vec::new(),
         }
-    }
-}
-
-impl Bans {
-    pub(crate) fn read(
-        view: &LedgerView<'_>,
-        source: Source,
-        after: Option<(String, String)>,
-        of_this_node: Vec<NodeBan>,
-        now_ms: u64,
-    ) -> Result<Self, StateError> {
-        let after = after.as_ref().map(|(miner, worker)| (&**miner, &**worker));
-        let mut bans = view.bans(after, BANS_SHOWN + 1, now_ms)?;
-        let has_more = bans.len() > BANS_SHOWN;
-        bans.truncate(BANS_SHOWN);
-        let last = bans.last().filter(|_| has_more).cloned();
-        let (next_after_miner, next_after_worker) =
-            last.map_or((None, None), |ban| (Some(ban.miner), Some(ban.worker)));
-        let broad = view.broad_bans(now_ms)?;
-        Ok(Self {
-            source,
-            in_force: view.active_ban_count(now_ms)? + broad.len() as u64,
-            broad: broad.into_iter().map(BroadBan::from).collect(),
-            bans: bans.into_iter().map(Ban::from).collect(),
-            next_after_miner,
-            next_after_worker,
-            of_this_node,
-        })
-    }
-}
-
-impl StrayCounts {
-    pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
-        let view::StrayCounts { total: kept, unacknowledged } = view.stray_counts()?;
-        Ok(Self { kept, unacknowledged })
-    }
-}
-
-impl StrayBlocks {
-    pub(crate) fn read(
-        view: &LedgerView<'_>,
-        source: Source,
-        scanned_topoheight: Option<u64>,
-        stable_topoheight: Option<u64>,
-    ) -> Result<Self, StateError> {
-        let mut blocks = view.stray_blocks()?;
-        if blocks.len() > STRAYS_SHOWN {
-            blocks.sort_by_key(|block| block.acknowledgement.is_some());
-            blocks.truncate(STRAYS_SHOWN);
-        }
-        let rescanned =
-            view.wallet_history()?.rescan.map(|it| it.first_topoheight.saturating_sub(1));
-        let sampled = view.network_fees()?.map(|fees| fees.last_topoheight);
-        Ok(Self {
-            source,
-            counts: StrayCounts::read(view)?,
-            kept_max: view.stray_blocks_max()?,
-            looked_up_to: rescanned.or(scanned_topoheight.max(sampled)),
-            stable_topoheight,
-            blocks: blocks.into_iter().map(StrayBlock::from).collect(),
-        })
     }
 }

@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::Resealed;
 use raftpool_ledger::notifications::all_contacts;
+use raftpool_ledger::sales::Destination;
 use raftpool_ledger::view::{LedgerView, User};
 use raftpool_secrets::{Keyring, Purpose, key_id_of};
 
-use super::Accounts;
+use super::{Accounts, ContactChannel, Recipient, fingerprints};
 use crate::foundation::issuer::TokenIssuer;
-use crate::notifications::{ContactChannel, Recipient, fingerprints};
 
 /// Number of values to try to decrypt when checking a key.
 const TRIALS: usize = 8;
@@ -138,4 +138,13 @@ fn values_of(view: &LedgerView<'_>, user: &User) -> Result<Vec<SealedValue>, Sta
         add(Purpose::CONTACT, &contact.sealed, ContactChannel::from_channel(contact.channel()));
     }
     Ok(values)
+}
+
+impl Accounts {
+    /// Decrypts a user's destination, if this node has its key.
+    pub(crate) fn open_destination(&self, user: u64, destination: &Destination) -> Option<String> {
+        let (keys, user) = (&self.deps.keys, user.to_be_bytes());
+        let plain = keys.open(Purpose::DESTINATION, &user, &destination.sealed);
+        String::from_utf8(plain.ok()?).ok()
+    }
 }

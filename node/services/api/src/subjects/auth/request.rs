@@ -9,6 +9,7 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use raftpool_secrets::passkey::RelyingParty;
 
 use super::{ListenerKind, UserService};
+use crate::foundation::operation::Extractor;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::transport::{Transport, header_text, host_of};
 
@@ -17,7 +18,7 @@ use crate::foundation::transport::{Transport, header_text, host_of};
 pub(crate) struct AccountRequest {
     pub(crate) service: UserService,
     pub(crate) ip: IpAddr,
-    pub(super) transport: Transport,
+    pub(crate) transport: Transport,
     headers: HeaderMap,
 }
 
@@ -30,6 +31,10 @@ impl UserService {
         })
     }
 }
+
+impl Extractor for UserService {}
+impl Extractor for AccountRequest {}
+impl Extractor for Result<AccountRequest, Problem> {}
 
 impl<S: Sync> FromRequestParts<S> for UserService {
     type Rejection = Problem;
@@ -50,7 +55,7 @@ impl<S: Sync> FromRequestParts<S> for AccountRequest {
 }
 
 impl AccountRequest {
-    pub(super) fn of(parts: &Parts) -> Result<Self, Problem> {
+    pub(crate) fn of(parts: &Parts) -> Result<Self, Problem> {
         let peer = parts.extensions.get::<ConnectInfo<SocketAddr>>();
         let request = Self {
             service: UserService::of(parts)?,
@@ -69,18 +74,18 @@ impl AccountRequest {
 
     /// Counts an attempt that costs a hash or could guess a secret. Fails if the client's network
     /// exceeds its rate limit.
-    pub(super) fn count_attempt(&self) -> Result<(), Problem> {
+    pub(crate) fn count_attempt(&self) -> Result<(), Problem> {
         let attempts = self.service.attempts.as_ref();
         let rejection = attempts.and_then(|attempts| attempts.count(self.ip).1);
         rejection.map_or(Ok(()), Err)
     }
 
-    pub(super) fn header(&self, name: &str) -> Option<&str> {
+    pub(crate) fn header(&self, name: &str) -> Option<&str> {
         header_text(&self.headers, name)
     }
 
     /// Returns the session secret from this listener's cookie.
-    pub(super) fn cookie(&self) -> Option<&str> {
+    pub(crate) fn cookie(&self) -> Option<&str> {
         let lines = self.headers.get_all(header::COOKIE).iter();
         // Other applications on the same host may have set non-ASCII cookies.
         let pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
@@ -89,7 +94,7 @@ impl AccountRequest {
     }
 
     /// Returns a `Set-Cookie` value that stores a session for `time_ms`. Zero deletes the cookie.
-    pub(super) fn set_cookie(&self, session: &str, time_ms: u64) -> HeaderValue {
+    pub(crate) fn set_cookie(&self, session: &str, time_ms: u64) -> HeaderValue {
         let secure = match self.transport {
             Transport::Loopback => "",
             Transport::Encrypted => "; Secure",
@@ -105,7 +110,7 @@ impl AccountRequest {
 
     /// Returns the relying party as the browser sees it. Forging it gains nothing, because a
     /// passkey is stored with the site for which it was created.
-    pub(super) fn site(&self) -> RelyingParty {
+    pub(crate) fn site(&self) -> RelyingParty {
         let origin = self.header("origin");
         let origin = origin.map_or_else(|| self.own_origin(), str::to_owned);
         let id = host_of(&origin).unwrap_or_default();
@@ -113,7 +118,7 @@ impl AccountRequest {
     }
 
     /// Returns the pool's name for authenticators.
-    pub(super) async fn pool_name(&self) -> String {
+    pub(crate) async fn pool_name(&self) -> String {
         let name = self.service.branding_name().await;
         let name = name.or_else(|| self.service.accounts.deps.pool_name.clone());
         name.unwrap_or_else(|| self.site().id)

@@ -13,13 +13,13 @@ use raftpool_secrets::{Keyring, Purpose};
 use tokio::sync::Semaphore;
 
 use super::hashing::{Hashing, ReservedLane};
-use super::{Accounts, bad_field};
+use super::{Accounts, ContactChannel, Recipient, fingerprints};
 use crate::foundation::issuer::TokenIssuer;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::proposing;
+use crate::foundation::proposing::rejection_problem;
 use crate::foundation::rate_limit::IpRateLimiter;
 use crate::foundation::reading::Reader;
-use crate::notifications::{ContactChannel, Recipient, fingerprints};
 
 /// Author of account commands. Not the account's name, because the log outlives a deleted account.
 const AUTHOR: &str = "account";
@@ -47,15 +47,15 @@ pub(crate) struct UserService {
     pub(crate) issuer: Arc<dyn TokenIssuer>,
     /// Reader for account queries, which may be slow.
     pub(crate) reader: Reader,
-    pub(super) listener: ListenerKind,
-    pub(super) attempts: Option<Arc<IpRateLimiter>>,
-    pub(super) mailings: Arc<Semaphore>,
+    pub(crate) listener: ListenerKind,
+    pub(crate) attempts: Option<Arc<IpRateLimiter>>,
+    pub(crate) mailings: Arc<Semaphore>,
     lookups: Reader,
     reserved: Arc<ReservedLane>,
 }
 
 impl ListenerKind {
-    pub(super) fn session_kind(self) -> CredentialKind {
+    pub(crate) fn session_kind(self) -> CredentialKind {
         match self {
             Self::Public => CredentialKind::Session,
             Self::Panel => CredentialKind::PanelSession,
@@ -127,7 +127,7 @@ impl UserService {
     }
 
     /// Counts a login or step-up, and returns the hashing lane for its password.
-    pub(super) fn lane_for(&self, ip: IpAddr) -> &Hashing {
+    pub(crate) fn lane_for(&self, ip: IpAddr) -> &Hashing {
         self.reserved.admit(ip).unwrap_or(&self.accounts.hashing)
     }
 
@@ -139,12 +139,12 @@ impl UserService {
     }
 
     /// Returns the source under which a client's failed guesses are counted.
-    pub(super) fn source(&self, id: u64) -> GuessSource {
+    pub(crate) fn source(&self, id: u64) -> GuessSource {
         GuessSource { id, is_panel: self.listener == ListenerKind::Panel }
     }
 
     /// Finds an account by name or by verified email address.
-    pub(super) async fn find_user(&self, typed: &str) -> Result<Option<User>, Problem> {
+    pub(crate) async fn find_user(&self, typed: &str) -> Result<Option<User>, Problem> {
         if let Ok(name) = normalize_user_name(typed) {
             return self.lookup(move |view, _| view.user_by_name(&name)).await;
         }
@@ -179,7 +179,7 @@ impl UserService {
     }
 
     /// Like [`Self::propose`], but returns the rejection for the caller to handle.
-    pub(super) async fn submit(&self, body: Body) -> Result<Result<u64, Rejection>, Problem> {
+    pub(crate) async fn submit(&self, body: Body) -> Result<Result<u64, Rejection>, Problem> {
         if let Some(rejection) = self.dry_run(body.clone()).await? {
             return Ok(Err(rejection));
         }
@@ -190,13 +190,13 @@ impl UserService {
     }
 
     /// Returns the rejection that the ledger would give, based on this node's state.
-    pub(super) async fn dry_run(&self, body: Body) -> Result<Option<Rejection>, Problem> {
+    pub(crate) async fn dry_run(&self, body: Body) -> Result<Option<Rejection>, Problem> {
         let command = compose(AUTHOR, self.clock.now_ms(), body);
         self.lookup(move |view, _| view.preview_rejection(&command)).await
     }
 
     /// Converts a ledger rejection to an API problem, with a retry delay where one applies.
-    pub(super) fn to_problem(&self, rejection: &Rejection) -> Problem {
+    pub(crate) fn to_problem(&self, rejection: &Rejection) -> Problem {
         use UserRejection::{DailyLimitReached, Locked};
         match rejection {
             Rejection::User(Locked { until_ms } | DailyLimitReached { until_ms, .. }) => {
@@ -209,7 +209,7 @@ impl UserService {
 
     /// Runs a short read. The query receives the later of the node's clock and the ledger's time,
     /// because either may lag.
-    pub(super) async fn lookup<T: Send + 'static>(
+    pub(crate) async fn lookup<T: Send + 'static>(
         &self,
         query: impl FnOnce(&LedgerView<'_>, u64) -> Result<T, StateError> + Send + 'static,
     ) -> Result<T, Problem> {
@@ -225,12 +225,12 @@ impl UserService {
     }
 
     /// Returns the time against which sessions, challenges and links expire.
-    pub(super) async fn now_ms(&self) -> Result<u64, Problem> {
+    pub(crate) async fn now_ms(&self) -> Result<u64, Problem> {
         self.lookup(|_, now_ms| Ok(now_ms)).await
     }
 
     /// Fails if this node has the wrong key file, because no other node could decrypt its values.
-    pub(super) async fn check_ready(&self) -> Result<(), Problem> {
+    pub(crate) async fn check_ready(&self) -> Result<(), Problem> {
         let accounts = self.accounts.clone();
         let read = self.lookup(move |view, _| Ok((view.user_totals()?, accounts.may_seal(view)?)));
         let (totals, may_seal) = read.await?;
@@ -246,33 +246,4 @@ impl UserService {
 pub(crate) fn key_missing() -> Problem {
     let detail = "try another node, or contact the pool operator";
     Problem::new(problem::KEY_MISSING, detail)
-}
-
-/// Converts a ledger rejection to an API problem.
-pub(crate) fn rejection_problem(rejection: &Rejection) -> Problem {
-    use UserRejection as Why;
-    let kind = match rejection {
-        Rejection::Invalid { field, problem } => return bad_field(field, problem),
-        Rejection::User(why) => match why {
-            Why::SessionExpired => problem::LOGIN_REQUIRED,
-            Why::StepUpNeeded => problem::STEP_UP_REQUIRED,
-            Why::SecondFactorNeeded => problem::SECOND_FACTOR_REQUIRED,
-            Why::SecretsChanged | Why::InvalidProof => problem::LOGIN_WRONG,
-            Why::Locked { .. } | Why::DailyLimitReached { .. } => problem::TOO_MANY_REQUESTS,
-            Why::Unknown(_) | Why::NotFollowed(_) => problem::NOT_FOUND,
-            Why::Pending
-            | Why::Suspended
-            | Why::SessionNeeded
-            | Why::RoleNeeded(_)
-            | Why::OperatorAccount
-            | Why::OperatorFactorNeeded
-            | Why::OperatorFactorPending
-            | Why::ApproverNotConfirmed
-            | Why::ApprovalsWeakened
-            | Why::SocketOnly => problem::FORBIDDEN,
-            _ => problem::REFUSED,
-        },
-        _ => problem::REFUSED,
-    };
-    Problem::rejected(kind, rejection)
 }

@@ -13,15 +13,31 @@ use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::users::{by_user, credential_hash, is_stepped_up};
 use raftpool_ledger::view::{Credential, LedgerView, User};
 use raftpool_ledger::{Rejection, StateError, UserRejection};
+use serde::Serialize;
+use utoipa::ToSchema;
 
-use super::service::rejection_problem;
-use super::types::Access;
 use super::{AccountRequest, ListenerKind};
+use crate::foundation::operation::Extractor;
 use crate::foundation::problem::{self, Problem};
+use crate::foundation::proposing::rejection_problem;
 use crate::foundation::reading::At;
 
 /// How many times per idle timeout a session that only reads records its activity in the ledger.
 const TOUCHES_PER_IDLE_TIME: u64 = 6;
+
+/// The type of credential that authenticates a request for an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Access {
+    /// A session cookie.
+    Session,
+    /// An API token.
+    Token,
+    /// An API token with read-only access.
+    ReadOnlyToken,
+    /// A read-only link.
+    Link,
+}
 
 /// An [`AccountRequest`] with a valid session, token or link, checked by a linearizable read.
 #[derive(Clone)]
@@ -36,7 +52,7 @@ pub(crate) struct Caller {
     pub(crate) credential: Credential,
     /// The coin that the request's path selects.
     pub(crate) coin: CoinId,
-    pub(super) now_ms: u64,
+    pub(crate) now_ms: u64,
     request: AccountRequest,
 }
 
@@ -47,6 +63,8 @@ impl Deref for Caller {
         &self.request
     }
 }
+
+impl Extractor for Caller {}
 
 impl<S: Sync> FromRequestParts<S> for Caller {
     type Rejection = Problem;
@@ -80,7 +98,7 @@ impl Caller {
 
     /// Authenticates the request. A bearer token takes precedence over a cookie, because a
     /// logged-in user may open another user's link.
-    pub(super) async fn find(request: &AccountRequest) -> Result<Option<Self>, Problem> {
+    pub(crate) async fn find(request: &AccountRequest) -> Result<Option<Self>, Problem> {
         let service = &request.service;
         let bearer = bearer(request).filter(|_| service.listener == ListenerKind::Public);
         let Some(hash) = bearer.or_else(|| request.cookie()).map(credential_hash) else {
@@ -156,7 +174,7 @@ impl Caller {
     }
 
     /// Like [`Self::read`], but also passes the caller with the account record as of that read.
-    pub(super) async fn read_own<T: Send + 'static>(
+    pub(crate) async fn read_own<T: Send + 'static>(
         &self,
         min_index: Option<u64>,
         query: impl FnOnce(&LedgerView<'_>, &Self) -> Result<T, StateError> + Send + 'static,

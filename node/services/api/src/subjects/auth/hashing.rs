@@ -32,7 +32,7 @@ type Job = Box<dyn FnOnce(&mut Hasher) + Send>;
 
 /// A handle to the hashing thread, with a bounded lane of jobs.
 #[derive(Clone)]
-pub(super) struct Hashing {
+pub(crate) struct Hashing {
     /// Bounded by the permits of all lanes.
     jobs: mpsc::Sender<Job>,
     permits: Arc<Semaphore>,
@@ -90,12 +90,12 @@ impl Hashing {
     }
 
     /// Fails early if the lane is full or closed, before any work is spent on the request.
-    pub(super) fn check_capacity(&self) -> Result<(), Problem> {
+    pub(crate) fn check_capacity(&self) -> Result<(), Problem> {
         if self.permits.available_permits() == 0 || self.is_closed() { Err(busy()) } else { Ok(()) }
     }
 
     /// Runs one hash on the thread. The job is skipped if the caller has stopped waiting.
-    pub(super) async fn run<T: Send + 'static>(
+    pub(crate) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut Hasher) -> T + Send + 'static,
     ) -> Result<T, Problem> {

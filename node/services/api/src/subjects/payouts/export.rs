@@ -1,0 +1,73 @@
+//! One month's confirmed transfers as CSV.
+
+use axum::extract::State;
+use axum::response::Response;
+use raftpool_ledger::coin::Currency;
+use raftpool_ledger::view::Payout;
+
+use crate::foundation::admin::{Admin, AdminResult};
+use crate::foundation::export::{ExportQuery, Month, Table, time};
+use crate::foundation::parameters::QueryParams;
+
+/// Maximum number of payouts that one request reads.
+const PAYOUTS_READ_MAX: usize = 500;
+
+/// A part ends with the payout that takes it to this many rows.
+const PART_ROWS: usize = 5_000;
+
+const PAYOUT_HEADER: [&str; 8] =
+    ["time", "payout", "transaction", "address", "coin", "sent", "network_fee", "approved_by"];
+
+/// Returns a row for each transfer of the payouts that were confirmed in a month.
+pub(crate) async fn payouts(
+    State(admin): State<Admin>,
+    params: QueryParams<ExportQuery>,
+) -> AdminResult<Response> {
+    let ExportQuery { month, before } = params.params;
+    let month = Month::parse_or_current(month.as_deref(), admin.now_ms())?;
+    let currency = admin.currency()?;
+    admin.catch_up().await?;
+    let read = admin.reader.read(params.min_index, move |view| {
+        let stored = view.stored_payouts(before, PAYOUTS_READ_MAX)?;
+        let mut rows = Vec::new();
+        for Payout { id, status, .. } in &stored {
+            if let Some((tx_hash, confirmed_at_ms)) = status.confirmation()
+                && month.contains(confirmed_at_ms)
+                // This reads the recipients from the archive if they were pruned.
+                && let Some(payout) = view.payout(*id)?
+            {
+                rows.extend(transfer_rows(&payout, confirmed_at_ms, &tx_hash, currency));
+            }
+            if rows.len() >= PART_ROWS {
+                return Ok(Table { rows, next_before: Some(*id) });
+            }
+        }
+        Ok(Table { rows, next_before: stored.get(PAYOUTS_READ_MAX - 1).map(|payout| payout.id) })
+    });
+    Table::respond(read.await?, before.is_none().then_some(PAYOUT_HEADER))
+}
+
+/// The network fee is the part that the recipient bore, which is 0 if the pool pays it.
+fn transfer_rows(
+    payout: &Payout,
+    confirmed_at_ms: u64,
+    tx_hash: &[u8],
+    currency: Currency,
+) -> Vec<[String; 8]> {
+    let approvals = payout.first_approval.iter().chain(&payout.approval);
+    let approvers = Vec::from_iter(approvals.map(|it| it.author.as_str())).join(", ");
+    let rows = payout.payees.iter().map(|payee| {
+        let fee_atomic = payout.payee_fee_atomic(&payee.address).unwrap_or(0);
+        [
+            time(confirmed_at_ms),
+            payout.id.to_string(),
+            hex::encode(tx_hash),
+            payee.address.clone(),
+            currency.symbol().to_owned(),
+            currency.amount(payee.transfer_atomic).fixed(),
+            currency.amount(fee_atomic).fixed(),
+            approvers.clone(),
+        ]
+    });
+    rows.collect()
+}
