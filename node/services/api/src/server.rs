@@ -10,3 +10,4 @@ pub(crate) mod openapi;
 pub mod panel;
 pub mod paths;
 pub(crate) mod public;
+mod state;

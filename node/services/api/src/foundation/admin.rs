@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use raftpool_ledger::access::credited_addresses;
 use raftpool_ledger::cluster::read;
-use raftpool_ledger::coin::{Coin, CoinCluster, CoinId, Currency};
+use raftpool_ledger::coin::{CoinId, Currency};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Role, Settings};
 use raftpool_ledger::operators::by_operator;
@@ -28,19 +28,10 @@ use super::node::control::ClusterControl;
 use super::problem::{self, Problem};
 use super::proposing::{self, Audience};
 use super::reading::{At, Reader};
-use super::summary::Summary;
-use crate::auth::{Accounts, Caller};
-use crate::backups::BackupControl;
-use crate::bans::LocalBans;
-use crate::cluster::drain::DrainControl;
-use crate::gateways::provider_fees::{FEES_TTL, ProviderFees};
-use crate::incentives::forecast::PendingForecasts;
-use crate::ledger::verify::Verifier;
-use crate::miners::stats::MinerStatsCache;
-use crate::payouts::PayoutInspector;
 
 pub(crate) use body::{
-    AdminResult, Authored, ChangeRequest, JsonBody, body_address, parse_body, path_address,
+    AdminResult, Authored, ChangeRequest, JsonBody, body_address, change_requests, parse_body,
+    path_address,
 };
 pub(crate) use titles::{account_title, title};
 pub use types::Source;
@@ -50,45 +41,10 @@ pub use types::{Changed, Undone};
 const AUTHOR_BYTES_MAX: usize = 64;
 /// Maximum length of a reason, which is stored permanently.
 const REASON_BYTES_MAX: usize = 500;
-/// Maximum number of concurrent ledger reads.
-const READS_MAX: usize = 4;
-/// Maximum wait for `min_index`.
-const MIN_INDEX_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum time that a change waits for the previous one.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Dependencies of the admin socket.
-pub struct AdminDeps {
-    pub cluster: Arc<dyn Cluster>,
-    /// Provides the timestamps of commands.
-    pub clock: Arc<dyn Clock>,
-    /// Takes this node out of service and back.
-    pub drain: Arc<dyn DrainControl>,
-    /// The coins, starting with the default coin. Each is served as soon as the ledger has it.
-    pub coins: Vec<AdminCoinDeps>,
-    /// The coin of paths without a coin prefix.
-    pub default_coin: Coin,
-    pub backups: Arc<dyn BackupControl>,
-    /// Verifies the ledger and its archive.
-    pub verifier: Arc<dyn Verifier>,
-    /// Seals passwords. `None` if accounts are disabled.
-    pub accounts: Option<Accounts>,
-}
-
-/// Per-coin dependencies of the admin socket.
-pub struct AdminCoinDeps {
-    pub id: CoinId,
-    /// Node status for this coin, and membership changes.
-    pub control: Arc<dyn ClusterControl>,
-    /// Provides the address checks and randomness for creating tokens.
-    pub issuer: Arc<dyn TokenIssuer>,
-    /// Bans that are local to this node.
-    pub bans: Arc<dyn LocalBans>,
-    /// State of this node's payout task.
-    pub payouts: Arc<dyn PayoutInspector>,
-}
-
-/// State shared by the handlers of one coin.
+/// The ledger and the node, as the admin handlers of one coin see them.
 #[derive(Clone)]
 pub(crate) struct Admin {
     pub(crate) coin_id: CoinId,
@@ -98,20 +54,11 @@ pub(crate) struct Admin {
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) reader: Reader,
     pub(crate) control: Arc<dyn ClusterControl>,
-    pub(crate) drain: Arc<dyn DrainControl>,
     pub(crate) issuer: Arc<dyn TokenIssuer>,
-    pub(crate) bans: Arc<dyn LocalBans>,
-    pub(crate) payouts: Arc<dyn PayoutInspector>,
-    pub(crate) backups: Arc<dyn BackupControl>,
-    pub(crate) verifier: Arc<dyn Verifier>,
-    pub(crate) accounts: Option<Accounts>,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) forecasts: Arc<PendingForecasts>,
-    pub(crate) miner_stats: Arc<MinerStatsCache>,
-    pub(crate) provider_fees: Arc<Summary<Vec<ProviderFees>>>,
     /// Serializes changes through this node. Held from reading the current state until the
     /// response. Each coin has its own lock, because a change may wait for a wallet.
-    change_lock: Arc<Mutex<()>>,
+    pub(crate) change_lock: Arc<Mutex<()>>,
 }
 
 /// The client of an admin request.
@@ -120,7 +67,7 @@ pub(crate) enum Peer {
     /// A local user, identified by the socket's peer credentials.
     Socket { uid: u32 },
     /// An operator who is logged in to the panel.
-    Panel(Arc<Caller>),
+    Panel { name: String, role: Role, session_hash: [u8; 32] },
 }
 
 impl Peer {
@@ -129,7 +76,7 @@ impl Peer {
     pub(crate) fn may_see_contacts(&self) -> bool {
         match self {
             Self::Socket { .. } => true,
-            Self::Panel(caller) => caller.record.role() >= Role::Support,
+            Self::Panel { role, .. } => *role >= Role::Support,
         }
     }
 }
@@ -155,10 +102,10 @@ impl Author {
     pub(crate) fn without_reason(name: String, peer: Peer) -> Result<Self, Problem> {
         let (name, uid, session_hash) = match peer {
             Peer::Socket { uid } => (name, Some(uid), None),
-            Peer::Panel(caller) if name.is_empty() => {
-                (caller.name.clone(), None, Some(caller.hash))
+            Peer::Panel { name: own, session_hash, .. } if name.is_empty() => {
+                (own, None, Some(session_hash))
             }
-            Peer::Panel(_) => {
+            Peer::Panel { .. } => {
                 let detail = "author: must be omitted; the admin panel uses the logged-in account";
                 return Err(Problem::new(problem::BAD_BODY, detail));
             }
@@ -182,38 +129,6 @@ impl Author {
 }
 
 impl Admin {
-    /// Creates one value per coin, in the order of `deps.coins`. They share their read permits.
-    pub(crate) fn for_each_coin(deps: AdminDeps) -> Vec<Self> {
-        let reader = Reader::new(Arc::clone(&deps.cluster), READS_MAX, MIN_INDEX_TIMEOUT);
-        let coins = Coins::new(&reader, &deps.default_coin, deps.coins.iter().map(|coin| coin.id));
-        let controls = deps.coins.iter().map(|it| (it.id, Arc::clone(&it.control)));
-        let controls = Arc::new(BTreeMap::from_iter(controls));
-        let admins = deps.coins.into_iter().map(|coin| {
-            let cluster = CoinCluster::wrap(Arc::clone(&deps.cluster), coin.id);
-            Self {
-                coin_id: coin.id,
-                coins: Arc::clone(&coins),
-                controls: Arc::clone(&controls),
-                reader: reader.for_cluster(&cluster),
-                cluster,
-                control: coin.control,
-                drain: Arc::clone(&deps.drain),
-                bans: coin.bans,
-                issuer: coin.issuer,
-                payouts: coin.payouts,
-                backups: Arc::clone(&deps.backups),
-                verifier: Arc::clone(&deps.verifier),
-                accounts: deps.accounts.clone(),
-                clock: Arc::clone(&deps.clock),
-                forecasts: Arc::default(),
-                miner_stats: Arc::default(),
-                provider_fees: Arc::new(Summary::new(FEES_TTL)),
-                change_lock: Arc::default(),
-            }
-        });
-        admins.collect()
-    }
-
     /// Returns the currency of this coin's amounts.
     pub(crate) fn currency(&self) -> Result<Currency, Problem> {
         Ok(self.coins.get(self.coin_id)?.params.currency)
@@ -236,23 +151,6 @@ impl Admin {
         min_index: Option<u64>,
     ) -> Result<At<Option<Settings>>, Problem> {
         self.reader.read(min_index, |view| view.settings()).await
-    }
-
-    /// Returns the ID of the only open payout, for requests that do not specify one.
-    pub(crate) async fn open_payout_id(&self) -> Result<u64, Problem> {
-        self.catch_up().await?;
-        let open = self.reader.read(None, |view| view.open_payouts()).await?;
-        let problem = match open.value.as_slice() {
-            [only] => return Ok(only.id),
-            [] => Problem::new(problem::OVERTAKEN, "there is no open payout"),
-            several => {
-                let ids = Vec::from_iter(several.iter().map(|payout| payout.id.to_string()));
-                let ids = ids.join(", ");
-                let detail = format!("payout_id: several payouts are open; specify one of {ids}");
-                Problem::new(problem::BAD_BODY, detail)
-            }
-        };
-        Err(problem.at_index(open.index))
     }
 
     /// Waits for the previous change to finish and takes the change lock.
@@ -301,7 +199,7 @@ impl Admin {
                 Ok(Changed {
                     index,
                     change: change.into(),
-                    title: crate::foundation::admin::title(change).to_owned(),
+                    title: title(change).to_owned(),
                     payout_id: None,
                     starts_cumulative_period,
                     undone: self.undone_at(index)?,

@@ -1,7 +1,5 @@
 //! The coins that a listener serves: those that the binary supports and that have been added to the
 //! ledger.
-//!
-//! Each coin has its own router, which `routing` selects by path prefix.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -11,7 +9,6 @@ use raftpool_ledger::coin::{Coin, CoinId};
 use super::input::shorten;
 use super::problem::{self, Problem};
 use super::reading::{At, Reader};
-use crate::coins::types::{CoinList, CoinSummary};
 
 /// Maximum number of concurrent reads that check whether a coin has been added.
 const READS_MAX: usize = 2;
@@ -59,17 +56,17 @@ impl Coins {
         self.cached().cloned().collect()
     }
 
-    /// Builds the response of `GET …/coins`.
+    /// Returns the served coins as of one read, starting with the default coin.
     pub(crate) async fn list(
         &self,
         reader: &Reader,
         min_index: Option<u64>,
-    ) -> Result<At<CoinList>, Problem> {
+    ) -> Result<At<Vec<Coin>>, Problem> {
         let all = reader.read(min_index, |view| view.coins()).await?;
         Ok(all.map(|mut coins| {
             coins.retain(|coin| self.slots.iter().any(|(id, _)| *id == coin.params.id));
             coins.splice(..1, [self.default.clone()]);
-            CoinList { coins: coins.into_iter().map(CoinSummary::from).collect() }
+            coins
         }))
     }
 

@@ -110,6 +110,7 @@ impl_extractor_for_arguments!(A, B);
 impl_extractor_for_arguments!(A, B, C);
 impl_extractor_for_arguments!(A, B, C, D);
 impl_extractor_for_arguments!(A, B, C, D, E);
+impl_extractor_for_arguments!(A, B, C, D, E, F);
 
 /// The response to a successful request.
 pub(crate) struct Success {

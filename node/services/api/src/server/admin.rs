@@ -9,6 +9,7 @@
 //! forged, is logged next to it.
 
 pub(crate) mod access;
+pub(crate) mod deps;
 pub(crate) mod endpoints;
 pub(crate) mod operator;
 mod routes;
@@ -25,7 +26,9 @@ use tokio::task::{JoinHandle, JoinSet};
 
 use super::coin_routing::by_coin;
 use super::listener::serving::{ConnectionTimeouts, drain_connections, serve};
-use crate::foundation::admin::{Admin, AdminDeps, Peer};
+use super::state::AdminState;
+use crate::foundation::admin::Peer;
+use deps::AdminDeps;
 use socket::Socket;
 
 pub(crate) use routes::{BODY_BYTES_MAX, method_not_allowed};
@@ -47,7 +50,7 @@ const TIMEOUTS: ConnectionTimeouts = ConnectionTimeouts {
 /// [`AdminServer::shutdown`] first lets requests in progress finish.
 pub struct AdminServer {
     /// One per coin, starting with the default coin.
-    pub(crate) admins: Vec<Admin>,
+    pub(crate) states: Vec<AdminState>,
     path: PathBuf,
     stop: watch::Sender<bool>,
     accepting: JoinHandle<()>,
@@ -62,16 +65,16 @@ impl AdminServer {
     /// another file or a running process, or cannot be made private. Also fails if the first coin
     /// is not the default coin.
     pub async fn start(path: &Path, parts: AdminDeps) -> Result<Self, AdminError> {
-        let admins = Admin::for_each_coin(parts);
-        let default = admins.first().filter(|admin| admin.coin_id.is_default());
+        let states = deps::for_each_coin(parts);
+        let default = states.first().map(|it| &it.admin).filter(|admin| admin.coin_id.is_default());
         let coins = Arc::clone(&default.ok_or(AdminError::NoDefaultCoin)?.coins);
-        let router_of = |admin: &Admin| (admin.coin_id, routes::router(admin.clone()));
-        let router = by_coin(coins, admins.iter().map(router_of).collect());
+        let router_of = |state: &AdminState| (state.admin.coin_id, routes::router(state.clone()));
+        let router = by_coin(coins, states.iter().map(router_of).collect());
         let socket = Socket::bind(path).await?;
         let (stop, stopped) = watch::channel(false);
         let accepting = tokio::spawn(accept(socket, router, stopped));
         tracing::info!(path = %path.display(), "serving the admin socket");
-        Ok(Self { admins, path: path.into(), stop, accepting })
+        Ok(Self { states, path: path.into(), stop, accepting })
     }
 
     /// Stops listening, waits a limited time for requests in progress, and removes the socket file.

@@ -58,13 +58,13 @@ use axum::http::{Method, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::MethodFilter;
 
-use crate::foundation::app::App;
+use super::state::ApiState;
 use crate::foundation::endpoint::{self, Endpoint};
 use crate::foundation::input::shorten;
 use crate::foundation::operation::{Auth, Operation};
 use crate::foundation::problem::{self, Problem};
 
-pub(crate) type PublicEndpoint<S = App> = Endpoint<S, Operation>;
+pub(crate) type PublicEndpoint<S = ApiState> = Endpoint<S, Operation>;
 
 /// The methods that the table may use, in the order of the `Allow` header.
 pub(crate) const METHODS: [(MethodFilter, &str); 5] = [
@@ -111,7 +111,7 @@ static ALLOWED_METHODS: LazyLock<HashMap<&str, String>> = LazyLock::new(|| {
 });
 
 /// Returns the routes of the public listener.
-pub(crate) fn router() -> Router<App> {
+pub(crate) fn router() -> Router<ApiState> {
     endpoint::router(ENDPOINTS.iter())
 }
 

@@ -30,6 +30,7 @@ use super::listener::https;
 use super::listener::serving::ConnectionTimeouts;
 use super::listener::tls::{ApiTls, TlsPort};
 use super::public::ApiServer;
+use super::state::AdminState;
 use crate::auth::{ListenerKind, UserService};
 use crate::health::admin::Runbooks;
 use crate::site::{Site, SiteFile};
@@ -111,12 +112,13 @@ impl PanelServer {
 
 /// Builds the router. All coins share the rate limit, the login throttles and the read permits.
 fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, PanelError> {
-    let admins = &deps.admin.admins;
-    let default = admins.first().ok_or(PanelError::AccountsOff)?;
+    let states = &deps.admin.states;
+    let AdminState { admin: default, accounts, .. } =
+        states.first().ok_or(PanelError::AccountsOff)?;
     // A separate lane keeps browsers from delaying the command line.
     let reader = default.reader.lane(READS_MAX);
     let service = UserService::new(
-        default.accounts.clone().ok_or(PanelError::AccountsOff)?,
+        accounts.clone().ok_or(PanelError::AccountsOff)?,
         ListenerKind::Panel,
         Arc::clone(&default.cluster),
         Arc::clone(&default.clock),
@@ -127,12 +129,13 @@ fn build_router(config: &PanelConfig, deps: &PanelDeps<'_>) -> Result<Router, Pa
     let site = Arc::new(Site::new(deps.site.clone(), &default.coins.default));
     let runbooks = Arc::new(deps.runbooks.clone());
     let contact = HasContactUrl(deps.has_contact_url);
-    let routers = admins.iter().cloned().map(|mut admin| {
+    let routers = states.iter().cloned().map(|mut state| {
+        let admin = &mut state.admin;
         admin.reader = reader.for_cluster(&admin.cluster);
         let (id, service) = (admin.coin_id, service.for_coin(&admin.cluster, &admin.issuer));
-        let app = deps.api.apps.iter().find(|app| app.coin_id == id);
-        let public = app.map(|app| public_data::router(app, &admin.reader)).unwrap_or_default();
-        let router = routes::router(admin, Arc::clone(&site), Arc::clone(&runbooks), contact);
+        let api = deps.api.states.iter().find(|api| api.app.coin_id == id);
+        let public = api.map(|api| public_data::router(api, &admin.reader)).unwrap_or_default();
+        let router = routes::router(state, Arc::clone(&site), Arc::clone(&runbooks), contact);
         let mut router = router.merge(public);
         if let Some(tls) = &deps.tls {
             router = https::with_https_policy(router, tls, &config.proxied_from);

@@ -2,7 +2,7 @@
 
 mod apps;
 pub(crate) mod guard;
-pub(crate) mod main_site;
+mod main_site;
 mod router;
 
 use std::net::SocketAddr;
@@ -20,8 +20,8 @@ use super::listener::accept::{Acceptor, Listener, ListenerLimits};
 use super::listener::https;
 use super::listener::serving::ConnectionTimeouts;
 use super::listener::tls::{ApiTls, TlsPort};
+use super::state::ApiState;
 use crate::auth::Accounts;
-use crate::foundation::app::App;
 use crate::foundation::issuer::TokenIssuer;
 use crate::foundation::node::control::ClusterControl;
 use crate::foundation::node::info::{NodeInfoSource, PoolMetadata};
@@ -171,7 +171,7 @@ pub struct ApiServer {
     first: Listener,
     others: Vec<Listener>,
     /// Each coin's handler state, with which the admin panel serves a miner's public data.
-    pub(crate) apps: Vec<App>,
+    pub(crate) states: Vec<ApiState>,
 }
 
 impl ApiServer {
@@ -184,7 +184,7 @@ impl ApiServer {
     pub async fn start(config: ApiConfig, deps: ApiDeps) -> Result<Self, ApiError> {
         let (stop, stopped) = watch::channel(false);
         let tls = deps.tls.clone();
-        let (mut router, apps) = build_router(&config, deps, stopped)?;
+        let (mut router, states) = build_router(&config, deps, stopped)?;
         if let Some(tls) = &tls {
             router = https::with_https_policy(router, tls, &config.proxied_from);
         }
@@ -201,7 +201,7 @@ impl ApiServer {
         for address in &config.additional_listen {
             others.push(listen(*address).await?);
         }
-        Ok(Self { first, others, apps })
+        Ok(Self { first, others, states })
     }
 
     /// Returns the primary listen address.
@@ -228,10 +228,10 @@ fn build_router(
     config: &ApiConfig,
     deps: ApiDeps,
     stopped: watch::Receiver<bool>,
-) -> Result<(Router, Vec<App>), ApiError> {
+) -> Result<(Router, Vec<ApiState>), ApiError> {
     let shared = Shared::new(config, &deps, stopped)?;
-    let apps: Result<Vec<_>, _> = deps.coins.iter().map(|coin| shared.app(coin)).collect();
-    let apps = apps.map_err(ApiError::RegisterMetrics)?;
-    let coins = Arc::clone(&shared.coins);
-    Ok((router::router(coins, &apps, &deps.miners), apps))
+    let built: Result<Vec<_>, _> = deps.coins.iter().map(|coin| shared.for_coin(coin)).collect();
+    let built = built.map_err(ApiError::RegisterMetrics)?;
+    let states = built.iter().map(|(state, _)| state.clone()).collect();
+    Ok((router::router(Arc::clone(&shared.coins), built, &deps.miners), states))
 }

@@ -3,6 +3,7 @@
 pub(crate) mod admin;
 pub mod connect_types;
 pub mod drain;
+pub(crate) mod known_nodes;
 pub mod miner_addresses;
 pub mod node_types;
 pub(crate) mod public;

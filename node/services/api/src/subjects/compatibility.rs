@@ -15,18 +15,30 @@ mod privacy;
 mod values;
 mod xelis_pool;
 
+use std::sync::Arc;
+
 use axum::Router;
 use axum::routing::MethodRouter;
 
 use crate::foundation::app::App;
+use crate::miners::stats::MinerStatsCache;
+use crate::pool::summary::PoolCache;
+use activity::ActivityCache;
 
-pub(crate) use self::activity::ActivityCache;
+/// The state of one coin's handlers.
+#[derive(Clone)]
+pub(crate) struct CoinState {
+    pub(crate) app: App,
+    pub(crate) miner_stats: Arc<MinerStatsCache>,
+    pub(crate) pool: Arc<PoolCache>,
+    pub(crate) activity: Arc<ActivityCache>,
+}
 
-/// Returns the routes of the coin of `app`. The default coin serves Miningcore's API for all coins.
-pub(crate) fn routes(app: &App, apps: &[App]) -> Router<App> {
-    let mut routes = Router::new();
+/// Returns the routes of one coin. The default coin serves Miningcore's API for all coins.
+pub(crate) fn routes(state: &CoinState, all: &[CoinState]) -> Router {
+    let (app, mut routes) = (&state.app, Router::new());
     if app.coin_id.is_default() {
-        routes = miningcore::routes(&app.coins, apps);
+        routes = miningcore::routes(&app.coins, all);
         if app.coins.default.params.is_implicit() {
             routes = routes.merge(router_of(xelis_pool::routes()));
         }
@@ -34,7 +46,7 @@ pub(crate) fn routes(app: &App, apps: &[App]) -> Router<App> {
     if app.about.family == cryptonote::FAMILY {
         routes = routes.merge(router_of(cryptonote::routes()));
     }
-    routes
+    routes.with_state(state.clone())
 }
 
 /// Builds a router that also accepts each path with a trailing slash, as the originals do.

@@ -58,12 +58,15 @@ impl HttpMetrics {
 }
 
 /// `GET /metrics` on the API's listener, which is public.
-pub(crate) async fn show(State(app): State<App>) -> Result<Response, Problem> {
+pub(crate) async fn show(
+    State(app): State<App>,
+    State(scraper): State<MetricsScraper>,
+) -> Result<Response, Problem> {
     if !app.serves_diagnostics {
         let detail = "metrics are served only on the node's health listener";
         return Err(Problem::new(problem::UNKNOWN_PATH, detail));
     }
-    app.scraped.text().await
+    scraper.text().await
 }
 
 fn status_class(status: StatusCode) -> &'static str {

@@ -4,7 +4,7 @@
 
 use std::collections::HashMap;
 use std::io::Write;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use axum::body::Bytes;
 use axum::extract::{OriginalUri, State};
@@ -19,6 +19,7 @@ use sha2::{Digest, Sha256};
 
 use crate::branding::page::{data_block, with_branding};
 use crate::branding::types::Branding;
+use crate::cluster::known_nodes::KnownNodes;
 use crate::coins::types::CoinSummary;
 use crate::compatibility::is_root_endpoint;
 use crate::foundation::app::App;
@@ -172,6 +173,8 @@ fn with_default_coin(html: String, coin: &Coin) -> String {
 /// Fallback handler that responds with a file, the page or an error.
 pub(crate) async fn show(
     State(app): State<App>,
+    State(site): State<Arc<Site>>,
+    State(nodes): State<Arc<KnownNodes>>,
     method: Method,
     OriginalUri(uri): OriginalUri,
     headers: HeaderMap,
@@ -185,8 +188,8 @@ pub(crate) async fn show(
         branding.headline = branding.headline.filter(|_| coin.is_some());
         branding
     });
-    let urls = app.hub.api_urls();
-    app.site.respond(&method, uri, &headers, &urls, branding.as_ref()).await
+    let urls = nodes.api_urls();
+    site.respond(&method, uri, &headers, &urls, branding.as_ref()).await
 }
 
 /// Returns whether the path serves the page, rather than a file, an API response or an error.

@@ -19,15 +19,31 @@ pub(crate) trait ChangeRequest: DeserializeOwned + Send {
     fn reason(&self) -> &str;
 }
 
+/// Lets handlers extract these request bodies with [`Authored`].
+macro_rules! change_requests {
+    ($($request:ty),+) => {$(
+        impl $crate::foundation::admin::ChangeRequest for $request {
+            fn author(&self) -> &str {
+                &self.author
+            }
+
+            fn reason(&self) -> &str {
+                &self.reason
+            }
+        }
+    )+};
+}
+pub(crate) use change_requests;
+
 /// Extracts the body of a change together with its author. Rejects an invalid author or reason.
 pub(crate) struct Authored<T>(pub(crate) Author, pub(crate) T);
 
-impl<T: ChangeRequest> FromRequest<Admin> for Authored<T> {
+impl<S: Send + Sync, T: ChangeRequest> FromRequest<S> for Authored<T> {
     type Rejection = Response;
 
-    async fn from_request(request: Request, admin: &Admin) -> Result<Self, Response> {
+    async fn from_request(request: Request, state: &S) -> Result<Self, Response> {
         let (Extension(peer), body) =
-            <(Extension<Peer>, JsonBody<T>)>::from_request(request, admin).await?;
+            <(Extension<Peer>, JsonBody<T>)>::from_request(request, state).await?;
         let body = parse_body(body).map_err(Problem::into_response)?;
         let author = Author::new(body.author().to_owned(), body.reason(), peer);
         Ok(Self(author.map_err(Problem::into_response)?, body))

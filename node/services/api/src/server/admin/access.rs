@@ -7,13 +7,13 @@ use raftpool_ledger::command::Role;
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
-use crate::foundation::admin::Admin;
 use crate::foundation::endpoint::{Endpoint, SchemaFn, Schemas, schema_ref};
 use crate::foundation::paths::{Get, Post};
 use crate::foundation::reading::At;
+use crate::server::state::AdminState;
 
 /// A row of the table. Without a permission, the panel denies every request to it.
-pub(crate) type AdminEndpoint = Endpoint<Admin, Option<Permission>>;
+pub(crate) type AdminEndpoint = Endpoint<AdminState, Option<Permission>>;
 
 pub(crate) struct Permission {
     /// The minimum role.

@@ -40,7 +40,7 @@ use crate::finance::funds::{MoveRequest, ReverseRequest};
 use crate::finance::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
 use crate::finance::undo::UndoPreview;
 use crate::finance::wallet::MoveWalletRequest;
-use crate::foundation::admin::{ChangeRequest, Changed};
+use crate::foundation::admin::Changed;
 use crate::foundation::dto::PageBack;
 use crate::foundation::endpoint::Endpoint;
 use crate::foundation::export::ExportPart;
@@ -429,32 +429,6 @@ endpoints! {
     /// Creates a backup. The request body is ignored.
     BACK_UP: Post<(), CreatedBackup> = "/admin/v1/backups"
         => backups::admin::create, socket_only();
-}
-
-macro_rules! change_requests {
-    ($($request:ty,)+) => {$(
-        impl ChangeRequest for $request {
-            fn author(&self) -> &str {
-                &self.author
-            }
-
-            fn reason(&self) -> &str {
-                &self.reason
-            }
-        }
-    )+};
-}
-
-// The bodies that handlers extract with `Authored`.
-change_requests! {
-    AbandonRequest, AcknowledgeRequest, BanRequest, BrandingRequest, ConfirmRequest,
-    CreateUserRequest, DecisionRequest, DestinationConfirmation, DistributeRequest, GatewayRequest,
-    HoldRequest, ImportRequest, LiftRequest, CreateTokenRequest, MoveRequest, MoveWalletRequest,
-    PasswordRequest, PauseRequest, PayeeConfirmation, PayMinerRequest,
-    PreferencesRequest, PriceRequest,
-    ReconcileRequest, RefundSettlement, ReleaseRequest, RequireTokenRequest, ReverseRequest,
-    RevokeTokenRequest, RoleRequest, SaleDecision, SaleRecord, SaleResolution, SettingsRequest,
-    SuspendRequest, UserRequest, WithdrawRequest,
 }
 
 /// Returns the path and permission of each endpoint that some role may call.

@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 
 use super::access::Effect;
 use super::endpoints::{CHANGE_PRICE, permissions};
-use crate::auth::Caller;
+use crate::auth::{Accounts, Caller};
 use crate::foundation::admin::Admin;
 use crate::foundation::dto::enums::OperatorRoleName;
 use crate::foundation::problem::Problem;
@@ -54,6 +54,7 @@ pub(crate) struct HasContactUrl(pub(crate) bool);
 
 pub(crate) async fn operator(
     State(admin): State<Admin>,
+    State(accounts): State<Option<Accounts>>,
     Extension(caller): Extension<Arc<Caller>>,
     Extension(HasContactUrl(has_contact_url)): Extension<HasContactUrl>,
 ) -> Result<Json<Operator>, Problem> {
@@ -76,7 +77,6 @@ pub(crate) async fn operator(
     let is_blocked = needs_factor && (!has_factor || now_ms < counts_from_ms);
     let blocked = allowed.iter().filter(|(_, it)| is_blocked && it.effect == Effect::Change);
     let blocked = Vec::from_iter(blocked.map(|(path, _)| (*path).to_owned()));
-    let accounts = admin.accounts.as_ref();
     Ok(Json(Operator {
         name: caller.name.clone(),
         role: role.into(),
@@ -87,7 +87,7 @@ pub(crate) async fn operator(
         may_post: allowed.into_iter().map(|(path, _)| path.to_owned()).collect(),
         setting_fields: crate::settings::types::fields(&admin.coins.get(admin.coin_id)?.params),
         whole_currencies: WHOLE_CURRENCIES.to_vec(),
-        site_url: accounts.and_then(|it| it.site_url()).map(str::to_owned),
+        site_url: accounts.as_ref().and_then(Accounts::site_url).map(str::to_owned),
         pool_created_at_ms,
         now_ms,
     }))

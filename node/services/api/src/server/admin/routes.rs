@@ -5,23 +5,23 @@ use axum::http::Method;
 use axum::{Extension, Router};
 
 use super::endpoints::ENDPOINTS;
-use crate::foundation::admin::Admin;
 use crate::foundation::endpoint;
 use crate::foundation::input::shorten;
 use crate::foundation::problem::{self, Problem};
 use crate::server::coin_routing::Unserved;
+use crate::server::state::AdminState;
 
 /// Maximum request body size. The largest valid body has two sets of settings with 200 addresses
 /// each.
 pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
 
 /// Returns one coin's router for the admin socket.
-pub(crate) fn router(admin: Admin) -> Router {
+pub(crate) fn router(state: AdminState) -> Router {
     endpoint::router(ENDPOINTS.iter().filter(|endpoint| endpoint.is_on_socket()))
         .fallback(unknown_path)
         .method_not_allowed_fallback(method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-        .with_state(admin)
+        .with_state(state)
 }
 
 /// Fallback for unknown paths.

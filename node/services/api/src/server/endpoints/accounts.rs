@@ -11,7 +11,6 @@ use crate::accounts::{
     addresses, factors, incentives, keys, passkeys, payee_signature, payout_methods, profile,
     reset, sales, securing, sessions,
 };
-use crate::foundation::app::App;
 use crate::foundation::operation::{
     created, csv, empty, indexed, json, no_content, page, page_back,
 };
@@ -23,6 +22,7 @@ use crate::notifications::types::{
 };
 use crate::owners::types::OwnerChallenge;
 use crate::payouts::types::AccountPayouts;
+use crate::server::state::ApiState;
 use crate::{groups, ledger, notifications};
 
 /// A new passkey may include certificates.
@@ -117,7 +117,7 @@ endpoints! {
 }
 
 endpoints! {
-    fn accounts, state = App, tag = "accounts", body_bytes_max = ACCOUNT_BODY_BYTES_MAX;
+    fn accounts, state = ApiState, tag = "accounts", body_bytes_max = ACCOUNT_BODY_BYTES_MAX;
 
     /// Registers an account and logs in.
     ///
@@ -297,7 +297,7 @@ endpoints! {
 }
 
 endpoints! {
-    fn groups, state = App, tag = "groups", body_bytes_max = GROUPS_BODY_BYTES_MAX;
+    fn groups, state = ApiState, tag = "groups", body_bytes_max = GROUPS_BODY_BYTES_MAX;
 
     /// Lists the account's groups with their statistics.
     GET "/api/v1/account/groups" => groups::reads::groups, Account, indexed::<Groups>();
@@ -339,7 +339,8 @@ endpoints! {
 }
 
 endpoints! {
-    fn notifications, state = App, tag = "notices", body_bytes_max = NOTIFICATIONS_BODY_BYTES_MAX;
+    fn notifications, state = ApiState, tag = "notices",
+        body_bytes_max = NOTIFICATIONS_BODY_BYTES_MAX;
 
     /// Lists the account's notification contacts and the channels that the pool offers.
     GET "/api/v1/account/contacts" => notifications::contacts::contacts, Cookie,

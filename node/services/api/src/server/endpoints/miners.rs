@@ -1,7 +1,6 @@
 //! Endpoints about one address: its public data, and its owner's settings.
 
 use crate::blocks::reward_types::Reward;
-use crate::foundation::app::App;
 use crate::foundation::operation::{created, csv, indexed, json, no_content, page, page_back};
 use crate::gateways::sale_types::MinerSale;
 use crate::incentives::types::{DayCredit, MinerBonus, MinerIncentives, OwnReferral};
@@ -10,13 +9,14 @@ use crate::miners::types::{Miner, MinerDetail, MinerEarnings, TopMiners};
 use crate::owners::types::{OwnTokenCreated, OwnerChallenge, OwnerSettings, SessionOpened};
 use crate::payouts::types::{MinerPayout, PaymentProof};
 use crate::series::types::Series;
+use crate::server::state::ApiState;
 use crate::workers::types::{WorkerDetail, WorkerHealth};
 use crate::{incentives, ledger, miners, owners, series};
 
 const OWNER_BODY_BYTES_MAX: usize = 4_096;
 
 endpoints! {
-    fn miners, state = App, tag = "miners";
+    fn miners, state = ApiState, tag = "miners";
 
     /// List miners, ordered by address.
     ///
@@ -114,7 +114,7 @@ endpoints! {
 }
 
 endpoints! {
-    fn owners, state = App, tag = "owners", body_bytes_max = OWNER_BODY_BYTES_MAX;
+    fn owners, state = ApiState, tag = "owners", body_bytes_max = OWNER_BODY_BYTES_MAX;
 
     /// Create a challenge for the owner of an address to sign.
     ///

@@ -9,7 +9,6 @@ use crate::branding::types::{Branding, ServiceTerms};
 use crate::cluster::connect_types::Connect;
 use crate::cluster::types::Nodes;
 use crate::coins::types::CoinList;
-use crate::foundation::app::App;
 use crate::foundation::operation::{csv, indexed, json, media, page, page_back};
 use crate::incentives::types::{BonusProof, PastBonus, PoolIncentives, ReferralCodeStatus};
 use crate::ledger::public::ReserveResponse;
@@ -18,13 +17,14 @@ use crate::network::types::{Network, NetworkFees};
 use crate::payouts::types::{PayoutDetail, PayoutSummary};
 use crate::pool::types::PoolAndNode;
 use crate::series::types::Series;
+use crate::server::state::ApiState;
 use crate::{
     audit, blocks, branding, cluster, coins, events, incentives, ledger, network, payouts, pool,
     series,
 };
 
 endpoints! {
-    fn pool, state = App, tag = "pool";
+    fn pool, state = ApiState, tag = "pool";
 
     /// List the pool's coins.
     ///
@@ -90,7 +90,7 @@ endpoints! {
 }
 
 endpoints! {
-    fn network, state = App, tag = "network";
+    fn network, state = ApiState, tag = "network";
 
     /// Get the network's height, difficulty, estimated hashrate and next block reward.
     ///
@@ -105,7 +105,7 @@ endpoints! {
 }
 
 endpoints! {
-    fn nodes, state = App, tag = "nodes";
+    fn nodes, state = ApiState, tag = "nodes";
 
     /// List the nodes of the cluster.
     ///
@@ -114,7 +114,7 @@ endpoints! {
 }
 
 endpoints! {
-    fn blocks, state = App, tag = "blocks";
+    fn blocks, state = ApiState, tag = "blocks";
 
     /// List found blocks, newest first.
     ///
@@ -136,7 +136,7 @@ endpoints! {
 }
 
 endpoints! {
-    fn payouts, state = App, tag = "payouts";
+    fn payouts, state = ApiState, tag = "payouts";
 
     /// List payouts, newest first.
     ///
@@ -151,7 +151,7 @@ endpoints! {
 }
 
 endpoints! {
-    fn ledger, state = App, tag = "books";
+    fn ledger, state = ApiState, tag = "books";
 
     /// Get the reserve that funds PPS and FPPS.
     GET "/api/v1/reserve" => ledger::public::reserve, Anyone, indexed::<ReserveResponse>();
@@ -209,7 +209,7 @@ endpoints! {
 }
 
 endpoints! {
-    fn events, state = App, tag = "events";
+    fn events, state = ApiState, tag = "events";
 
     /// Subscribe to live updates as server-sent events.
     ///

@@ -37,9 +37,9 @@ pub(super) async fn authorize(
     if permission.effect == Effect::Change {
         caller.require_step_up()?;
     }
-    let caller = Arc::new(caller);
-    request.extensions_mut().insert(Arc::clone(&caller));
-    request.extensions_mut().insert(Peer::Panel(caller));
+    let (name, role) = (caller.name.clone(), caller.record.role());
+    request.extensions_mut().insert(Peer::Panel { name, role, session_hash: caller.hash });
+    request.extensions_mut().insert(Arc::new(caller));
     let mut response = next.run(request).await;
     let headers = response.headers_mut();
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));

@@ -16,6 +16,7 @@ use crate::foundation::operation::Auth;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::Reader;
 use crate::server::endpoints::ENDPOINTS;
+use crate::server::state::ApiState;
 
 const OF_MINER: &str = "/api/v1/miners/{address}";
 /// What a miner's page reads about the pool.
@@ -29,13 +30,14 @@ const OF_POOL: [&str; 6] = [
 ];
 
 /// Returns the routes of one coin. They read with `reader`, so that visitors cannot delay them.
-pub(super) fn router(app: &App, reader: &Reader) -> Router {
+pub(super) fn router(state: &ApiState, reader: &Reader) -> Router {
     let endpoints = ENDPOINTS
         .iter()
         .filter(|row| row.method == MethodFilter::GET && row.description.auth == Auth::Anyone)
         .filter(|row| row.path.starts_with(OF_MINER) || OF_POOL.contains(&row.path));
-    let app = App { reader: reader.clone(), earnings: reader.clone(), ..app.clone() };
-    endpoint::router(endpoints).route_layer(middleware::from_fn(require_role)).with_state(app)
+    let app = App { reader: reader.clone(), earnings: reader.clone(), ..state.app.clone() };
+    let state = ApiState { app, ..state.clone() };
+    endpoint::router(endpoints).route_layer(middleware::from_fn(require_role)).with_state(state)
 }
 
 async fn require_role(caller: Caller, request: Request, next: Next) -> Result<Response, Problem> {

@@ -9,12 +9,12 @@ use axum::{Extension, Router, middleware};
 
 use super::permissions;
 use crate::accounts;
-use crate::foundation::admin::Admin;
 use crate::foundation::endpoint;
 use crate::foundation::paths::split_page;
 use crate::health::admin::Runbooks;
 use crate::server::admin::endpoints::ENDPOINTS;
 use crate::server::admin::operator::HasContactUrl;
+use crate::server::state::AdminState;
 use crate::server::{admin, endpoints, paths};
 use crate::site::{self, Site};
 
@@ -23,7 +23,7 @@ const PAGES: &str = "/panel";
 
 /// Returns the routes for the admin API, login and the pages.
 pub(super) fn router(
-    admin: Admin,
+    state: AdminState,
     site: Arc<Site>,
     runbooks: Arc<Runbooks>,
     contact: HasContactUrl,
@@ -33,13 +33,13 @@ pub(super) fn router(
         .route_layer(Extension(runbooks))
         .route_layer(Extension(contact))
         .merge(endpoints::login_router())
-        .merge(accounts::invitee::router::<Admin>())
+        .merge(accounts::invitee::router::<AdminState>())
         .fallback(move |method, OriginalUri(uri): OriginalUri, headers| {
             page(site, method, uri, headers)
         })
         .method_not_allowed_fallback(admin::method_not_allowed)
         .layer(DefaultBodyLimit::max(admin::BODY_BYTES_MAX))
-        .with_state(admin)
+        .with_state(state)
 }
 
 /// Serves the dashboard. Public pages redirect to the panel, because most of their API is not served

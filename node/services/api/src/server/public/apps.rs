@@ -11,8 +11,10 @@ use raftpool_ledger::coin::CoinCluster;
 use raftpool_net::limit::ConnectionLimiter;
 use tokio::sync::watch;
 
+use super::guard::Guard;
 use super::{ApiConfig, ApiDeps, ApiError, CoinDeps};
 use crate::auth::{ListenerKind, UserService};
+use crate::compatibility::CoinState;
 use crate::events::Hub;
 use crate::foundation::app::App;
 use crate::foundation::coins::Coins;
@@ -22,7 +24,9 @@ use crate::foundation::reading::{ARCHIVE_ROWS_MAX, DOWNLOAD_ARCHIVE_ROWS_MAX, Re
 use crate::foundation::throttle::Throttle;
 use crate::health::probes::Checks;
 use crate::metrics::{HttpMetrics, MetricsScraper, PoolCollector};
+use crate::owners::Owners;
 use crate::pool::summary::PoolCache;
+use crate::server::state::ApiState;
 use crate::site::Site;
 
 /// Maximum number of concurrent reads for owners. Each covers a few records.
@@ -56,6 +60,7 @@ pub(super) struct Shared<'a> {
     site: Arc<Site>,
     streams: ConnectionLimiter,
     rate_limiter: Option<Arc<IpRateLimiter>>,
+    origins: Origins,
     proxies: Arc<[IpNet]>,
 }
 
@@ -110,21 +115,21 @@ impl<'a> Shared<'a> {
                 config.event_streams_per_ip_max,
             ),
             rate_limiter: IpRateLimiter::new(config.requests_per_minute_per_ip_max).map(Arc::new),
+            origins: Origins::new(config.cors_origins.clone()),
             proxies: config.proxied_from.clone().into(),
             reader,
         })
     }
 
     /// Builds a coin's handler state, starts its event hub and registers its ledger metrics.
-    pub(super) fn app(&self, coin: &CoinDeps) -> Result<App, prometheus::Error> {
-        let cluster = CoinCluster::wrap(Arc::clone(&self.deps.cluster), coin.id);
-        let clock = Arc::clone(&self.deps.clock);
-        let collector = PoolCollector::new(coin.id, &cluster, Arc::clone(&clock), &coin.live)?;
+    pub(super) fn for_coin(&self, coin: &CoinDeps) -> Result<(ApiState, Guard), prometheus::Error> {
+        let app = self.app(coin);
+        let collector =
+            PoolCollector::new(coin.id, &app.cluster, Arc::clone(&app.clock), &coin.live)?;
         coin.registry.register(Box::new(collector))?;
-        let reader = self.reader.for_cluster(&cluster);
         let pool = Arc::new(PoolCache::default());
         let hub = Hub::start(
-            reader.clone(),
+            app.reader.clone(),
             Arc::clone(&pool),
             Arc::clone(&coin.control),
             self.streams.clone(),
@@ -132,38 +137,74 @@ impl<'a> Shared<'a> {
             Duration::from_millis(self.config.event_stream_age_ms_max),
             self.stopped.clone(),
         );
-        let account_service = self.account_service.as_ref();
-        Ok(App {
+        let guard = Guard {
+            app: app.clone(),
+            nodes: Arc::clone(&hub.known_nodes),
+            account_service: self
+                .account_service
+                .as_ref()
+                .map(|it| it.for_coin(&app.cluster, &coin.issuer)),
+            http_metrics: self.http_metrics.clone(),
+            rates: self.rate_limiter.clone(),
+            origins: self.origins.clone(),
+            proxies: Arc::clone(&self.proxies),
+            request_timeout: Duration::from_millis(self.config.request_timeout_ms),
+        };
+        let miner_stats = Arc::default();
+        let state = ApiState {
+            checks: self
+                .checks
+                .for_coin(Arc::clone(&coin.live), self.probes.for_cluster(&app.cluster)),
+            compatibility: CoinState {
+                app: app.clone(),
+                miner_stats: Arc::clone(&miner_stats),
+                pool: Arc::clone(&pool),
+                activity: Arc::default(),
+            },
+            nodes: Arc::clone(&hub.known_nodes),
+            owners: self.owners(coin, &app, &hub),
+            scraper: self.scraper.clone(),
+            site: Arc::clone(&self.site),
+            weights: Arc::default(),
+            app,
+            hub,
+            miner_stats,
+            pool,
+        };
+        Ok((state, guard))
+    }
+
+    fn app(&self, coin: &CoinDeps) -> App {
+        let cluster = CoinCluster::wrap(Arc::clone(&self.deps.cluster), coin.id);
+        App {
             coin_id: coin.id,
             coins: Arc::clone(&self.coins),
+            clock: Arc::clone(&self.deps.clock),
             live: Arc::clone(&coin.live),
             control: Arc::clone(&coin.control),
-            issuer: Arc::clone(&coin.issuer),
-            private: self.private.for_cluster(&cluster),
+            reader: self.reader.for_cluster(&cluster),
             downloads: self.downloads.for_cluster(&cluster),
             earnings: self.earnings.for_cluster(&cluster),
             pages: self.pages.clone(),
-            account_service: account_service
-                .map(|account_service| account_service.for_coin(&cluster, &coin.issuer)),
             serves_diagnostics: self.config.serves_diagnostics,
-            scraped: self.scraper.clone(),
-            http_metrics: self.http_metrics.clone(),
-            checks: self.checks.for_coin(Arc::clone(&coin.live), self.probes.for_cluster(&cluster)),
-            hub,
-            site: Arc::clone(&self.site),
-            miner_stats: Arc::default(),
-            activity: Arc::default(),
-            weights: Arc::default(),
-            pool,
-            rates: self.rate_limiter.clone(),
-            origins: Origins::new(self.config.cors_origins.clone()),
-            proxies: Arc::clone(&self.proxies),
-            certificate_names: self.deps.tls.as_ref().map(|tls| tls.names.clone()),
             about: Arc::new(coin.about.clone()),
-            request_timeout: Duration::from_millis(self.config.request_timeout_ms),
             cluster,
-            clock,
-            reader,
-        })
+        }
+    }
+
+    fn owners(&self, coin: &CoinDeps, app: &App, hub: &Hub) -> Owners {
+        Owners {
+            coin_id: coin.id,
+            coins: Arc::clone(&self.coins),
+            cluster: Arc::clone(&app.cluster),
+            clock: Arc::clone(&app.clock),
+            issuer: Arc::clone(&coin.issuer),
+            reader: self.private.for_cluster(&app.cluster),
+            accounts: self.deps.accounts.clone(),
+            nodes: Arc::clone(&hub.known_nodes),
+            main_site_url: coin.about.main_site_url.clone(),
+            origins: self.origins.clone(),
+            certificate_names: self.deps.tls.as_ref().map(|tls| tls.names.clone()),
+        }
     }
 }

@@ -2,20 +2,26 @@
 //! CORS and security headers, and metrics.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use ipnet::IpNet;
 use tokio::time::Instant;
 
 use super::main_site;
+use crate::auth::UserService;
+use crate::cluster::known_nodes::KnownNodes;
 use crate::foundation::app::App;
 use crate::foundation::client_ip;
+use crate::foundation::origins::Origins;
 use crate::foundation::problem::{self, Problem};
-use crate::foundation::rate_limit::RemainingQuota;
+use crate::foundation::rate_limit::{IpRateLimiter, RemainingQuota};
 use crate::foundation::transport::Transport;
+use crate::metrics::HttpMetrics;
 use crate::server::coin_routing::Unserved;
 use crate::server::endpoints::{READ_METHODS, methods_of};
 use crate::{accounts, compatibility};
@@ -45,16 +51,35 @@ pub(crate) const HEADERS: [(HeaderName, HeaderValue); 6] = [
 /// permits, so a slow one delays no page.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(60);
 
-pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Next) -> Response {
-    let is_mining_only = app.control.is_mining_only();
-    if let Some(account_service) = app.account_service.as_ref().filter(|_| !is_mining_only) {
+/// The middleware's state for one coin.
+pub(super) struct Guard {
+    pub(super) app: App,
+    pub(super) nodes: Arc<KnownNodes>,
+    /// `None` if accounts are disabled.
+    pub(super) account_service: Option<UserService>,
+    pub(super) http_metrics: HttpMetrics,
+    /// `None` if rate limiting is disabled.
+    pub(super) rates: Option<Arc<IpRateLimiter>>,
+    pub(super) origins: Origins,
+    /// Networks of the trusted reverse proxies, which report the client's address.
+    pub(super) proxies: Arc<[IpNet]>,
+    pub(super) request_timeout: Duration,
+}
+
+pub(super) async fn guard(
+    State(guard): State<Arc<Guard>>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let is_mining_only = guard.app.control.is_mining_only();
+    if let Some(account_service) = guard.account_service.as_ref().filter(|_| !is_mining_only) {
         request.extensions_mut().insert(account_service.clone());
     }
-    Transport::record(&mut request, &app.proxies, || app.hub.api_urls());
-    client_ip::apply_forwarded_for(&mut request, &app.proxies);
+    Transport::record(&mut request, &guard.proxies, || guard.nodes.api_urls());
+    client_ip::apply_forwarded_for(&mut request, &guard.proxies);
     let started = Instant::now();
     let route = request.extensions().get::<MatchedPath>().cloned();
-    let allowed_origin = app.origins.allowed(request.headers());
+    let allowed_origin = guard.origins.allowed(request.headers());
     let allowed_origin =
         allowed_origin.filter(|_| !accounts::is_account_path(request.uri().path()));
     let if_none_match = request.headers().get(header::IF_NONE_MATCH).cloned();
@@ -66,14 +91,15 @@ pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Ne
     } else if is_preflight(&request) && route.is_some() {
         preflight(methods.unwrap_or(READ_METHODS))
     } else {
-        let (remaining, rejection) = check_rate_limit(&app, &request);
+        let (remaining, rejection) = check_rate_limit(&guard, &request);
         quota = remaining;
         let elsewhere = route.as_ref().filter(|_| is_mining_only);
-        let elsewhere =
-            elsewhere.and_then(|it| main_site::rejection(&app, request.method(), it.as_str()));
+        let elsewhere = elsewhere.and_then(|it| {
+            main_site::rejection(&guard.app, &guard.nodes, request.method(), it.as_str())
+        });
         match rejection.or(unserved).or(elsewhere) {
             Some(problem) => problem.into_response(),
-            None => run_with_timeout(&app, request, next).await,
+            None => run_with_timeout(&guard, request, next).await,
         }
     };
     if let Some(client_tags) = if_none_match {
@@ -86,27 +112,27 @@ pub(crate) async fn guard(State(app): State<App>, mut request: Request, next: Ne
     if let Some(origin) = allowed_origin {
         headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     }
-    if !app.origins.allows_all() {
+    if !guard.origins.allows_all() {
         headers.append(header::VARY, HeaderValue::from_static("origin"));
     }
     for (name, value) in &HEADERS {
         headers.entry(name).or_insert_with(|| value.clone());
     }
     let route = route.as_ref().map_or("unmatched", MatchedPath::as_str);
-    app.http_metrics.observe(route, response.status(), started.elapsed());
+    guard.http_metrics.observe(route, response.status(), started.elapsed());
     response
 }
 
-async fn run_with_timeout(app: &App, request: Request, next: Next) -> Response {
+async fn run_with_timeout(guard: &Guard, request: Request, next: Next) -> Response {
     let is_mutation = !matches!(*request.method(), Method::GET | Method::HEAD);
     let path = request.uri().path();
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let timeout = if is_mutation && accounts::is_account_path(path) {
-        app.request_timeout.max(accounts::CHANGE_TIMEOUT)
+        guard.request_timeout.max(accounts::CHANGE_TIMEOUT)
     } else if route.ends_with(".csv") {
-        app.request_timeout.max(DOWNLOAD_TIMEOUT)
+        guard.request_timeout.max(DOWNLOAD_TIMEOUT)
     } else {
-        app.request_timeout
+        guard.request_timeout
     };
     match tokio::time::timeout(timeout, next.run(request)).await {
         Ok(response) => response,
@@ -123,11 +149,11 @@ async fn run_with_timeout(app: &App, request: Request, next: Next) -> Response {
 
 /// Applies the API rate limit. Pages, metrics, health checks and mining endpoints have their own
 /// limits, or none.
-fn check_rate_limit(app: &App, request: &Request) -> (Option<RemainingQuota>, Option<Problem>) {
+fn check_rate_limit(guard: &Guard, request: &Request) -> (Option<RemainingQuota>, Option<Problem>) {
     let path = request.uri().path();
     let is_limited = path.starts_with("/api/") || compatibility::is_root_endpoint(path);
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
-    match (&app.rates, peer) {
+    match (&guard.rates, peer) {
         (Some(rates), Some(ConnectInfo(peer))) if is_limited => {
             let (quota, rejection) = rates.count(peer.ip());
             (Some(quota), rejection)

@@ -7,6 +7,7 @@
 use axum::http::Method;
 
 use crate::accounts::is_account_path;
+use crate::cluster::known_nodes::KnownNodes;
 use crate::foundation::app::App;
 use crate::foundation::problem::{self, Problem};
 use crate::server::endpoints::is_public_read;
@@ -14,20 +15,17 @@ use crate::server::endpoints::is_public_read;
 /// Says that accounts are off, which the site needs to know.
 const ACCOUNT_SERVICE: &str = "/api/v1/account/service";
 
-/// Returns the main site's URL if this node is mining-only and knows it.
-pub(crate) fn url(app: &App) -> Option<String> {
-    if !app.control.is_mining_only() {
-        return None;
-    }
-    app.about.main_site_url.clone().or_else(|| app.hub.api_urls().into_iter().next())
-}
-
 /// Returns the response of a mining-only node to a request for `route`, unless it serves it.
-pub(super) fn rejection(app: &App, method: &Method, route: &str) -> Option<Problem> {
+pub(super) fn rejection(
+    app: &App,
+    nodes: &KnownNodes,
+    method: &Method,
+    route: &str,
+) -> Option<Problem> {
     let is_served =
         is_public_read(method, route) && (route == ACCOUNT_SERVICE || !is_account_path(route));
     (!is_served).then(|| {
-        let site = url(app).unwrap_or_else(|| "the pool's main site".to_owned());
+        let site = nodes.main_site_url(app).unwrap_or_else(|| "the pool's main site".to_owned());
         let detail =
             format!("this server offers only public data; use {site} for accounts and settings");
         Problem::new(problem::MAIN_SITE_REQUIRED, detail)

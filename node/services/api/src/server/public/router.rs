@@ -7,26 +7,27 @@ use axum::{Router, middleware};
 use tower_http::CompressionLevel;
 use tower_http::compression::CompressionLayer;
 
-use super::guard;
-use crate::foundation::app::App;
+use super::guard::{self, Guard};
 use crate::foundation::coins::Coins;
 use crate::server::coin_routing::by_coin;
+use crate::server::state::ApiState;
 use crate::server::{endpoints, openapi};
 use crate::{compatibility, health, metrics, site};
 
 /// Builds the router for all coins. Paths without a coin prefix go to the default coin.
-pub(crate) fn router(coins: Arc<Coins>, apps: &[App], miners: &Router) -> Router {
-    let routers = apps.iter().map(|app| {
-        let compatible = compatibility::routes(app, apps);
-        let miners = if app.coin_id.is_default() { miners.clone() } else { Router::new() };
-        (app.coin_id, coin_router(app.clone(), compatible, miners))
+pub(super) fn router(coins: Arc<Coins>, states: Vec<(ApiState, Guard)>, miners: &Router) -> Router {
+    let all = Vec::from_iter(states.iter().map(|(state, _)| state.compatibility.clone()));
+    let routers = states.into_iter().map(|(state, guard)| {
+        let (id, compatible) =
+            (state.app.coin_id, compatibility::routes(&state.compatibility, &all));
+        let miners = if id.is_default() { miners.clone() } else { Router::new() };
+        (id, coin_router(state, guard, compatible, miners))
     });
-    let routers = routers.collect();
-    by_coin(coins, routers)
+    by_coin(coins, routers.collect())
 }
 
 /// Builds one coin's router, wrapped in the guard middleware.
-fn coin_router(app: App, compatible: Router<App>, miners: Router) -> Router {
+fn coin_router(state: ApiState, guard: Guard, compatible: Router, miners: Router) -> Router {
     Router::new()
         .route("/", get(site::show))
         .route("/livez", get(health::probes::livez))
@@ -34,11 +35,11 @@ fn coin_router(app: App, compatible: Router<App>, miners: Router) -> Router {
         .route("/metrics", get(metrics::show))
         .route(openapi::PATH, get(openapi::show))
         .merge(endpoints::router())
-        .merge(compatible)
+        .merge(compatible.with_state(()))
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
         .merge(miners.with_state(()))
         .fallback(site::show)
         .method_not_allowed_fallback(endpoints::method_not_allowed)
-        .layer(middleware::from_fn_with_state(app.clone(), guard::guard))
-        .with_state(app)
+        .layer(middleware::from_fn_with_state(Arc::new(guard), guard::guard))
+        .with_state(state)
 }

@@ -4,6 +4,8 @@
 //! The signed text names the account and its purpose, so that neither a signature for a half-hour
 //! settings session nor a stolen owner session can be turned into permanent ownership.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
@@ -21,16 +23,19 @@ use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::path_params::{OfMiner, PathParams};
 use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
 use crate::foundation::problem::{self, Problem};
+use crate::miners::stats::MinerStatsCache;
 use crate::miners::types::MinerDetail;
 use crate::owners::types::SignedText;
-use crate::owners::{self, ChallengePurpose};
+use crate::owners::{ChallengePurpose, Owners};
 
 pub(crate) async fn account_addresses(
     State(app): State<App>,
+    State(stats): State<Arc<MinerStatsCache>>,
     params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
-    let (totals, template) = (app.worker_totals(params.min_index), app.live.node().template);
+    let (totals, template) =
+        (stats.totals(app.offline_after(), params.min_index), app.live.node().template);
     let read = caller.read_own(params.min_index, move |view, caller| {
         let mut items = Vec::new();
         for followed in addresses_in(&caller.record, view.coin_id()) {
@@ -64,7 +69,7 @@ pub(crate) async fn unfollow_address(
 }
 
 pub(crate) async fn account_challenge(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     _: QueryParams,
     request: AccountRequest,
     headers: HeaderMap,
@@ -77,12 +82,12 @@ pub(crate) async fn account_challenge(
         SigningPurpose::Reset => ChallengePurpose::Reset(&name),
     };
     let miner = canonical(&request.service, &params.address)?;
-    let challenge = owners::create_challenge(&app, &miner, purpose, request.transport, &headers);
+    let challenge = owners.create_challenge(&miner, purpose, request.transport, &headers);
     Ok(uncached(challenge.await?))
 }
 
 pub(crate) async fn own_address(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     caller: Caller,
@@ -92,22 +97,16 @@ pub(crate) async fn own_address(
     caller.require_step_up()?;
     let (miner, input) = (canonical(&caller.service, &address)?, parse_body(body)?);
     let purpose = ChallengePurpose::Own(&caller.name);
-    let signed = owners::check_signed(
-        &app,
-        &miner,
-        purpose,
-        caller.transport,
-        &input.text,
-        &input.signature,
-    )
-    .await?;
+    let signed = owners
+        .check_signed(&miner, purpose, caller.transport, &input.text, &input.signature)
+        .await?;
     // Anyone can generate addresses, so a proof that the account cannot use must not be stored.
     let command = |proof| by_user(&caller.hash, Change::OwnAddress(proof));
-    if let Some(rejection) = owners::try_challenge(&app, &miner, signed, command).await? {
+    if let Some(rejection) = owners.try_challenge(&miner, signed, command).await? {
         return Err(caller.service.to_problem(&rejection));
     }
     let own = |proof| caller.change(Change::OwnAddress(proof));
-    Ok(no_content(owners::consume_challenge(&app, &miner, signed, own).await?))
+    Ok(no_content(owners.consume_challenge(&miner, signed, own).await?))
 }
 
 /// Returns the canonical form of an address, or an error if it has no accepted shares.

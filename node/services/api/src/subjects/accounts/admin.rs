@@ -16,7 +16,8 @@ use crate::accounts::admin_types::{
     CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserDetail, UserReferrals,
     UserRequest, UserRow, Users,
 };
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, Peer};
+use crate::auth::Accounts;
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, Peer, change_requests};
 use crate::foundation::dto::Page;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::{address_of_username, shorten, trimmed};
@@ -49,6 +50,15 @@ enum Selection {
     Operators,
     Pending,
 }
+
+change_requests!(
+    CreateUserRequest,
+    PasswordRequest,
+    PayeeConfirmation,
+    RoleRequest,
+    SuspendRequest,
+    UserRequest
+);
 
 pub(crate) async fn list(
     State(admin): State<Admin>,
@@ -103,6 +113,7 @@ fn select(
 
 pub(crate) async fn show(
     State(admin): State<Admin>,
+    State(accounts): State<Option<Accounts>>,
     Extension(peer): Extension<Peer>,
     params: QueryParams,
     path: Result<Path<String>, PathRejection>,
@@ -113,7 +124,7 @@ pub(crate) async fn show(
     let user_id = user.value.id;
     let referrals = admin.reader.read(None, move |view| referrals(view, user_id)).await?.value;
     // Without the keys, no destination is decrypted.
-    let accounts = admin.accounts.as_ref().filter(|_| peer.may_see_contacts());
+    let accounts = accounts.as_ref().filter(|_| peer.may_see_contacts());
     Ok(user.map(|user| UserDetail::new(&user, accounts, referrals, admin.now_ms())))
 }
 
@@ -133,12 +144,13 @@ fn referrals(view: &LedgerView<'_>, user_id: u64) -> Result<Vec<UserReferrals>, 
 
 pub(crate) async fn create(
     State(admin): State<Admin>,
+    State(accounts): State<Option<Accounts>>,
     Authored(author, request): Authored<CreateUserRequest>,
 ) -> AdminResult<Changed> {
     let name = accounts::canonical_name(&request.name)?;
     let role = parse_role(request.role.as_deref())?;
     let user_id = random_id(&*admin.issuer);
-    let sealed_password = seal(&admin, user_id, &name, &request.password).await?;
+    let sealed_password = seal(&admin, accounts, user_id, &name, &request.password).await?;
     let body = Body::CreateUser(CreateUser {
         user_id,
         name,
@@ -151,10 +163,11 @@ pub(crate) async fn create(
 
 pub(crate) async fn set_password(
     State(admin): State<Admin>,
+    State(accounts): State<Option<Accounts>>,
     Authored(author, request): Authored<PasswordRequest>,
 ) -> AdminResult<Changed> {
     let user = find_current(&admin, &request.name).await?;
-    let sealed = seal(&admin, user.id, &user.name, &request.password).await?;
+    let sealed = seal(&admin, accounts, user.id, &user.name, &request.password).await?;
     let body = manage(&user, Action::SetPassword(sealed), request.reason);
     admin.lock_and_propose(&author, ChangeKind::PasswordSet, body).await
 }
@@ -249,8 +262,14 @@ async fn find(admin: &Admin, input: &str, min_index: Option<u64>) -> AdminResult
     found.await?.or_not_found(|| unknown)
 }
 
-async fn seal(admin: &Admin, user_id: u64, name: &str, password: &str) -> AdminResult<Vec<u8>> {
-    let accounts = super::reseal::sealing_accounts(admin).await?;
+async fn seal(
+    admin: &Admin,
+    accounts: Option<Accounts>,
+    user_id: u64,
+    name: &str,
+    password: &str,
+) -> AdminResult<Vec<u8>> {
+    let accounts = super::reseal::sealing_accounts(admin, accounts).await?;
     accounts.seal_password(&*admin.issuer, user_id, name, password).await
 }
 

@@ -5,15 +5,14 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 
 use crate::auth::Caller;
-use crate::foundation::app::App;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
 use crate::foundation::problem::Problem;
 use crate::incentives::types::{ChoosePayee, SignedPayee};
-use crate::owners::{self, ChallengePurpose};
+use crate::owners::{ChallengePurpose, Owners};
 
 pub(crate) async fn payee_challenge(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     _: QueryParams,
     caller: Caller,
     headers: HeaderMap,
@@ -23,12 +22,12 @@ pub(crate) async fn payee_challenge(
     let payee = parse_body(body)?.payee;
     let signer = signer_for(&caller, &payee).await?;
     let purpose = ChallengePurpose::Payee(&payee);
-    let challenge = owners::create_challenge(&app, &signer, purpose, caller.transport, &headers);
+    let challenge = owners.create_challenge(&signer, purpose, caller.transport, &headers);
     Ok(uncached(challenge.await?))
 }
 
 pub(crate) async fn sign_payee(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     _: QueryParams,
     caller: Caller,
     body: JsonBody<SignedPayee>,
@@ -37,16 +36,10 @@ pub(crate) async fn sign_payee(
     let input = parse_body(body)?;
     let signer = signer_for(&caller, &input.payee).await?;
     let purpose = ChallengePurpose::Payee(&input.payee);
-    let signed = owners::check_signed(
-        &app,
-        &signer,
-        purpose,
-        caller.transport,
-        &input.text,
-        &input.signature,
-    )
-    .await?;
-    let index = owners::sign_payee(&app, &signer, caller.user, input.payee, signed).await?;
+    let signed = owners
+        .check_signed(&signer, purpose, caller.transport, &input.text, &input.signature)
+        .await?;
+    let index = owners.sign_payee(&signer, caller.user, input.payee, signed).await?;
     Ok(no_content(index))
 }
 

@@ -16,7 +16,6 @@ use raftpool_secrets::Purpose;
 
 use super::addresses::canonical;
 use crate::auth::{Caller, OnboardingError};
-use crate::foundation::app::App;
 use crate::foundation::choice::known_variant;
 use crate::foundation::input::trimmed;
 use crate::foundation::issuer::random_id;
@@ -29,7 +28,7 @@ use crate::gateways::sale_types::{
     ChoosePayoutMethod, GatewayTerms, OnboardingLink, PayoutMethod, PayoutMethods, SaleQuote,
     StartOnboarding,
 };
-use crate::owners::site;
+use crate::owners::{Owners, site};
 
 const TICKET: Purpose = Purpose("stripe onboarding");
 /// PayPal's limit on the length of a receiver.
@@ -86,7 +85,7 @@ pub(crate) async fn remove_payout_method(
 }
 
 pub(crate) async fn start_stripe_onboarding(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     caller: Caller,
@@ -100,14 +99,14 @@ pub(crate) async fn start_stripe_onboarding(
     let country = country(&input.country.unwrap_or_default())?;
     let account = input.ticket.map(|ticket| account_of(&caller, &ticket));
     let account = account.transpose()?;
-    let page = if app.coin_id.is_default() {
+    let page = if owners.coin_id.is_default() {
         RETURN_PAGE.to_owned()
     } else {
-        for_coin(RETURN_PAGE, &app.coin()?.name)
+        for_coin(RETURN_PAGE, &owners.coins.get(owners.coin_id)?.name)
     };
     // The session and the ticket are tied to the browser's current origin.
     let origin = caller.site().origin;
-    site::check_origin(&app, caller.transport, &origin)?;
+    site::check_origin(&owners, caller.transport, &origin)?;
     let return_url = format!("{origin}{page}");
     let link_to = |account: &str, url| OnboardingLink {
         ticket: hex::encode(service.seal(TICKET, caller.user, account.as_bytes())),

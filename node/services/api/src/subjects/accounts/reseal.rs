@@ -18,9 +18,11 @@ use crate::foundation::proposing;
 const USERS_MAX: usize = 100;
 
 /// Returns the accounts service, provided that this node has the correct sealing key.
-pub(crate) async fn sealing_accounts(admin: &Admin) -> AdminResult<Accounts> {
+pub(crate) async fn sealing_accounts(
+    admin: &Admin,
+    accounts: Option<Accounts>,
+) -> AdminResult<Accounts> {
     let detail = "restart the node once its configuration has `accounts.key_file`";
-    let accounts = admin.accounts.clone();
     let accounts = accounts.ok_or_else(|| Problem::new(problem::ACCOUNTS_OFF, detail))?;
     let checked =
         admin.reader.read(None, move |view| Ok(accounts.may_seal(view)?.then_some(accounts)));
@@ -29,13 +31,14 @@ pub(crate) async fn sealing_accounts(admin: &Admin) -> AdminResult<Accounts> {
 
 pub(crate) async fn step(
     State(admin): State<Admin>,
+    State(accounts): State<Option<Accounts>>,
     Extension(peer): Extension<Peer>,
     body: JsonBody<ResealRequest>,
 ) -> AdminResult<axum::Json<ResealStep>> {
     let ResealRequest { author, after } = parse_body(body)?;
     let author = Author::without_reason(author, peer)?;
     admin.catch_up().await?;
-    let (accounts, issuer) = (sealing_accounts(&admin).await?, admin.issuer.clone());
+    let (accounts, issuer) = (sealing_accounts(&admin, accounts).await?, admin.issuer.clone());
     let key_id = accounts.sealing_id();
     let read = admin.reader.read(None, move |view| {
         let (mut values, mut next_after) = (Vec::new(), None);

@@ -22,12 +22,11 @@ use super::recovery_types::ResetProof;
 use super::types::{PasswordReset, ResetMailRequest, WalletProof};
 use super::{addresses, canonical_name, proof, securing};
 use crate::auth::{AccountRequest, ContactChannel, DirectMessage, Recipient, UserService};
-use crate::foundation::app::App;
 use crate::foundation::issuer::first_bytes;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::private::{JsonBody, no_content, parse_body};
 use crate::foundation::problem::{self, AcceptedFactors, Problem};
-use crate::owners::{self, ChallengePurpose, VerifiedChallenge};
+use crate::owners::{ChallengePurpose, Owners, VerifiedChallenge};
 
 const LINK: Purpose = Purpose("password reset");
 const LINK_LIFETIME_MS: u64 = 1_800_000;
@@ -75,7 +74,7 @@ pub(crate) async fn ask_reset_mail(
 }
 
 pub(crate) async fn reset_password(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     _: QueryParams,
     request: AccountRequest,
     body: JsonBody<PasswordReset>,
@@ -84,7 +83,7 @@ pub(crate) async fn reset_password(
     let PasswordReset { password, token, wallet, code, passkey } = parse_body(body)?;
     let input = ResetProof { token, wallet, code, passkey };
     let service = &request.service;
-    let (user, method) = identify(&app, &request, &input).await?;
+    let (user, method) = identify(&owners, &request, &input).await?;
     // Hash first and then reload the account, so that code guesses are serialized and each sees the
     // lockout caused by earlier ones.
     let sealed =
@@ -94,7 +93,7 @@ pub(crate) async fn reset_password(
         Method::Mail(link) => service.propose(command(By::ContactId(link.contact))).await?,
         Method::Wallet(miner, signed) => {
             let reset = |proof| service.propose(command(By::Address(proof)));
-            owners::consume_challenge(&app, miner, *signed, reset).await?
+            owners.consume_challenge(miner, *signed, reset).await?
         }
     };
     tracing::info!(index, "password reset");
@@ -104,14 +103,14 @@ pub(crate) async fn reset_password(
 /// Requires everything that the reset does, because the result names private addresses and
 /// channels, but consumes none of it.
 pub(crate) async fn preview_reset(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     _: QueryParams,
     request: AccountRequest,
     body: JsonBody<ResetProof>,
 ) -> Result<Response, Problem> {
     request.count_attempt()?;
     let (input, service) = (parse_body(body)?, &request.service);
-    let (user, method) = identify(&app, &request, &input).await?;
+    let (user, method) = identify(&owners, &request, &input).await?;
     if input.code.is_some() {
         // Guesses must queue behind a hash, as they do in a reset.
         service
@@ -125,7 +124,7 @@ pub(crate) async fn preview_reset(
     let rejection = match &method {
         Method::Mail(link) => service.dry_run(command(By::ContactId(link.contact))).await?,
         Method::Wallet(miner, signed) => {
-            owners::try_challenge(&app, miner, *signed, |proof| command(By::Address(proof))).await?
+            owners.try_challenge(miner, *signed, |proof| command(By::Address(proof))).await?
         }
     };
     match rejection {
@@ -141,7 +140,7 @@ pub(super) fn can_mail(service: &UserService) -> bool {
 }
 
 async fn identify(
-    app: &App,
+    owners: &Owners,
     request: &AccountRequest,
     input: &ResetProof,
 ) -> Result<(User, Method), Problem> {
@@ -149,7 +148,7 @@ async fn identify(
     service.linearize().await?;
     match (&input.token, &input.wallet) {
         (Some(token), None) => by_mail(service, token).await,
-        (None, Some(wallet)) => by_wallet(app, request, wallet).await,
+        (None, Some(wallet)) => by_wallet(owners, request, wallet).await,
         _ => Err(Problem::field("token", "specify exactly one of token and wallet")),
     }
 }
@@ -171,7 +170,7 @@ async fn by_mail(service: &UserService, token: &str) -> Result<(User, Method), P
 }
 
 async fn by_wallet(
-    app: &App,
+    owners: &Owners,
     request: &AccountRequest,
     wallet: &WalletProof,
 ) -> Result<(User, Method), Problem> {
@@ -180,8 +179,7 @@ async fn by_wallet(
     let miner = addresses::canonical(service, &wallet.address)?;
     let purpose = ChallengePurpose::Reset(&name);
     let signed =
-        owners::check_signed(app, &miner, purpose, *transport, &wallet.text, &wallet.signature)
-            .await?;
+        owners.check_signed(&miner, purpose, *transport, &wallet.text, &wallet.signature).await?;
     let is_of_wallet = |user: &User, now_ms| {
         !matches!(check_wallet(user, &miner, now_ms), Err(UserRejection::NotOwned(_)))
     };

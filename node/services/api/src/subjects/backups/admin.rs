@@ -1,13 +1,17 @@
 //! Creates a backup of this node's ledger.
 
+use std::sync::Arc;
+
 use axum::Json;
 use axum::extract::State;
 
-use crate::backups::CreatedBackup;
-use crate::foundation::admin::{Admin, AdminResult};
+use crate::backups::{BackupControl, CreatedBackup};
+use crate::foundation::admin::AdminResult;
 use crate::foundation::problem::{self, Problem};
 
-pub(crate) async fn create(State(admin): State<Admin>) -> AdminResult<Json<CreatedBackup>> {
-    let result = admin.backups.back_up().await;
+pub(crate) async fn create(
+    State(backups): State<Arc<dyn BackupControl>>,
+) -> AdminResult<Json<CreatedBackup>> {
+    let result = backups.back_up().await;
     result.map(Json).map_err(|error| Problem::new(problem::NO_BACKUP, error))
 }

@@ -1,5 +1,7 @@
 //! Listing and lifting bans.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::bans::{BanTarget, IpNetwork};
@@ -7,9 +9,10 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{LiftBan, LiftBroadBan};
 use raftpool_ledger::view::LedgerView;
 
+use super::LocalBans;
 use super::types::{Ban, Bans, BroadBan, LiftRequest};
 use crate::foundation::admin::{
-    Admin, AdminResult, Author, Authored, Changed, Source, body_address,
+    Admin, AdminResult, Author, Authored, Changed, Source, body_address, change_requests, title,
 };
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::trimmed;
@@ -31,8 +34,11 @@ query_params! {
     }
 }
 
+change_requests!(LiftRequest);
+
 pub(crate) async fn list(
     State(admin): State<Admin>,
+    State(bans): State<Arc<dyn LocalBans>>,
     params: QueryParams<After>,
 ) -> AdminResult<At<Bans>> {
     let incomplete = |missing| {
@@ -45,7 +51,7 @@ pub(crate) async fn list(
         (miner, worker) => miner.zip(worker),
     };
     let source = admin.source().await;
-    let local_bans = admin.bans.list();
+    let local_bans = bans.list();
     let now_ms = admin.now_ms();
     admin
         .reader
@@ -55,13 +61,14 @@ pub(crate) async fn list(
 
 pub(crate) async fn lift(
     State(admin): State<Admin>,
+    State(bans): State<Arc<dyn LocalBans>>,
     Authored(author, request): Authored<LiftRequest>,
 ) -> AdminResult<Changed> {
     let LiftRequest { reason, miner, worker, network, ip, .. } = request;
     let _lock = admin.lock_changes().await?;
     match (miner, worker, network, ip) {
         (Some(miner), Some(worker), None, None) => {
-            lift_worker(&admin, &author, miner, worker, reason).await
+            lift_worker(&admin, &*bans, &author, miner, worker, reason).await
         }
         (Some(miner), None, None, None) => {
             let target = BanTarget::Address(body_address(&admin, &miner)?);
@@ -71,7 +78,7 @@ pub(crate) async fn lift(
             lift_broad(&admin, &author, parse_network(&network)?, reason).await
         }
         (None, None, None, Some(ip)) => {
-            let is_lifted = admin.bans.lift_ip(ip);
+            let is_lifted = bans.lift_ip(ip);
             let detail = format!("{ip} is not banned on this node");
             local_lift_response(&admin, &author, is_lifted, detail).await
         }
@@ -110,13 +117,14 @@ async fn lift_broad(
 
 async fn lift_worker(
     admin: &Admin,
+    bans: &dyn LocalBans,
     author: &Author,
     miner: String,
     worker: String,
     reason: String,
 ) -> AdminResult<Changed> {
     admin.catch_up().await?;
-    let is_lifted_here = admin.bans.lift_worker(&miner, &worker);
+    let is_lifted_here = bans.lift_worker(&miner, &worker);
     let (of_miner, of_worker) = (miner.clone(), worker.clone());
     let now_ms = admin.now_ms();
     let present = admin
@@ -154,7 +162,7 @@ async fn local_lift_response(
     Ok(Changed {
         index,
         change: ChangeKind::BanLifted.into(),
-        title: crate::foundation::admin::title(ChangeKind::BanLifted).to_owned(),
+        title: title(ChangeKind::BanLifted).to_owned(),
         payout_id: None,
         starts_cumulative_period: false,
         undone: None,

@@ -12,7 +12,7 @@ use raftpool_ledger::view::LedgerView;
 
 use super::admin::parse_network;
 use super::types::{BanImposed, BanRequest};
-use crate::foundation::admin::{Admin, AdminResult, Authored, body_address};
+use crate::foundation::admin::{Admin, AdminResult, Authored, body_address, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::naming;
 use crate::foundation::problem::{self, INDEX_HEADER, Problem};
@@ -23,6 +23,8 @@ enum Target {
     Worker { miner: String, worker: String },
     Broad(BanTarget),
 }
+
+change_requests!(BanRequest);
 
 pub(crate) async fn ban(
     State(admin): State<Admin>,

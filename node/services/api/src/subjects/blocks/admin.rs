@@ -1,26 +1,32 @@
 //! Handlers for blocks that need an operator: stray blocks, and recorded blocks that cannot be
 //! settled.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, SettleBlock};
 
 use super::stray_types::{AcknowledgeRequest, ConfirmRequest, StrayBlocks};
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::parse_hash;
 use crate::foundation::input::shorten;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
+use crate::payouts::PayoutInspector;
+
+change_requests!(AcknowledgeRequest, ConfirmRequest);
 
 pub(crate) async fn list(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams,
 ) -> AdminResult<At<StrayBlocks>> {
     let source = admin.source().await;
-    let scanned_up_to = admin.payouts.scanned_topoheight();
-    let stable_topoheight = admin.payouts.stable_topoheight().await;
+    let scanned_up_to = payouts.scanned_topoheight();
+    let stable_topoheight = payouts.stable_topoheight().await;
     admin
         .reader
         .read(params.min_index, move |view| {
@@ -58,6 +64,7 @@ pub(crate) async fn discard(
 /// again, and the operator must supply the same amount from an independent source.
 pub(crate) async fn confirm(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<ConfirmRequest>,
 ) -> AdminResult<Changed> {
     let ConfirmRequest { reason, hash, amount_atomic, .. } = request;
@@ -67,7 +74,7 @@ pub(crate) async fn confirm(
         let detail = format!("{detail}; nothing has changed");
         Problem::new(problem::BLOCK_NOT_CONFIRMED, detail)
     };
-    let paid = admin.payouts.block_payment(hash).await.map_err(rejected)?;
+    let paid = payouts.block_payment(hash).await.map_err(rejected)?;
     let (amount, fees) = (paid.amount_atomic, paid.fees_atomic);
     if amount_atomic != amount.into() {
         let currency = admin.currency()?;

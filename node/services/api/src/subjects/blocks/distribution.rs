@@ -1,5 +1,6 @@
 //! Distributing a stray block and previewing the distribution. Both build the same command.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::State;
@@ -13,12 +14,15 @@ use tokio::time::{Instant, sleep};
 use super::admin::read_hash;
 use super::stray_types::{DistributeRequest, Distribution, DistributionPart};
 use crate::finance::funds::check_in_wallet;
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
+use crate::foundation::admin::{
+    Admin, AdminResult, Authored, Changed, body_address, change_requests,
+};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::{shorten, trimmed};
 use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
+use crate::payouts::PayoutInspector;
 
 /// Maximum number of miners listed in a preview.
 pub(super) const PARTS_MAX: usize = 100;
@@ -48,11 +52,14 @@ pub(super) struct Plan {
     pub(super) command: AdoptBlock,
 }
 
+change_requests!(DistributeRequest);
+
 pub(crate) async fn preview(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams<Wanted>,
 ) -> AdminResult<At<Distribution>> {
-    let plan = plan(&admin, params.params, None).await?;
+    let plan = plan(&admin, &*payouts, params.params, None).await?;
     let body = Body::AdoptBlock(plan.command.clone());
     let command = compose("preview", admin.now_ms(), body);
     let read = move |view: &LedgerView<'_>| view.preview(&command, |view| describe(view, &plan));
@@ -66,15 +73,16 @@ pub(crate) async fn preview(
 
 pub(crate) async fn distribute(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<DistributeRequest>,
 ) -> AdminResult<Changed> {
     await_settlement(&admin).await?;
     let _lock = admin.lock_changes().await?;
     let query = Wanted { hash: Some(request.hash), scheme: request.scheme, miner: request.miner };
-    let plan = plan(&admin, query, request.weights_block_number).await?;
+    let plan = plan(&admin, &*payouts, query, request.weights_block_number).await?;
     // The operator who acknowledged the block may have recorded its amount as a deposit.
     if plan.stray.acknowledgement.is_some() && !request.is_forced {
-        check_in_wallet(&admin, plan.stray.amount_atomic).await?;
+        check_in_wallet(&admin, &*payouts, plan.stray.amount_atomic).await?;
     }
     let body = Body::AdoptBlock(AdoptBlock { reason: request.reason, ..plan.command });
     admin.propose(&author, ChangeKind::BlockDistributed, body).await
@@ -94,7 +102,12 @@ async fn await_settlement(admin: &Admin) -> AdminResult<()> {
     }
 }
 
-async fn plan(admin: &Admin, query: Wanted, previewed: Option<u64>) -> AdminResult<Plan> {
+async fn plan(
+    admin: &Admin,
+    payouts: &dyn PayoutInspector,
+    query: Wanted,
+    previewed: Option<u64>,
+) -> AdminResult<Plan> {
     let hash = read_hash(&query.hash.unwrap_or_default())?;
     let scheme = query.scheme.as_deref().map(read_scheme).transpose()?;
     let miner = query.miner.map(|miner| body_address(admin, &miner));
@@ -103,7 +116,7 @@ async fn plan(admin: &Admin, query: Wanted, previewed: Option<u64>) -> AdminResu
     let stray = admin.reader.read(None, move |view| view.stray_block(&hash));
     let unknown = || rejected(&Rejection::UnknownStrayBlock(hex::encode(hash)));
     let stray = stray.await?.value.ok_or_else(unknown)?;
-    let mut plan = plan_stray(admin, stray, scheme, previewed).await?;
+    let mut plan = plan_stray(admin, payouts, stray, scheme, previewed).await?;
     plan.command.miner = miner;
     Ok(plan)
 }
@@ -111,11 +124,12 @@ async fn plan(admin: &Admin, query: Wanted, previewed: Option<u64>) -> AdminResu
 /// A PPLNS block gets the weights of the block number `previewed`, or else the nearest ones.
 pub(super) async fn plan_stray(
     admin: &Admin,
+    payouts: &dyn PayoutInspector,
     stray: StrayBlock,
     scheme: Option<Scheme>,
     previewed: Option<u64>,
 ) -> AdminResult<Plan> {
-    let origin = admin.payouts.block_origin(stray.hash).await;
+    let origin = payouts.block_origin(stray.hash).await;
     let origin = origin.map_err(|error| Problem::new(problem::BLOCK_NOT_CONFIRMED, error))?;
     let mined_at_ms = origin.mined_at_ms;
     let scheme = match scheme {

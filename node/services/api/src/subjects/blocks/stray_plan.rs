@@ -5,6 +5,7 @@
 //! to a copy of the state.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
@@ -22,6 +23,7 @@ use crate::foundation::dto::Hash;
 use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
+use crate::payouts::PayoutInspector;
 
 /// Number of credits to miners after which a preview takes no further block. It limits the memory
 /// and the time of the request.
@@ -40,6 +42,7 @@ query_params! {
 
 pub(crate) async fn preview(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams<CommonScheme>,
 ) -> AdminResult<At<StrayPlan>> {
     let chosen = params.params.scheme.as_deref().map(read_scheme).transpose()?;
@@ -58,7 +61,7 @@ pub(crate) async fn preview(
     let mut scheme = chosen;
     let mut plans = Vec::new();
     for stray in strays.into_iter().rev().take(BLOCKS_MAX) {
-        let plan = plan_stray(&admin, stray, chosen, None).await?;
+        let plan = plan_stray(&admin, &*payouts, stray, chosen, None).await?;
         if *scheme.get_or_insert(plan.command.scheme()) != plan.command.scheme() {
             break;
         }

@@ -9,7 +9,7 @@ use raftpool_ledger::command::{BrandLink, BrandLinks, SetBranding};
 use raftpool_ledger::text::sanitize;
 
 use super::types::{BrandingRequest, BrandingSettings};
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::without_whitespace;
 use crate::foundation::parameters::QueryParams;
@@ -18,6 +18,8 @@ use crate::foundation::reading::At;
 
 /// Fits the largest logo in base64 together with the longest terms.
 pub(crate) const BODY_BYTES_MAX: usize = 256 * 1024;
+
+change_requests!(BrandingRequest);
 
 pub(crate) async fn show(
     State(admin): State<Admin>,

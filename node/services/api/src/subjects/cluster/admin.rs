@@ -23,7 +23,7 @@ pub(crate) async fn status(
     State(admin): State<Admin>,
     _: QueryParams,
 ) -> AdminResult<Json<ClusterStatus>> {
-    Ok(Json(admin.status_of_all_coins(|_, _| {}).await))
+    Ok(Json(status_of_all_coins(&admin, |_, _| {}).await))
 }
 
 pub(crate) async fn invitations(
@@ -100,29 +100,27 @@ fn problem_of(rejection: MemberChangeError) -> Problem {
     }
 }
 
-impl Admin {
-    /// Returns this coin's status with the findings of all coins. `amend` is first applied to each
-    /// coin's own status.
-    pub(crate) async fn status_of_all_coins(
-        &self,
-        amend: impl Fn(CoinId, &mut ClusterStatus) + Send + Sync,
-    ) -> ClusterStatus {
-        let mut own = self.control.status().await;
-        amend(self.coin_id, &mut own);
-        let mut all = Vec::new();
-        for coin in self.coins.served().await {
-            let id = coin.params.id;
-            let findings = match self.controls.get(&id) {
-                Some(control) if id != self.coin_id => {
-                    let mut status = control.status().await;
-                    amend(id, &mut status);
-                    status.findings
-                }
-                _ => own.findings.clone(),
-            };
-            all.push((coin, findings));
-        }
-        merge_coin_findings(&mut own, all);
-        own
+/// Returns this coin's status with the findings of all coins. `amend` is first applied to each
+/// coin's own status.
+pub(crate) async fn status_of_all_coins(
+    admin: &Admin,
+    amend: impl Fn(CoinId, &mut ClusterStatus) + Send + Sync,
+) -> ClusterStatus {
+    let mut own = admin.control.status().await;
+    amend(admin.coin_id, &mut own);
+    let mut all = Vec::new();
+    for coin in admin.coins.served().await {
+        let id = coin.params.id;
+        let findings = match admin.controls.get(&id) {
+            Some(control) if id != admin.coin_id => {
+                let mut status = control.status().await;
+                amend(id, &mut status);
+                status.findings
+            }
+            _ => own.findings.clone(),
+        };
+        all.push((coin, findings));
     }
+    merge_coin_findings(&mut own, all);
+    own
 }

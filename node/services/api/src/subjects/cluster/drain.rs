@@ -1,5 +1,6 @@
 //! Taking this node out of service and back.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::State;
@@ -7,7 +8,7 @@ use axum::{Extension, Json};
 use raftpool_ledger::cluster::BoxFuture;
 use serde::{Deserialize, Serialize};
 
-use crate::foundation::admin::{Admin, AdminResult, Author, JsonBody, Peer, parse_body};
+use crate::foundation::admin::{AdminResult, Author, JsonBody, Peer, parse_body};
 use crate::foundation::dto::enums::DrainPhaseName;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
@@ -74,14 +75,14 @@ pub struct UndrainRequest {
 const OVER_MS_MAX: u64 = 86_400_000;
 
 pub(crate) async fn status(
-    State(admin): State<Admin>,
+    State(control): State<Arc<dyn DrainControl>>,
     _: QueryParams,
 ) -> AdminResult<Json<DrainStatus>> {
-    Ok(Json(admin.drain.status()))
+    Ok(Json(control.status()))
 }
 
 pub(crate) async fn drain(
-    State(admin): State<Admin>,
+    State(control): State<Arc<dyn DrainControl>>,
     Extension(peer): Extension<Peer>,
     body: JsonBody<DrainRequest>,
 ) -> AdminResult<Json<DrainStatus>> {
@@ -93,7 +94,7 @@ pub(crate) async fn drain(
     }
     tracing::info!(author = name, uid, over_ms, is_forced, "drain requested");
     let over = over_ms.map(Duration::from_millis);
-    let drained = admin.drain.drain(over, is_forced).await;
+    let drained = control.drain(over, is_forced).await;
     drained.map(Json).map_err(|reason| {
         tracing::info!(author = name, uid, reason, "drain request rejected");
         Problem::new(problem::DRAIN_REJECTED, reason)
@@ -101,12 +102,12 @@ pub(crate) async fn drain(
 }
 
 pub(crate) async fn undrain(
-    State(admin): State<Admin>,
+    State(control): State<Arc<dyn DrainControl>>,
     Extension(peer): Extension<Peer>,
     body: JsonBody<UndrainRequest>,
 ) -> AdminResult<Json<DrainStatus>> {
     let UndrainRequest { author } = parse_body(body)?;
     let Author { name, uid, .. } = Author::without_reason(author, peer)?;
     tracing::info!(author = name, uid, "end of drain requested");
-    Ok(Json(admin.drain.undrain()))
+    Ok(Json(control.undrain()))
 }

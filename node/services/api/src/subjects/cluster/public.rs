@@ -1,6 +1,7 @@
 //! The public lists of the cluster's nodes, and of how miners and browsers reach them.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::{ConnectInfo, State};
@@ -8,19 +9,24 @@ use axum::http::request::Parts;
 use raftpool_net::ip::is_private;
 
 use super::connect_types::Connect;
+use super::known_nodes::KnownNodes;
 use super::miner_addresses::remove_private_hosts;
 use super::types::Nodes;
 use crate::foundation::app::App;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::Problem;
-use crate::server::public::main_site;
 
-pub(crate) async fn nodes(State(app): State<App>, _: QueryParams) -> Result<Json<Nodes>, Problem> {
-    Ok(Json(app.hub.public_nodes(app.control.status().await)))
+pub(crate) async fn nodes(
+    State(app): State<App>,
+    State(known): State<Arc<KnownNodes>>,
+    _: QueryParams,
+) -> Result<Json<Nodes>, Problem> {
+    Ok(Json(known.public_nodes(app.control.status().await)))
 }
 
 pub(crate) async fn connect(
     State(app): State<App>,
+    State(known): State<Arc<KnownNodes>>,
     parts: Parts,
     _: QueryParams,
 ) -> Result<Json<Connect>, Problem> {
@@ -30,7 +36,7 @@ pub(crate) async fn connect(
         remove_private_hosts(&mut status);
     }
     let mut connect = Connect::new(&app.about, status);
-    connect.links.main_site_url = main_site::url(&app);
+    connect.links.main_site_url = known.main_site_url(&app);
     let name = app.branding_if_readable().await.map(|it| it.name);
     connect.pool_name = name.filter(|name| !name.is_empty()).or(connect.pool_name);
     Ok(Json(connect))

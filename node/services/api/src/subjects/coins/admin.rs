@@ -11,5 +11,5 @@ pub(crate) async fn coins(
     State(admin): State<Admin>,
     params: QueryParams,
 ) -> AdminResult<At<CoinList>> {
-    admin.coins.list(&admin.reader, params.min_index).await
+    Ok(admin.coins.list(&admin.reader, params.min_index).await?.map(CoinList::from))
 }

@@ -8,5 +8,5 @@ use crate::foundation::common::ApiResult;
 use crate::foundation::parameters::QueryParams;
 
 pub(crate) async fn coins(State(app): State<App>, query: QueryParams) -> ApiResult<CoinList> {
-    app.coins.list(&app.reader, query.min_index).await
+    Ok(app.coins.list(&app.reader, query.min_index).await?.map(CoinList::from))
 }

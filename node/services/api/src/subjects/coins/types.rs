@@ -38,3 +38,9 @@ impl From<Coin> for CoinSummary {
         }
     }
 }
+
+impl From<Vec<Coin>> for CoinList {
+    fn from(coins: Vec<Coin>) -> Self {
+        Self { coins: coins.into_iter().map(CoinSummary::from).collect() }
+    }
+}

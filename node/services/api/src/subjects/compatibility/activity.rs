@@ -11,7 +11,7 @@ use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{LedgerView, SeriesQuery};
 use tokio::sync::Mutex;
 
-use crate::foundation::app::App;
+use super::CoinState;
 use crate::miners::types::Active;
 
 /// Maximum number of worker series in one scan. A larger pool charts only its current numbers.
@@ -28,16 +28,16 @@ pub(crate) struct ActivityCache(Mutex<Option<(u64, Arc<Activity>)>>);
 
 /// Returns the activity of the last day. If the scan fails, it returns the previous result, so that
 /// the rest of a response does not depend on it.
-pub(super) async fn activity(app: &App) -> Arc<Activity> {
-    let hour_ms = app.clock.now_ms() / HOUR_MS * HOUR_MS;
-    let mut cached = app.activity.0.lock().await;
+pub(super) async fn activity(state: &CoinState) -> Arc<Activity> {
+    let hour_ms = state.app.clock.now_ms() / HOUR_MS * HOUR_MS;
+    let mut cached = state.activity.0.lock().await;
     if let Some((_, activity)) = cached.as_ref().filter(|(at_ms, _)| *at_ms == hour_ms) {
         return Arc::clone(activity);
     }
     // Stored first, so that neither a failure nor a cancelled request repeats the scan.
     let previous = cached.take().map(|(_, activity)| activity).unwrap_or_default();
     let (_, activity) = cached.insert((hour_ms, previous));
-    if let Ok(scanned) = app.downloads.read(None, move |view| scan(view, hour_ms)).await {
+    if let Ok(scanned) = state.app.downloads.read(None, move |view| scan(view, hour_ms)).await {
         *activity = Arc::new(scanned.value);
     }
     Arc::clone(activity)

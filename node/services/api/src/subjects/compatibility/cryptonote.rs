@@ -11,13 +11,13 @@ use raftpool_ledger::view::{self, BlockStatus, LedgerView, Span};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::CoinState;
 use super::charts::Chart;
 use super::history::scan_payments;
 use super::overview::{Overview, read, read_overview, stratum_endpoints, unpaid_atomic};
 use super::privacy::is_visible;
 use super::values::{Reply, number, unix_time};
 use crate::cluster::types::Endpoint;
-use crate::foundation::app::App;
 use crate::foundation::dto::enums::Encryption;
 use crate::foundation::dto::number::blocks_of_work;
 use crate::foundation::parameters::path_params::{OfMiner, PathSpec};
@@ -32,18 +32,18 @@ const ROWS_MAX: usize = 30;
 /// Clients append the endpoint to a base URL. Only the last root can name a coin.
 const ROOTS: [&str; 3] = ["", "/api", "/api/v1"];
 
-pub(super) fn routes() -> impl Iterator<Item = (String, MethodRouter<App>)> {
+pub(super) fn routes() -> impl Iterator<Item = (String, MethodRouter<CoinState>)> {
     ROOTS.into_iter().flat_map(|root| {
         [(format!("{root}/stats"), get(stats)), (format!("{root}/stats_address"), get(miner_stats))]
     })
 }
 
-async fn stats(State(app): State<App>) -> Reply {
-    let endpoints = Vec::from_iter(stratum_endpoints(app.control.status().await));
-    let coin_name = app.coin()?.name.clone();
-    let depth = app.live.node().stability_heights;
-    let about = app.about.clone();
-    read_overview(&app, move |view, overview, now_ms| {
+async fn stats(State(state): State<CoinState>) -> Reply {
+    let endpoints = Vec::from_iter(stratum_endpoints(state.app.control.status().await));
+    let coin_name = state.app.coin()?.name.clone();
+    let depth = state.app.live.node().stability_heights;
+    let about = state.app.about.clone();
+    read_overview(&state, move |view, overview, now_ms| {
         let settings = overview.pool.settings.as_ref();
         let template = overview.template.as_ref();
         let difficulty = overview.network().1 as u64;
@@ -117,11 +117,11 @@ struct MinerQuery {
 }
 
 async fn miner_stats(
-    State(app): State<App>,
+    State(state): State<CoinState>,
     query: Result<Query<MinerQuery>, QueryRejection>,
 ) -> Reply {
     let address = query.ok().and_then(|Query(query)| OfMiner::read(query.address).ok());
-    read(&app, move |view, now_ms| {
+    read(&state, move |view, now_ms| {
         let miner = match address {
             Some(address) if is_visible(view, &address)? => view.miner(&address)?,
             _ => None,

@@ -12,11 +12,11 @@ use std::sync::Arc;
 use axum::Router;
 use axum::routing::get;
 
-use crate::foundation::app::App;
+use super::CoinState;
 use crate::foundation::coins::Coins;
 use pools::Pools;
 
-pub(super) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
+pub(super) fn routes(coins: &Arc<Coins>, states: &[CoinState]) -> Router<CoinState> {
     let unversioned = [
         ("", get(pool::pools)),
         ("/{pool}", get(pool::pool)),
@@ -37,5 +37,5 @@ pub(super) fn routes(coins: &Arc<Coins>, apps: &[App]) -> Router<App> {
     let v1_routes = unversioned.into_iter().chain(lists.clone());
     let v1_routes = v1_routes.map(|(path, handler)| (format!("/api/pools{path}"), handler));
     let v2_routes = lists.map(|(path, handler)| (format!("/api/v2/pools{path}"), handler));
-    super::router_of::<Pools>(v1_routes.chain(v2_routes)).with_state(Pools::new(coins, apps))
+    super::router_of::<Pools>(v1_routes.chain(v2_routes)).with_state(Pools::new(coins, states))
 }

@@ -6,10 +6,10 @@ use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::{self, LedgerView};
 use serde_json::Value;
 
+use super::CoinState;
 use super::values::{Reply, coins, number, respond};
 use crate::cluster::miner_addresses::remove_private_hosts;
 use crate::cluster::types::{ClusterStatus, Endpoint};
-use crate::foundation::app::App;
 use crate::foundation::dto::enums::Protocol;
 use crate::foundation::problem::Problem;
 use crate::foundation::reading::At;
@@ -54,43 +54,43 @@ impl Overview<'_> {
 
 /// Builds a response from a single ledger read. `build` also receives the current time.
 pub(super) async fn read(
-    app: &App,
+    state: &CoinState,
     build: impl FnOnce(&LedgerView<'_>, u64) -> Result<Value, StateError> + Send + 'static,
 ) -> Reply {
-    respond(read_value(app, build).await?)
+    respond(read_value(state, build).await?)
 }
 
 async fn read_value(
-    app: &App,
+    state: &CoinState,
     build: impl FnOnce(&LedgerView<'_>, u64) -> Result<Value, StateError> + Send + 'static,
 ) -> Result<At<Value>, Problem> {
-    let clock_ms = app.clock.now_ms();
+    let clock_ms = state.app.clock.now_ms();
     // This node's clock may be behind the ledger's.
     let query = move |view: &LedgerView<'_>| build(view, clock_ms.max(view.time_ms()?));
-    app.reader.read(None, query).await
+    state.app.reader.read(None, query).await
 }
 
 /// Builds a response that needs the [`Overview`].
 pub(super) async fn read_overview(
-    app: &App,
+    state: &CoinState,
     build: impl FnOnce(&LedgerView<'_>, &Overview<'_>, u64) -> Result<Value, StateError>
     + Send
     + 'static,
 ) -> Reply {
-    respond(overview_value(app, build).await?)
+    respond(overview_value(state, build).await?)
 }
 
 /// Like [`read_overview`], but returns the JSON value instead of a response.
 pub(super) async fn overview_value(
-    app: &App,
+    state: &CoinState,
     build: impl FnOnce(&LedgerView<'_>, &Overview<'_>, u64) -> Result<Value, StateError>
     + Send
     + 'static,
 ) -> Result<At<Value>, Problem> {
-    let miner_stats = app.miner_stats.get(&app.reader, app.offline_after()).await?;
-    let queue = app.pool.queue(&app.reader, None).await?;
-    let (cache, template) = (app.pool.clone(), app.live.node().template);
-    read_value(app, move |view, now_ms| {
+    let miner_stats = state.miner_stats.get(&state.app.reader, state.app.offline_after()).await?;
+    let queue = state.pool.queue(&state.app.reader, None).await?;
+    let (cache, template) = (state.pool.clone(), state.app.live.node().template);
+    read_value(state, move |view, now_ms| {
         let overview = Overview {
             currency: view.currency()?,
             pool: cache.read(view, queue)?,

@@ -8,6 +8,7 @@ use raftpool_ledger::view::{self, LedgerView, Span};
 use serde_json::{Value, json};
 use utoipa::openapi::path::Parameter;
 
+use super::CoinState;
 use super::activity::activity;
 use super::charts::Chart;
 use super::history::scan_payments;
@@ -15,7 +16,6 @@ use super::overview::{read, read_overview, unpaid_atomic};
 use super::privacy::is_visible;
 use super::values::{Reply, coins, number, unix_time};
 use crate::blocks::types::amount_of;
-use crate::foundation::app::App;
 use crate::foundation::dto::Hash;
 use crate::foundation::dto::number::blocks_of_work;
 use crate::foundation::parameters::path_params::{OfMiner, PathParams, PathSpec};
@@ -25,7 +25,7 @@ use crate::foundation::problem::Problem;
 const BLOCKS_MAX: usize = 100;
 const WITHDRAWALS_MAX: usize = 50;
 
-pub(super) fn routes() -> Vec<(String, MethodRouter<App>)> {
+pub(super) fn routes() -> Vec<(String, MethodRouter<CoinState>)> {
     vec![
         ("/ping".into(), get(|| async { "pong" })),
         ("/info".into(), get(info)),
@@ -52,8 +52,8 @@ impl PathSpec for LoginPath {
     }
 }
 
-async fn info(State(app): State<App>) -> Reply {
-    read_overview(&app, |_, overview, _| {
+async fn info(State(state): State<CoinState>) -> Reply {
+    read_overview(&state, |_, overview, _| {
         Ok(json!({
             "pool_fee_percent": overview.fee_percent(),
             "payment_threshold": overview.threshold(),
@@ -62,8 +62,8 @@ async fn info(State(app): State<App>) -> Reply {
     .await
 }
 
-async fn ministats(State(app): State<App>) -> Reply {
-    read_overview(&app, |_, overview, _| {
+async fn ministats(State(state): State<CoinState>) -> Reply {
+    read_overview(&state, |_, overview, _| {
         Ok(json!({
             "pool_hr": overview.pool.hashrate,
             "connected_addresses": overview.miner_stats.active.miners,
@@ -74,9 +74,9 @@ async fn ministats(State(app): State<App>) -> Reply {
     .await
 }
 
-async fn stats(State(app): State<App>) -> Reply {
-    let activity = activity(&app).await;
-    read_overview(&app, move |view, overview, now_ms| {
+async fn stats(State(state): State<CoinState>) -> Reply {
+    let activity = activity(&state).await;
+    read_overview(&state, move |view, overview, now_ms| {
         let active = activity.values().chain([&overview.miner_stats.active]);
         let (addresses, workers): (Vec<_>, Vec<_>) =
             active.map(|it| (it.miners, it.workers)).unzip();
@@ -109,9 +109,12 @@ async fn stats(State(app): State<App>) -> Reply {
     .await
 }
 
-async fn miner_stats(State(app): State<App>, PathParams(address): PathParams<LoginPath>) -> Reply {
-    let totals = app.worker_totals(None);
-    read(&app, move |view, now_ms| {
+async fn miner_stats(
+    State(state): State<CoinState>,
+    PathParams(address): PathParams<LoginPath>,
+) -> Reply {
+    let totals = state.miner_stats.totals(state.app.offline_after(), None);
+    read(&state, move |view, now_ms| {
         let is_visible = is_visible(view, &address)?;
         let Some(miner) = view.miner(&address)?.filter(|_| is_visible) else {
             return Ok(json!({

@@ -1,6 +1,6 @@
 //! The task that reads the ledger for all streams, once a second while it is changing.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use tokio::time::{Instant, MissedTickBehavior};
 use super::changes::{Change, changes_after};
 use super::miners::WatchedMiner;
 use super::types::MinerUpdate;
-use crate::cluster::types::{ClusterNode, ClusterStatus, Nodes};
+use crate::cluster::known_nodes::KnownNodes;
 use crate::foundation::json::to_text;
 use crate::foundation::node::control::ClusterControl;
 use crate::foundation::reading::{At, Reader};
@@ -44,10 +44,8 @@ pub(crate) struct Hub {
     watched: Mutex<HashMap<String, usize>>,
     /// The latest node list as JSON; empty before the first poll.
     pub(super) nodes: watch::Sender<Arc<str>>,
-    /// Base URLs of the nodes' APIs, each with its node's ID.
-    api_urls: watch::Sender<BTreeSet<(String, u64)>>,
-    /// Empty before the first poll.
-    cluster_id: watch::Sender<String>,
+    /// Updated by each poll of the nodes.
+    pub(crate) known_nodes: Arc<KnownNodes>,
     /// Limits the number of open streams.
     pub(super) permits: ConnectionLimiter,
     /// Identifies the running binary and the site that it serves.
@@ -90,8 +88,7 @@ impl Hub {
             ticks: broadcast::Sender::new(TICKS_KEPT),
             watched: Mutex::default(),
             nodes: watch::Sender::new("".into()),
-            api_urls: watch::Sender::default(),
-            cluster_id: watch::Sender::default(),
+            known_nodes: Arc::default(),
             permits,
             build,
             stream_age_max,
@@ -100,34 +97,6 @@ impl Hub {
         tokio::spawn(Arc::clone(&hub).run(stopped.clone()));
         tokio::spawn(Arc::clone(&hub).poll_nodes(control, stopped));
         hub
-    }
-
-    /// Returns the known base URLs at which browsers reach the nodes' APIs.
-    pub(crate) fn api_urls(&self) -> Vec<String> {
-        let mut urls = Vec::from_iter(self.api_urls.borrow().iter().map(|(url, _)| url.clone()));
-        urls.dedup();
-        urls
-    }
-
-    /// Describes the nodes to the public. A node that is cut off adds the URLs that it remembers, so
-    /// that its site can offer the other servers.
-    pub(crate) fn public_nodes(&self, status: ClusterStatus) -> Nodes {
-        let mut nodes = Nodes::from(status);
-        if nodes.is_cut_off {
-            let known = self.api_urls.borrow();
-            for node in nodes.items.iter_mut().filter(|node| node.api_url.is_none()) {
-                node.api_url =
-                    known.iter().find(|(_, id)| *id == node.id).map(|(url, _)| url.clone());
-            }
-        }
-        nodes
-    }
-
-    /// Returns the cluster ID, waiting for the first poll of the nodes if necessary.
-    pub(crate) async fn cluster_id(&self) -> Option<String> {
-        let mut known = self.cluster_id.subscribe();
-        let known = known.wait_for(|id| !id.is_empty()).await;
-        known.ok().map(|id| id.clone())
     }
 
     async fn run(self: Arc<Self>, mut stopped: watch::Receiver<bool>) {
@@ -253,7 +222,6 @@ impl Hub {
         control: Arc<dyn ClusterControl>,
         mut stopped: watch::Receiver<bool>,
     ) {
-        let mut urls = BTreeSet::<(String, u64)>::new();
         let mut ticks = tokio::time::interval(NODES_POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -261,13 +229,7 @@ impl Hub {
                 _ = ticks.tick() => {}
                 _ = stopped.changed() => return,
             }
-            let status = control.status().await;
-            let cluster_id = status.cluster_id.clone();
-            urls = current_urls(&urls, &status.nodes);
-            self.api_urls.send_replace(urls.clone());
-            let nodes = self.public_nodes(status);
-            // Set this last, so that tasks waiting for the cluster ID also see the URLs.
-            self.cluster_id.send_replace(cluster_id);
+            let nodes = self.known_nodes.update(control.status().await);
             if let Ok(text) = to_text(&nodes) {
                 self.nodes.send_replace(text.into());
             }
@@ -354,44 +316,4 @@ impl Update {
 /// Returns the time at which a stream opened now must close.
 pub(super) fn stream_deadline(hub: &Hub) -> Instant {
     Instant::now() + hub.stream_age_max
-}
-
-/// Returns the API URLs of the members that are not mining-only, with their IDs.
-///
-/// A member that does not respond keeps its known URL, because pages should still try it. Any other
-/// former URL is dropped, because it may have a new owner, and signed messages may name these URLs.
-fn current_urls(known: &BTreeSet<(String, u64)>, nodes: &[ClusterNode]) -> BTreeSet<(String, u64)> {
-    let url_of = |node: &ClusterNode| match &node.public {
-        Some(public) => public.api_url.clone().map(|url| (url, node.id)),
-        None => known.iter().find(|(_, id)| *id == node.id).cloned(),
-    };
-    nodes.iter().filter(|node| !node.is_mining_only).filter_map(url_of).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::{Value, json};
-
-    use super::*;
-
-    fn node(id: u64, public: &Value, is_mining_only: bool) -> ClusterNode {
-        let node = json!({
-            "id": id, "address": "", "reachable": true, "serving": true, "role": "follower",
-            "is_voter": true, "is_mining_only": is_mining_only, "errors": [], "public": public,
-            "unreachable_ids": [],
-        });
-        serde_json::from_value(node).unwrap()
-    }
-
-    #[test]
-    fn only_an_unreachable_member_keeps_its_former_url() {
-        let known = ["down", "renamed", "restricted", "removed"].map(str::to_owned);
-        let nodes = [
-            node(1, &Value::Null, false),
-            node(2, &json!({"api_url": "new", "endpoints": []}), false),
-            node(3, &Value::Null, true),
-        ];
-        let urls = current_urls(&known.into_iter().zip(1..).collect(), &nodes);
-        assert_eq!(urls, [("down".to_owned(), 1), ("new".to_owned(), 2)].into());
-    }
 }

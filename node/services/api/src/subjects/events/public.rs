@@ -1,13 +1,14 @@
 //! The server-sent events endpoint.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 
 use axum::extract::{ConnectInfo, Request, State};
 use axum::http::{HeaderName, HeaderValue, header};
 use axum::response::sse::Sse;
 use axum::response::{IntoResponse, Response};
 
-use crate::events::{Topics, open};
+use crate::events::{Hub, Topics, open};
 use crate::foundation::app::App;
 use crate::foundation::input::shorten;
 use crate::foundation::parameters::{QueryParams, query_params};
@@ -36,6 +37,7 @@ query_params! {
 
 pub(crate) async fn events(
     State(app): State<App>,
+    State(hub): State<Arc<Hub>>,
     query: QueryParams<EventsParams>,
     request: Request,
 ) -> Result<Response, Problem> {
@@ -51,8 +53,7 @@ pub(crate) async fn events(
     let ip = peer.map_or(IpAddr::V4(Ipv4Addr::LOCALHOST), |peer| peer.0.ip());
     let node_id = app.cluster.leadership().node_id;
     let is_compact = query.params.compact.unwrap_or(false);
-    let stream =
-        open(&app.hub, node_id, app.clock.now_ms(), ip, topics, last_id, is_compact).await?;
+    let stream = open(&hub, node_id, app.clock.now_ms(), ip, topics, last_id, is_compact).await?;
     if let Some(streaming) = request.extensions().get::<StreamingFlag>() {
         streaming.set();
     }

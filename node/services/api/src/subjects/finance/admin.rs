@@ -7,7 +7,9 @@ use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
+use crate::foundation::admin::{
+    Admin, AdminResult, Authored, Changed, body_address, change_requests,
+};
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::parameters::{QueryParams, query_params};
@@ -124,6 +126,8 @@ impl From<view::IncomePage> for IncomePage {
         Self { days: days.collect(), next_from_index: page.next_index }
     }
 }
+
+change_requests!(WithdrawRequest);
 
 pub(crate) async fn fees(
     State(admin): State<Admin>,

@@ -1,5 +1,7 @@
 //! Moving funds between accounts, and reversing a move.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveFunds, ReverseMove};
@@ -7,11 +9,14 @@ use raftpool_ledger::view::account_by_name;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
+use crate::foundation::admin::{
+    Admin, AdminResult, Authored, Changed, body_address, change_requests,
+};
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::shorten;
 use crate::foundation::problem::{self, Problem};
+use crate::payouts::PayoutInspector;
 
 /// Request body for `POST /admin/v1/funds/move`.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
@@ -54,8 +59,11 @@ pub struct ReverseRequest {
     pub index: u64,
 }
 
+change_requests!(MoveRequest, ReverseRequest);
+
 pub(crate) async fn move_funds(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<MoveRequest>,
 ) -> AdminResult<Changed> {
     let MoveRequest { reason, from, to, miner, amount_atomic, is_forced, number, .. } = request;
@@ -72,7 +80,7 @@ pub(crate) async fn move_funds(
     let miner = miner.map(|miner| body_address(&admin, &miner)).transpose()?;
     let _lock = admin.lock_changes().await?;
     if from == Account::Deposits && !is_forced {
-        check_in_wallet(&admin, amount_atomic).await?;
+        check_in_wallet(&admin, &*payouts, amount_atomic).await?;
     }
     let body = Body::MoveFunds(MoveFunds {
         from: from.into(),
@@ -96,9 +104,13 @@ pub(crate) async fn reverse(
 }
 
 /// Rejects an amount that exceeds the wallet's surplus over the ledger's accounts (guarantee P4).
-pub(crate) async fn check_in_wallet(admin: &Admin, amount_atomic: u64) -> AdminResult<()> {
+pub(crate) async fn check_in_wallet(
+    admin: &Admin,
+    payouts: &dyn PayoutInspector,
+    amount_atomic: u64,
+) -> AdminResult<()> {
     let currency = admin.currency()?;
-    let problem = match admin.payouts.wallet_surplus_atomic().await {
+    let problem = match payouts.wallet_surplus_atomic().await {
         Ok(surplus) if surplus >= amount_atomic.into() => return Ok(()),
         Ok(surplus) if surplus < 0 => format!(
             "the wallet holds {} less than the ledger's accounts",

@@ -1,5 +1,7 @@
 //! Importing balances from another pool, in batches that the command line sends one by one.
 
+use std::sync::Arc;
+
 use axum::Json;
 use axum::extract::State;
 use raftpool_ledger::IMPORTED_MAX;
@@ -9,11 +11,12 @@ use serde::{Deserialize, Serialize};
 
 use super::funds::check_in_wallet;
 use crate::foundation::admin::{
-    Admin, AdminResult, Authored, Changed, JsonBody, body_address, parse_body,
+    Admin, AdminResult, Authored, Changed, JsonBody, body_address, change_requests, parse_body,
 };
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::Decimal;
 use crate::foundation::problem::{self, Problem};
+use crate::payouts::PayoutInspector;
 use crate::payouts::admin_types::PastPayments;
 
 /// Fits a full batch of the longest addresses.
@@ -73,8 +76,11 @@ pub struct ImportWallet {
     pub history: PastPayments,
 }
 
+change_requests!(ImportRequest);
+
 pub(crate) async fn import(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<ImportRequest>,
 ) -> AdminResult<Changed> {
     check_count(request.balances.len())?;
@@ -95,7 +101,7 @@ pub(crate) async fn import(
         let new = new.filter(|(_, known)| known.is_none_or(|amount| amount.0 == 0));
         let new_atomic = new.fold(0, |sum: u64, (it, _)| sum.saturating_add(it.amount_atomic));
         if new_atomic > 0 {
-            check_in_wallet(&admin, new_atomic).await?;
+            check_in_wallet(&admin, &*payouts, new_atomic).await?;
         }
     }
     let change =
@@ -117,16 +123,18 @@ pub(crate) async fn lookup(
     opening_balances(&admin, miners).await.map(Json)
 }
 
-pub(crate) async fn wallet(State(admin): State<Admin>) -> AdminResult<Json<ImportWallet>> {
+pub(crate) async fn wallet(
+    State(payouts): State<Arc<dyn PayoutInspector>>,
+) -> AdminResult<Json<ImportWallet>> {
     let unchecked = |error| {
         let detail = format!("cannot read the wallet: {error}; --force skips the wallet checks");
         Problem::new(problem::NOT_IN_WALLET, detail)
     };
-    let surplus = admin.payouts.wallet_surplus_atomic().await;
+    let surplus = payouts.wallet_surplus_atomic().await;
     let surplus_atomic = u128::try_from(surplus.map_err(unchecked)?).unwrap_or(0);
     Ok(Json(ImportWallet {
         surplus_atomic: Decimal(surplus_atomic),
-        history: admin.payouts.past_recipients().await.map_err(unchecked)?,
+        history: payouts.past_recipients().await.map_err(unchecked)?,
     }))
 }
 

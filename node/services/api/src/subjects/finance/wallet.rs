@@ -1,6 +1,8 @@
 //! Moves a coin to another wallet. This redirects all future rewards, so the panel never exposes it
 //! (guarantee P13).
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{HoldAddress, MoveWallet};
@@ -8,9 +10,10 @@ use raftpool_ledger::compose;
 use raftpool_ledger::view::Hold;
 use serde::{Deserialize, Serialize};
 
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::problem::{self, Problem};
+use crate::payouts::PayoutInspector;
 
 /// Request body for `POST /admin/v1/wallet/move`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -24,8 +27,11 @@ pub struct MoveWalletRequest {
     pub address: String,
 }
 
+change_requests!(MoveWalletRequest);
+
 pub(crate) async fn move_wallet(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<MoveWalletRequest>,
 ) -> AdminResult<Changed> {
     let parsed = admin.issuer.pool_address(&request.network, &request.address);
@@ -38,7 +44,7 @@ pub(crate) async fn move_wallet(
     let defunct = if abandoned.await?.value.is_empty() {
         Ok(Vec::new())
     } else {
-        admin.payouts.defunct_payout_ids().await
+        payouts.defunct_payout_ids().await
     };
     let defunct_payout_ids = defunct.map_err(|error| {
         let detail = format!("cannot check the abandoned payouts: {error}; nothing has changed");
@@ -51,7 +57,7 @@ pub(crate) async fn move_wallet(
         reason: request.reason,
     });
     // The holds come first, so that an interruption cannot leave the former wallet payable.
-    for miner in addresses_to_hold(&admin, &body).await? {
+    for miner in addresses_to_hold(&admin, &*payouts, &body).await? {
         let hold = HoldAddress { miner, is_held: true, reason: Hold::FORMER_WALLET_REASON.into() };
         admin.propose(&author, ChangeKind::AddressHeld, Body::HoldAddress(hold)).await?;
     }
@@ -59,7 +65,11 @@ pub(crate) async fn move_wallet(
 }
 
 /// Returns the current wallet's addresses that have mined, unless the move will have no effect.
-async fn addresses_to_hold(admin: &Admin, body: &Body) -> AdminResult<Vec<String>> {
+async fn addresses_to_hold(
+    admin: &Admin,
+    payouts: &dyn PayoutInspector,
+    body: &Body,
+) -> AdminResult<Vec<String>> {
     let command = compose("preview", admin.now_ms(), body.clone());
     let is_needed = admin.reader.read(None, move |view| {
         let before = view.settings()?;
@@ -70,7 +80,7 @@ async fn addresses_to_hold(admin: &Admin, body: &Body) -> AdminResult<Vec<String
         return Ok(Vec::new());
     }
     // The payout service still excludes every form that it can recognize without the wallet.
-    Ok(admin.payouts.own_addresses().await.unwrap_or_else(|error| {
+    Ok(payouts.own_addresses().await.unwrap_or_else(|error| {
         tracing::warn!(error, "cannot recognize all addresses of the pool's wallet");
         Vec::new()
     }))

@@ -1,5 +1,7 @@
 //! The payment gateways: their status, pausing and resuming them, and confirming a destination.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::command::Body;
@@ -7,13 +9,14 @@ use raftpool_ledger::command::{ConfirmDestination, PauseGateway, WaiveReconcilia
 use raftpool_ledger::sales::{Gateway, PROVIDERS, awaits_approval, fiat_value};
 use raftpool_ledger::view::LedgerView;
 
-use super::provider_fees::ProviderFees;
+use super::provider_fees::{FeesCache, ProviderFees};
 use super::sale_types::GatewayTerms;
 use super::types::{
     DestinationConfirmation, GatewayBudget, GatewayRequest, GatewayState, GatewayStatus, SaleDetail,
 };
+use crate::auth::Accounts;
 use crate::foundation::admin::{
-    Admin, AdminResult, Author, Authored, Changed, Source, body_address,
+    Admin, AdminResult, Author, Authored, Changed, Source, body_address, change_requests,
 };
 use crate::foundation::choice::known_variant;
 use crate::foundation::dto::enums::ChangeKind;
@@ -22,6 +25,8 @@ use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
 
+change_requests!(DestinationConfirmation, GatewayRequest);
+
 /// Proposes a change to a gateway, sale or destination.
 pub(crate) async fn propose(admin: &Admin, author: &Author, body: Body) -> AdminResult<Changed> {
     admin.lock_and_propose(author, ChangeKind::GatewayChanged, body).await
@@ -29,10 +34,11 @@ pub(crate) async fn propose(admin: &Admin, author: &Author, body: Body) -> Admin
 
 pub(crate) async fn status(
     State(admin): State<Admin>,
+    State(fees): State<Arc<FeesCache>>,
     params: QueryParams,
 ) -> AdminResult<At<GatewayStatus>> {
     let (source, now_ms) = (admin.source().await, admin.now_ms());
-    let fees = admin.provider_fees(params.min_index).await?;
+    let fees = fees.get(&admin.reader, params.min_index).await?;
     admin.reader.read(params.min_index, move |view| read(view, source, fees, now_ms)).await
 }
 
@@ -123,6 +129,7 @@ pub(crate) async fn waive(
 
 pub(crate) async fn confirm(
     State(admin): State<Admin>,
+    State(accounts): State<Option<Accounts>>,
     Authored(author, request): Authored<DestinationConfirmation>,
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;
@@ -132,7 +139,6 @@ pub(crate) async fn confirm(
     let missing = || format!("{miner} has no gateway destination");
     let (user, destination) = found.await?.or_not_found(missing)?.value;
     if let Some(verified) = &request.account {
-        let accounts = admin.accounts.as_ref();
         let stored = accounts.and_then(|it| it.open_destination(user, &destination));
         let stored = stored.ok_or_else(crate::auth::key_missing)?;
         if !stored.eq_ignore_ascii_case(trimmed(verified)) {

@@ -10,12 +10,14 @@ use raftpool_ledger::view::LedgerView;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::foundation::admin::{Admin, AdminResult};
 use crate::foundation::dto::enums::ProviderName;
 use crate::foundation::export::Month;
+use crate::foundation::problem::Problem;
+use crate::foundation::reading::Reader;
+use crate::foundation::summary::Summary;
 
 /// Minimum time between two scans of the sales.
-pub(crate) const FEES_TTL: Duration = Duration::from_secs(1);
+const FEES_TTL: Duration = Duration::from_secs(1);
 /// The months that began within this time are reported.
 const PERIOD_MS: u64 = 365 * DAY_MS;
 /// Number of sales that are in memory at once.
@@ -35,13 +37,23 @@ pub struct ProviderFees {
     pub currency: String,
 }
 
-impl Admin {
+/// Shares one scan between all requests.
+pub(crate) struct FeesCache(Summary<Vec<ProviderFees>>);
+
+impl Default for FeesCache {
+    fn default() -> Self {
+        Self(Summary::new(FEES_TTL))
+    }
+}
+
+impl FeesCache {
     /// Returns the fees of the last twelve months, newest first.
-    pub(crate) async fn provider_fees(
+    pub(crate) async fn get(
         &self,
+        reader: &Reader,
         min_index: Option<u64>,
-    ) -> AdminResult<Vec<ProviderFees>> {
-        Ok(self.provider_fees.get(&self.reader, min_index, scan).await?.value.clone())
+    ) -> Result<Vec<ProviderFees>, Problem> {
+        Ok(self.0.get(reader, min_index, scan).await?.value.clone())
     }
 }
 

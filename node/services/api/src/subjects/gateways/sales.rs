@@ -12,7 +12,9 @@ use super::admin::propose;
 use super::types::{
     RefundSettlement, SaleDecision, SaleDetail, SaleRecord, SaleResolution, SalesPage,
 };
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
+use crate::foundation::admin::{
+    Admin, AdminResult, Authored, Changed, body_address, change_requests,
+};
 use crate::foundation::choice::known_variant;
 use crate::foundation::dto::PageBack;
 use crate::foundation::input::{shorten, trimmed};
@@ -31,6 +33,8 @@ query_params! {
         limit: Rows,
     }
 }
+
+change_requests!(RefundSettlement, SaleDecision, SaleRecord, SaleResolution);
 
 pub(crate) async fn list(
     State(admin): State<Admin>,

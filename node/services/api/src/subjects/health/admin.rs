@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::PoolHealth;
+use crate::cluster::admin::status_of_all_coins;
 use crate::cluster::types::ClusterStatus;
 use crate::foundation::admin::Admin;
 use crate::foundation::parameters::QueryParams;
@@ -45,7 +46,7 @@ pub(crate) async fn health(
             mark_recovery(status);
         }
     };
-    let cluster = admin.status_of_all_coins(amend).await;
+    let cluster = status_of_all_coins(&admin, amend).await;
     let coin = admin.coins.get(admin.coin_id)?;
     Ok(pauses.map(|_| PoolHealth::new(cluster, &coin.name)))
 }

@@ -32,14 +32,18 @@ pub(crate) async fn livez(
 }
 
 /// `GET /readyz` on the API's listener, which is public.
-pub(crate) async fn readyz(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
-    let (mut conditions, is_verbose) = check_readiness(&app.checks, &uri).await?;
+pub(crate) async fn readyz(
+    State(app): State<App>,
+    State(checks): State<Arc<Checks>>,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let (mut conditions, is_verbose) = check_readiness(&checks, &uri).await?;
     if !app.serves_diagnostics {
         let is_ready = conditions.iter().all(Condition::is_satisfied);
         let verdict = Condition::new("ready", is_ready, "the health listener has the details");
         return Ok(readiness_response(vec![verdict], is_verbose));
     }
-    app.checks.redact(&mut conditions).await;
+    checks.redact(&mut conditions).await;
     Ok(readiness_response(conditions, is_verbose))
 }
 

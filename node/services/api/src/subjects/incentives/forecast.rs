@@ -4,6 +4,8 @@
 //! reads one part, and the next request for the same settings continues from there. No work is done
 //! after a client stops polling.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::command::Settings;
 use raftpool_ledger::incentives::{Forecast, day_of};
@@ -30,6 +32,7 @@ pub(crate) struct PendingForecasts(Mutex<Vec<(ForecastKey, Forecast)>>);
 
 pub(crate) async fn forecast(
     State(admin): State<Admin>,
+    State(forecasts): State<Arc<PendingForecasts>>,
     body: JsonBody<ForecastRequest>,
 ) -> AdminResult<At<ForecastResponse>> {
     let current = admin.settings(None).await?.value;
@@ -39,14 +42,14 @@ pub(crate) async fn forecast(
     let now_ms = admin.now_ms();
     let fresh = Forecast::new(&settings, now_ms);
     let key = (settings, day_of(now_ms));
-    let mut forecast = admin.forecasts.take(&key).await.unwrap_or(fresh);
+    let mut forecast = forecasts.take(&key).await.unwrap_or(fresh);
     let read = admin.reader.read(None, move |view| {
         let cost = (0..STEPS_PER_REQUEST).find_map(|_| forecast.step(view).transpose());
         Ok((cost.transpose()?, forecast))
     });
     let read = read.await?;
     if let (None, forecast) = &read.value {
-        admin.forecasts.keep(key, forecast.clone()).await;
+        forecasts.keep(key, forecast.clone()).await;
     }
     Ok(read.map(|(cost, forecast)| ForecastResponse {
         cost: cost.map(Into::into),

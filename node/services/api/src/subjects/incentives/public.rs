@@ -1,5 +1,7 @@
 //! Public endpoints for fee tiers, referrals and bonuses.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::incentives::{Bonus, BonusPart, Credit};
 
@@ -15,6 +17,7 @@ use crate::foundation::dto::{Page, PageBack};
 use crate::foundation::parameters::path_params::{OfBonus, OfMiner, OfReferralCode, PathParams};
 use crate::foundation::parameters::shared::NewestFirst;
 use crate::foundation::parameters::{QueryParams, Rows, query_params};
+use crate::miners::stats::MinerStatsCache;
 
 /// Maximum number of bonuses that one request scans for a miner.
 const BONUS_SCAN_MAX: usize = 1_000;
@@ -98,10 +101,11 @@ pub(crate) async fn bonus(
 
 pub(crate) async fn miner_incentives(
     State(app): State<App>,
+    State(stats): State<Arc<MinerStatsCache>>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
 ) -> ApiResult<MinerIncentives> {
-    let (now_ms, totals) = (app.clock.now_ms(), app.worker_totals(query.min_index));
+    let (now_ms, totals) = (app.clock.now_ms(), stats.totals(app.offline_after(), query.min_index));
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
             let scheme = totals.read(view, address)?.schemes.main;

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 
 use axum::body::{Body as HttpBody, Bytes};
 use axum::extract::State;
@@ -22,6 +23,7 @@ use crate::foundation::admin::{Admin, AdminResult, body_address};
 use crate::foundation::parameters::shared::ProofParams;
 use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::reading::At;
+use crate::gateways::provider_fees::FeesCache;
 
 /// Size at which buffered lines are sent as a chunk.
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -127,10 +129,11 @@ impl LineWriter {
 /// `GET /admin/v1/accounts`: all accounts and the reserve's risk.
 pub(crate) async fn accounts(
     State(admin): State<Admin>,
+    State(fees): State<Arc<FeesCache>>,
     params: QueryParams,
 ) -> AdminResult<At<AccountsAndReserve>> {
     let source = admin.source().await;
-    let fees = admin.provider_fees(params.min_index).await?;
+    let fees = fees.get(&admin.reader, params.min_index).await?;
     admin
         .reader
         .read(params.min_index, move |view| AccountsAndReserve::read(view, source, fees))

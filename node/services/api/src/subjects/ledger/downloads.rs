@@ -19,6 +19,7 @@ use raftpool_ledger::view::{
 use super::export::{ExportCoin, miners_accounts};
 use super::statement::statement_page;
 use crate::blocks::readers::rewards_of;
+use crate::blocks::weights::WeightsCache;
 use crate::foundation::app::App;
 use crate::foundation::dto::PageBack;
 use crate::foundation::parameters::path_params::{OfMiner, PathParams};
@@ -46,11 +47,11 @@ query_params! {
 
 pub(crate) async fn rewards_csv(
     State(app): State<App>,
+    State(weights): State<Arc<WeightsCache>>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<DownloadParams>,
 ) -> Result<Response, Problem> {
     let DownloadParams { before } = query.params;
-    let weights = Arc::clone(&app.weights);
     let found = app
         .downloads
         .read_miner(query.min_index, address, move |view, address| {

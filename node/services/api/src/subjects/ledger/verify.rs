@@ -1,5 +1,7 @@
 //! Handlers for ledger verification and archive status.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
@@ -31,26 +33,28 @@ query_params! {
 
 pub(crate) async fn verify(
     State(admin): State<Admin>,
+    State(verifier): State<Arc<dyn Verifier>>,
     params: QueryParams<Extent>,
 ) -> AdminResult<At<Verified>> {
-    let (verifier, is_full) = (admin.verifier.clone(), params.params.full.unwrap_or(false));
+    let is_full = params.params.full.unwrap_or(false);
     let reading = admin.reader.read(params.min_index, move |view| verifier.verify(view, is_full));
     reading.await
 }
 
 pub(crate) async fn progress(
     State(admin): State<Admin>,
+    State(verifier): State<Arc<dyn Verifier>>,
     params: QueryParams,
 ) -> AdminResult<At<VerifyProgress>> {
-    let progress = admin.verifier.progress();
+    let progress = verifier.progress();
     admin.reader.read(params.min_index, move |_| Ok(progress)).await
 }
 
 pub(crate) async fn archive(
     State(admin): State<Admin>,
+    State(verifier): State<Arc<dyn Verifier>>,
     params: QueryParams,
 ) -> AdminResult<At<ArchiveStatus>> {
-    let verifier = admin.verifier.clone();
     admin.reader.read(params.min_index, move |view| verifier.archive(view)).await
 }
 

@@ -1,5 +1,7 @@
 //! A miner's payout terms and the largest miners, for operators.
 
+use std::sync::Arc;
+
 use axum::Extension;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
@@ -9,8 +11,10 @@ use raftpool_ledger::command::{Scheme, SetMinerPreferences};
 use super::admin_types::{LargestMiner, LargestMiners, MinerFunds, MinerTerms, PreferencesRequest};
 use super::next_payout::PayoutOutlook;
 use super::scheme::SchemesInEffect;
+use super::stats::MinerStatsCache;
+use crate::auth::Accounts;
 use crate::foundation::admin::{
-    Admin, AdminResult, Authored, Changed, Peer, body_address, path_address,
+    Admin, AdminResult, Authored, Changed, Peer, body_address, change_requests, path_address,
 };
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::ChangeKind;
@@ -22,8 +26,11 @@ use crate::gateways::destination_types::PaymentDestination;
 use crate::settings::types::scheme;
 use crate::workers::types::OfflineAfter;
 
+change_requests!(PreferencesRequest);
+
 pub(crate) async fn miner(
     State(admin): State<Admin>,
+    State(accounts): State<Option<Accounts>>,
     Extension(peer): Extension<Peer>,
     params: QueryParams,
     path: Result<Path<String>, PathRejection>,
@@ -32,7 +39,7 @@ pub(crate) async fn miner(
     let unknown = format!("{address} has no accepted shares on this pool");
     let source = admin.source().await;
     // Without the keys, the destination is not decrypted.
-    let accounts = admin.accounts.clone().filter(|_| peer.may_see_contacts());
+    let accounts = accounts.filter(|_| peer.may_see_contacts());
     let now_ms = admin.now_ms();
     let (cluster, currency) = (admin.control.status().await, admin.currency()?);
     let found = admin.reader.read(params.min_index, move |view| {
@@ -92,10 +99,11 @@ query_params! {
 
 pub(crate) async fn largest(
     State(admin): State<Admin>,
+    State(miner_stats): State<Arc<MinerStatsCache>>,
     params: QueryParams<Largest>,
 ) -> AdminResult<At<LargestMiners>> {
     let offline = OfflineAfter::at_interval(admin.control.share_interval_ms());
-    let stats = admin.miner_stats.get(&admin.reader, offline).await?;
+    let stats = miner_stats.get(&admin.reader, offline).await?;
     let rows = stats.value.largest.iter().take(params.params.limit);
     let items = rows.map(|row| LargestMiner {
         share_of_pool: ratio(row.hashrate.into(), stats.value.hashrate),

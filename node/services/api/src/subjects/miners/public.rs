@@ -9,9 +9,11 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, LedgerView};
 
 use super::rejection_types::Rejections;
+use super::stats::MinerStatsCache;
 use super::types::{Miner, MinerDetail, MinerEarnings, TopMiners};
 use crate::blocks::readers::rewards_of;
 use crate::blocks::reward_types::Reward;
+use crate::blocks::weights::WeightsCache;
 use crate::foundation::app::App;
 use crate::foundation::common::{ApiResult, unknown_miner, unknown_worker};
 use crate::foundation::dto::enums::Ranking;
@@ -87,10 +89,11 @@ fn listed_miners(
 
 pub(crate) async fn miner(
     State(app): State<App>,
+    State(stats): State<Arc<MinerStatsCache>>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
 ) -> ApiResult<MinerDetail> {
-    let (wanted, totals) = (address.clone(), app.worker_totals(query.min_index));
+    let (wanted, totals) = (address.clone(), stats.totals(app.offline_after(), query.min_index));
     let template = app.live.node().template;
     let found = app.reader.read(query.min_index, move |view| {
         MinerDetail::read(view, &wanted, &totals, template.as_ref())
@@ -172,11 +175,11 @@ pub(crate) async fn worker(
 
 pub(crate) async fn rewards(
     State(app): State<App>,
+    State(weights): State<Arc<WeightsCache>>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<Reward>> {
     let NewestFirst { before, limit } = query.params;
-    let weights = Arc::clone(&app.weights);
     app.reader
         .read_miner(query.min_index, address, move |view, address| {
             let scan_max = REWARDS_SCAN_MAX;
@@ -190,10 +193,11 @@ const REWARDS_SCAN_MAX: usize = 1_000;
 
 pub(crate) async fn top_miners(
     State(app): State<App>,
+    State(stats): State<Arc<MinerStatsCache>>,
     query: QueryParams<RankingParams>,
 ) -> ApiResult<TopMiners> {
     let RankingParams { by, limit } = query.params;
-    let census = app.miner_stats.get(&app.reader, app.offline_after()).await?;
+    let census = stats.get(&app.reader, app.offline_after()).await?;
     let is_stale = query.min_index.is_some_and(|min_index| census.index < min_index);
     if is_stale {
         let detail = format!(

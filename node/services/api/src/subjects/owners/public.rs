@@ -12,7 +12,6 @@ use super::types::{
     ChangeSettings, CreateOwnToken, OpenSession, OwnTokenCreated, OwnerSettings, SessionOpened,
     SetLabel,
 };
-use crate::foundation::app::App;
 use crate::foundation::common::ApiResult;
 use crate::foundation::issuer::NewToken;
 use crate::foundation::naming;
@@ -27,138 +26,138 @@ use crate::gateways::destination_types::PaymentDestination;
 use crate::incentives::readers::IncentivesReader;
 use crate::incentives::referral_code;
 use crate::incentives::types::BindReferral;
-use crate::owners::{self, ChallengePurpose, Session, create_session, owner_of};
+use crate::owners::{ChallengePurpose, Owners, Session};
 use crate::payouts::readers::payment_proof;
 use crate::settings::types::scheme;
 
 pub(crate) async fn challenge(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     transport: Transport,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let purpose = ChallengePurpose::Settings;
-    let issued = owners::create_challenge(&app, &address, purpose, transport, &headers);
+    let issued = owners.create_challenge(&address, purpose, transport, &headers);
     Ok(uncached(issued.await?))
 }
 
 pub(crate) async fn open_session(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     transport: Transport,
     body: JsonBody<OpenSession>,
 ) -> Result<Response, Problem> {
     let proof = parse_body(body)?;
-    let (index, session, expires_at_ms) = owners::open(&app, &address, transport, &proof).await?;
+    let (index, session, expires_at_ms) = owners.open(&address, transport, &proof).await?;
     let opened = SessionOpened { index, session, expires_at_ms };
     Ok(created(index, &opened))
 }
 
 pub(crate) async fn close_session(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let session = create_session(&app, address, &request).await?;
-    let index = owners::close(&app, &session).await?;
+    let session = owners.create_session(address, &request).await?;
+    let index = owners.close(&session).await?;
     Ok(no_content(index))
 }
 
 pub(crate) async fn close_sessions(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
-    let index = owners::close_all(&app, &session.miner).await?;
+    let session = owners.owner_of(address, &request).await?;
+    let index = owners.close_all(&session.miner).await?;
     Ok(no_content(index))
 }
 
 pub(crate) async fn evict_account(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let session = create_session(&app, address, &request).await?;
+    let session = owners.create_session(address, &request).await?;
     let change = ChangeByOwner { evicts_account: true, ..ChangeByOwner::default() };
-    Ok(no_content(owners::change(&app, &session, change).await?))
+    Ok(no_content(owners.change(&session, change).await?))
 }
 
 pub(crate) async fn settings(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
-    Ok(uncached(read(&app, session, query.min_index).await?))
+    let session = owners.owner_of(address, &request).await?;
+    Ok(uncached(read(&owners, session, query.min_index).await?))
 }
 
 pub(crate) async fn change_settings(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
     body: JsonBody<ChangeSettings>,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
+    let session = owners.owner_of(address, &request).await?;
     let change = parse_change(parse_body(body)?)?;
-    change_and_read(&app, session, change).await
+    change_and_read(&owners, session, change).await
 }
 
 pub(crate) async fn request_payout(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
+    let session = owners.owner_of(address, &request).await?;
     let change = ChangeByOwner { requests_payout: true, ..ChangeByOwner::default() };
-    change_and_read(&app, session, change).await
+    change_and_read(&owners, session, change).await
 }
 
 pub(crate) async fn set_label(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams((address, worker)): PathParams<OfWorker>,
     _: QueryParams,
     request: Parts,
     body: JsonBody<SetLabel>,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
+    let session = owners.owner_of(address, &request).await?;
     let label = naming::label(&parse_body(body)?.label)?;
     let change =
         ChangeByOwner { label: Some(WorkerLabel { worker, label }), ..ChangeByOwner::default() };
-    change_and_read(&app, session, change).await
+    change_and_read(&owners, session, change).await
 }
 
 pub(crate) async fn retire_worker(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams((address, worker)): PathParams<OfWorker>,
     _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
+    let session = owners.owner_of(address, &request).await?;
     let change = ChangeByOwner { retired_worker: Some(worker), ..ChangeByOwner::default() };
-    Ok(no_content(owners::change(&app, &session, change).await?))
+    Ok(no_content(owners.change(&session, change).await?))
 }
 
 pub(crate) async fn make_token(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
     body: JsonBody<CreateOwnToken>,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
+    let session = owners.owner_of(address, &request).await?;
     let wanted = parse_body(body)?;
     let worker = wanted.worker.filter(|name| !name.trim().is_empty());
     let worker = worker.map(|name| naming::worker(&name)).transpose()?;
-    let issued = NewToken::generate(&*app.issuer);
+    let issued = NewToken::generate(&*owners.issuer);
     let token = CreateToken {
         miner: session.miner.clone(),
         token_hash: issued.hash.to_vec(),
@@ -169,56 +168,56 @@ pub(crate) async fn make_token(
         reason: String::new(),
     };
     let change = ChangeByOwner { token: Some(Box::new(token)), ..ChangeByOwner::default() };
-    let index = owners::change(&app, &session, change).await?;
+    let index = owners.change(&session, change).await?;
     let issued = OwnTokenCreated { index, id: issued.id(), token: issued.text };
     Ok(created(index, &issued))
 }
 
 pub(crate) async fn revoke_token(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams((address, revoked_token_id)): PathParams<OfToken>,
     _: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
+    let session = owners.owner_of(address, &request).await?;
     let change = ChangeByOwner { revoked_token_id, ..ChangeByOwner::default() };
-    Ok(no_content(owners::change(&app, &session, change).await?))
+    Ok(no_content(owners.change(&session, change).await?))
 }
 
 pub(crate) async fn referral(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
-    read_referral(&app, session, query.min_index).await
+    let session = owners.owner_of(address, &request).await?;
+    read_referral(&owners, session, query.min_index).await
 }
 
 pub(crate) async fn bind_referral(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
     body: JsonBody<BindReferral>,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
+    let session = owners.owner_of(address, &request).await?;
     let change = ChangeByOwner {
         referral_code: referral_code::parse(&parse_body(body)?.code)?,
         ..ChangeByOwner::default()
     };
-    let index = owners::change(&app, &session, change).await?;
-    read_referral(&app, session, Some(index)).await
+    let index = owners.change(&session, change).await?;
+    read_referral(&owners, session, Some(index)).await
 }
 
 pub(crate) async fn payout_proof(
-    State(app): State<App>,
+    State(owners): State<Owners>,
     PathParams((address, id)): PathParams<OfMinerPayout>,
     query: QueryParams,
     request: Parts,
 ) -> Result<Response, Problem> {
-    let session = owner_of(&app, address, &request).await?;
-    let found = app.private.read(query.min_index, move |view| {
+    let session = owners.owner_of(address, &request).await?;
+    let found = owners.reader.read(query.min_index, move |view| {
         let payout = view.payout(id)?;
         Ok(payout.filter(|it| it.payees.iter().any(|payee| payee.address == session.miner)))
     });
@@ -228,12 +227,12 @@ pub(crate) async fn payout_proof(
 }
 
 async fn read_referral(
-    app: &App,
+    owners: &Owners,
     session: Session,
     min_index: Option<u64>,
 ) -> Result<Response, Problem> {
-    let now_ms = app.clock.now_ms();
-    let read = app.private.read(min_index, move |view| {
+    let now_ms = owners.clock.now_ms();
+    let read = owners.reader.read(min_index, move |view| {
         IncentivesReader::read(view, now_ms)?.referral(&session.miner)
     });
     Ok(uncached(read.await?))
@@ -270,18 +269,22 @@ fn parse_change(wanted: ChangeSettings) -> Result<ChangeByOwner, Problem> {
 }
 
 async fn change_and_read(
-    app: &App,
+    owners: &Owners,
     session: Session,
     change: ChangeByOwner,
 ) -> Result<Response, Problem> {
-    let index = owners::change(app, &session, change).await?;
-    Ok(uncached(read(app, session, Some(index)).await?))
+    let index = owners.change(&session, change).await?;
+    Ok(uncached(read(owners, session, Some(index)).await?))
 }
 
-async fn read(app: &App, session: Session, min_index: Option<u64>) -> ApiResult<OwnerSettings> {
-    let accounts = app.account_service.as_ref().map(|service| service.accounts.clone());
-    let now_ms = app.clock.now_ms();
-    let read = app.private.read(min_index, move |view| {
+async fn read(
+    owners: &Owners,
+    session: Session,
+    min_index: Option<u64>,
+) -> ApiResult<OwnerSettings> {
+    let accounts = owners.accounts.clone();
+    let now_ms = owners.clock.now_ms();
+    let read = owners.reader.read(min_index, move |view| {
         let destination =
             PaymentDestination::read(view, accounts.as_ref(), &session.miner, now_ms)?;
         OwnerSettings::read(view, &session.miner, session.expires_at_ms, destination, now_ms)

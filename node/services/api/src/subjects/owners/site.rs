@@ -6,7 +6,7 @@
 
 use axum::http::HeaderMap;
 
-use crate::foundation::app::App;
+use super::Owners;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::transport::{Transport, header_text, host_of};
 
@@ -20,18 +20,18 @@ pub(super) struct Sites(Vec<String>);
 
 impl Sites {
     /// Returns the pool's sites. Fails if it has none and the client is on another machine.
-    pub(super) fn of(app: &App, transport: Transport) -> Result<Self, Problem> {
-        let accounts = app.account_service.as_ref().map(|service| &service.accounts);
-        let node_urls = app.hub.api_urls();
+    pub(super) fn of(owners: &Owners, transport: Transport) -> Result<Self, Problem> {
+        let accounts = owners.accounts.as_ref();
+        let node_urls = owners.nodes.api_urls();
         let mut sites: Vec<String> = accounts
             .and_then(|accounts| accounts.site_url())
             .into_iter()
-            .chain(app.about.main_site_url.as_deref())
+            .chain(owners.main_site_url.as_deref())
             .chain(node_urls.iter().map(String::as_str))
-            .chain(app.origins.explicit())
+            .chain(owners.origins.explicit())
             .filter_map(site_of_url)
             .collect();
-        if let Some(names) = &app.certificate_names {
+        if let Some(names) = &owners.certificate_names {
             sites.extend(names.borrow().iter().filter_map(|name| site(name)));
         }
         match (sites.is_empty(), transport) {
@@ -66,8 +66,12 @@ impl Sites {
 }
 
 /// Checks that a link may lead to a request's origin.
-pub(crate) fn check_origin(app: &App, transport: Transport, origin: &str) -> Result<(), Problem> {
-    let sites = Sites::of(app, transport)?;
+pub(crate) fn check_origin(
+    owners: &Owners,
+    transport: Transport,
+    origin: &str,
+) -> Result<(), Problem> {
+    let sites = Sites::of(owners, transport)?;
     let is_known = site_of_url(origin).is_some_and(|site| sites.find(&site).is_some());
     if is_known || transport == Transport::Loopback {
         return Ok(());

@@ -1,6 +1,8 @@
 //! Operator endpoints for payouts: pauses, approvals, cancellation, holds, abandonment, history
 //! and simulation.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
@@ -10,13 +12,16 @@ use raftpool_ledger::command::{
 use raftpool_ledger::settings::REASON_BYTES_MAX;
 use raftpool_ledger::{Rejection, Rule, view};
 
+use super::PayoutInspector;
 use super::admin_types::{
     AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, PauseRequest,
     PayMinerRequest, ReleaseRequest, Simulation,
 };
 use super::readers::payment_proof;
 use super::types::PaymentProof;
-use crate::foundation::admin::{Admin, AdminResult, Author, Authored, Changed, body_address};
+use crate::foundation::admin::{
+    Admin, AdminResult, Author, Authored, Changed, body_address, change_requests,
+};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::{Page, PageBack};
 use crate::foundation::parameters::path_params::{OfPayout, PathParams};
@@ -37,14 +42,24 @@ query_params! {
     }
 }
 
+change_requests!(
+    AbandonRequest,
+    DecisionRequest,
+    HoldRequest,
+    PauseRequest,
+    PayMinerRequest,
+    ReleaseRequest
+);
+
 pub(crate) async fn history(
     State(admin): State<Admin>,
+    State(inspector): State<Arc<dyn PayoutInspector>>,
     params: QueryParams<HistoryPage>,
 ) -> AdminResult<At<History>> {
     let HistoryPage { before, limit, payees } = params.params;
     let with_payees = payees.is_some_and(|wanted| wanted > 0);
     let source = admin.source().await;
-    let stable_topoheight = admin.payouts.stable_topoheight().await;
+    let stable_topoheight = inspector.stable_topoheight().await;
     admin
         .reader
         .read(params.min_index, move |view| {
@@ -67,9 +82,10 @@ pub(crate) async fn proof(
 
 pub(crate) async fn simulation(
     State(admin): State<Admin>,
+    State(inspector): State<Arc<dyn PayoutInspector>>,
     params: QueryParams,
 ) -> AdminResult<At<Simulation>> {
-    let simulated = admin.payouts.simulate().await;
+    let simulated = inspector.simulate().await;
     let simulated = simulated.map_err(|error| Problem::new(problem::NOT_SIMULATED, error))?;
     admin.reader.read(params.min_index, move |_| Ok(simulated)).await
 }
@@ -106,7 +122,7 @@ pub(crate) async fn release(
     let _lock = admin.lock_changes().await?;
     let payout_id = match payout_id {
         Some(id) => id,
-        None => admin.open_payout_id().await?,
+        None => open_payout_id(&admin).await?,
     };
     // Capture the term now, so that the ledger rejects the command if it is appended in another
     // term.
@@ -114,6 +130,23 @@ pub(crate) async fn release(
     let body = Body::ReleasePayout(ReleasePayout { is_manual: true, payout_id, reason, term });
     let released = admin.propose(&author, ChangeKind::PayoutReleased, body).await?;
     Ok(Changed { payout_id: Some(payout_id), ..released })
+}
+
+/// Returns the ID of the only open payout, for requests that do not specify one.
+async fn open_payout_id(admin: &Admin) -> Result<u64, Problem> {
+    admin.catch_up().await?;
+    let open = admin.reader.read(None, |view| view.open_payouts()).await?;
+    let problem = match open.value.as_slice() {
+        [only] => return Ok(only.id),
+        [] => Problem::new(problem::OVERTAKEN, "there is no open payout"),
+        several => {
+            let ids = Vec::from_iter(several.iter().map(|payout| payout.id.to_string()));
+            let ids = ids.join(", ");
+            let detail = format!("payout_id: several payouts are open; specify one of {ids}");
+            Problem::new(problem::BAD_BODY, detail)
+        }
+    };
+    Err(problem.at_index(open.index))
 }
 
 pub(crate) async fn approve(
@@ -145,6 +178,7 @@ async fn approve_or_reject(
 
 pub(crate) async fn abandon(
     State(admin): State<Admin>,
+    State(inspector): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<AbandonRequest>,
 ) -> AdminResult<Changed> {
     let AbandonRequest { reason, payout_id, is_forced, .. } = request;
@@ -152,7 +186,7 @@ pub(crate) async fn abandon(
         let (name, uid) = (&author.name, author.uid);
         tracing::warn!(author = name, uid, payout_id, "force-cancelling a payout");
     } else {
-        check_nonce_used(&admin, payout_id)?;
+        check_nonce_used(&admin, &*inspector, payout_id)?;
     }
     // When forced, the nonce may still be unused. The next payout checks and reuses it if so, which
     // ensures that at most one of the two executes.
@@ -162,8 +196,12 @@ pub(crate) async fn abandon(
 
 /// A signed payout may be abandoned only if the leader has observed on the chain that another
 /// transaction superseded it.
-fn check_nonce_used(admin: &Admin, payout_id: u64) -> AdminResult<()> {
-    let detail = match admin.payouts.nonce_of(payout_id) {
+fn check_nonce_used(
+    admin: &Admin,
+    inspector: &dyn PayoutInspector,
+    payout_id: u64,
+) -> AdminResult<()> {
+    let detail = match inspector.nonce_of(payout_id) {
         Some(seen) if seen.is_used_by_another => return Ok(()),
         Some(_) if !admin.coins.get(admin.coin_id)?.params.is_implicit() => format!(
             "cannot confirm that another transaction has permanently superseded payout {payout_id}"

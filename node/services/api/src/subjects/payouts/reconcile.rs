@@ -1,5 +1,7 @@
 //! Compares the ledger with the chain and the wallet, and records the differences.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::coin::CoinParams;
 use raftpool_ledger::command::ExecutedSpend;
@@ -10,7 +12,10 @@ use raftpool_payout::Statements;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, body_address};
+use super::PayoutInspector;
+use crate::foundation::admin::{
+    Admin, AdminResult, Authored, Changed, body_address, change_requests,
+};
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::{ChangeKind, DifferenceKind, DifferenceName};
 use crate::foundation::parameters::QueryParams;
@@ -149,17 +154,21 @@ pub struct Difference {
     pub detail: String,
 }
 
+change_requests!(ReconcileRequest);
+
 pub(crate) async fn preview(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams,
 ) -> AdminResult<At<Reconciliation>> {
-    let found = compare_with_chain(&admin, Statements::default()).await?;
+    let found = compare_with_chain(&*payouts, Statements::default()).await?;
     let read = move |view: &raftpool_ledger::view::LedgerView<'_>| Reconciliation::new(view, found);
     admin.reader.read(params.min_index, read).await
 }
 
 pub(crate) async fn reconcile(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<ReconcileRequest>,
 ) -> AdminResult<Changed> {
     let _lock = admin.lock_changes().await?;
@@ -177,7 +186,7 @@ pub(crate) async fn reconcile(
         statements.paid.push((transfer.tx_hash, paid));
     }
     // Compare again, because the chain has advanced since the operator's preview.
-    let mut found = compare_with_chain(&admin, statements).await?;
+    let mut found = compare_with_chain(&*payouts, statements).await?;
     if found.is_reversal() != request.is_reversal {
         let problem =
             "the chain was reorganized: preview the repair again with this node's version";
@@ -194,10 +203,10 @@ pub(crate) async fn reconcile(
 }
 
 async fn compare_with_chain(
-    admin: &Admin,
+    payouts: &dyn PayoutInspector,
     statements: Statements,
 ) -> AdminResult<raftpool_payout::Reconciliation> {
-    let found = admin.payouts.reconciliation(statements).await;
+    let found = payouts.reconciliation(statements).await;
     found.map_err(|error| Problem::new(problem::NOT_RECONCILED, error))
 }
 

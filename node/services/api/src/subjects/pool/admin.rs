@@ -1,5 +1,7 @@
 //! A coin's key statistics for the admin socket and panel, which do not serve the public API.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::SeriesQuery;
@@ -9,6 +11,7 @@ use crate::foundation::admin::{Admin, AdminResult};
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::reading::At;
 use crate::gateways::queue::SaleGroup;
+use crate::miners::stats::MinerStatsCache;
 use crate::series::types::Series;
 use crate::workers::types::{OfflineAfter, last_day};
 
@@ -30,10 +33,11 @@ pub(crate) async fn summary(
 
 pub(crate) async fn show(
     State(admin): State<Admin>,
+    State(miner_stats): State<Arc<MinerStatsCache>>,
     params: QueryParams,
 ) -> AdminResult<At<PoolOverview>> {
     let offline = OfflineAfter::at_interval(admin.control.share_interval_ms());
-    let active = admin.miner_stats.get(&admin.reader, offline).await?.value.active;
+    let active = miner_stats.get(&admin.reader, offline).await?.value.active;
     let now_ms = admin.now_ms();
     let recent_blocks = admin.control.status().await.recent_blocks().cloned();
     let query = SeriesQuery { step: Step::Hour, ..last_day(now_ms) };

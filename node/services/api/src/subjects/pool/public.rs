@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 
+use super::summary::PoolCache;
 use super::types::PoolAndNode;
 use crate::blocks::delay_types::Lateness;
 use crate::blocks::effort_types::Effort;
@@ -11,13 +12,19 @@ use crate::cluster::node_types::Node;
 use crate::foundation::app::App;
 use crate::foundation::common::ApiResult;
 use crate::foundation::parameters::QueryParams;
+use crate::miners::stats::MinerStatsCache;
 
-pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResult<PoolAndNode> {
-    let (cache, min_index) = (Arc::clone(&app.pool), query.min_index);
+pub(crate) async fn pool(
+    State(app): State<App>,
+    State(cache): State<Arc<PoolCache>>,
+    State(miner_stats): State<Arc<MinerStatsCache>>,
+    query: QueryParams,
+) -> ApiResult<PoolAndNode> {
+    let min_index = query.min_index;
     let queue = cache.queue(&app.reader, min_index).await?;
     let mut found = app.reader.read(min_index, move |view| cache.read(view, queue)).await?;
     found.value.expire_price(app.clock.now_ms());
-    let stats = app.miner_stats.get(&app.reader, app.offline_after()).await?;
+    let stats = miner_stats.get(&app.reader, app.offline_after()).await?;
     Ok(found.map(|pool| {
         let node = Node::new(app.live.node(), app.cluster.leadership(), app.clock.now_ms());
         PoolAndNode {
@@ -29,8 +36,12 @@ pub(crate) async fn pool(State(app): State<App>, query: QueryParams) -> ApiResul
     }))
 }
 
-pub(crate) async fn lateness(State(app): State<App>, query: QueryParams) -> ApiResult<Lateness> {
-    Ok(app.pool.block_delays(&app.reader, query.min_index).await?.map(Lateness::from))
+pub(crate) async fn lateness(
+    State(app): State<App>,
+    State(cache): State<Arc<PoolCache>>,
+    query: QueryParams,
+) -> ApiResult<Lateness> {
+    Ok(cache.block_delays(&app.reader, query.min_index).await?.map(Lateness::from))
 }
 
 pub(crate) async fn effort(State(app): State<App>, query: QueryParams) -> ApiResult<Effort> {

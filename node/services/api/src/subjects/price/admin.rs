@@ -6,11 +6,13 @@ use raftpool_ledger::command::{self, PriceAction, SetPrice};
 use raftpool_ledger::price::{JUMP_PERCENT_MAX, format_price, is_jump};
 
 use super::types::{Price, PriceChange, PriceRequest, PriceStatus};
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
+
+change_requests!(PriceRequest);
 
 pub(crate) async fn show(
     State(admin): State<Admin>,

@@ -6,12 +6,14 @@ use raftpool_ledger::command::{ChangeSettings, Settings};
 
 use super::types::AdminSettings;
 use super::types::incentives::canonicalize_addresses;
-use crate::foundation::admin::{Admin, AdminResult, Authored, Changed};
+use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::problem::{self, Problem};
 use crate::foundation::reading::At;
 use crate::settings::admin_types::{SettingsInForce, SettingsRequest};
+
+change_requests!(SettingsRequest);
 
 pub(crate) async fn show(
     State(admin): State<Admin>,

@@ -36,7 +36,7 @@ pub(crate) async fn review(
     let request: ReviewRequest = parse_body(body)?;
     let current = admin.settings(None).await?.value.unwrap_or_default();
     let proposed = complete_settings(&admin, request.settings, Some(&current))?;
-    let (is_in_panel, now_ms) = (matches!(peer, Peer::Panel(_)), admin.now_ms());
+    let (is_in_panel, now_ms) = (matches!(peer, Peer::Panel { .. }), admin.now_ms());
     let coin = admin.coin_id.field();
     let overload = window_warning(&admin, &current, &proposed).await;
     admin

@@ -1,5 +1,7 @@
 //! Serves the operator's summary.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use raftpool_ledger::command::PausePayouts;
 use raftpool_ledger::command::command::Body;
@@ -13,6 +15,7 @@ use crate::cluster::types::{ClusterNode, ClusterStatus};
 use crate::foundation::admin::{Admin, AdminResult, Source};
 use crate::foundation::parameters::QueryParams;
 use crate::foundation::reading::At;
+use crate::payouts::PayoutInspector;
 use crate::payouts::admin_types::{Approval, NonceStatus};
 use crate::payouts::types::PayoutDetail;
 use crate::settings::types::AdminSettings;
@@ -22,10 +25,11 @@ const CHANGES_SHOWN: usize = 5;
 
 pub(crate) async fn status(
     State(admin): State<Admin>,
+    State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams,
 ) -> AdminResult<At<Status>> {
     let source = admin.source().await;
-    let nonce = admin.payouts.nonce();
+    let nonce = payouts.nonce();
     // Only the leader knows why a payout is stalled.
     let ClusterStatus { nodes, leader_id, .. } = admin.control.status().await;
     let leader = nodes.into_iter().find(|node| Some(node.id) == leader_id);

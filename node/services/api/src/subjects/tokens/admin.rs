@@ -13,7 +13,7 @@ use super::types::{
     TokenRules, Tokens,
 };
 use crate::foundation::admin::{
-    Admin, AdminResult, Authored, Changed, body_address, check_line, path_address,
+    Admin, AdminResult, Authored, Changed, body_address, change_requests, check_line, path_address,
 };
 use crate::foundation::dto::Page;
 use crate::foundation::dto::enums::ChangeKind;
@@ -24,6 +24,8 @@ use crate::foundation::parameters::QueryParams;
 use crate::foundation::parameters::shared::ByName;
 use crate::foundation::problem::{self, INDEX_HEADER, Problem};
 use crate::foundation::reading::At;
+
+change_requests!(CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest);
 
 pub(crate) async fn rules(
     State(admin): State<Admin>,

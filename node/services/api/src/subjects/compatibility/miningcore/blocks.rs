@@ -33,10 +33,10 @@ struct Context<'a> {
     node: NodeInfo,
 }
 
-pub(super) async fn blocks(Routed(app, request): Routed) -> Reply {
+pub(super) async fn blocks(Routed(state, request): Routed) -> Reply {
     let (mut pager, states) = (request.pager()?, request.choices("state", &STATES)?);
-    let (about, node) = (app.about.clone(), app.live.node());
-    read(&app, move |view, _| {
+    let (about, node) = (state.app.about.clone(), state.app.live.node());
+    read(&state, move |view, _| {
         let context = Context {
             pool_id: &request.pool_id,
             currency: request.currency,

@@ -27,11 +27,11 @@ const MODES: [(&str, (Step, u64)); 3] = [
 /// Maximum number of worker series that one request reads, as on a page of `/api/v1`.
 const CHARTED_WORKERS_MAX: usize = ROWS_MAX;
 
-pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
+pub(super) async fn summary(Routed(state, request): Routed) -> Reply {
     let (step, range_ms) = request.choice("perfMode", MODES)?;
-    let (about, offline) = (app.about.clone(), app.offline_after());
-    let difficulty = app.live.node().template.and_then(|it| number(&it.network_difficulty));
-    read(&app, move |view, now_ms| {
+    let (about, offline) = (state.app.about.clone(), state.app.offline_after());
+    let difficulty = state.app.live.node().template.and_then(|it| number(&it.network_difficulty));
+    read(&state, move |view, now_ms| {
         let miner = match request.scope(view)? {
             Scope::Miner(address) => view.miner(address)?,
             Scope::Pool | Scope::Unknown => None,
@@ -67,9 +67,9 @@ pub(super) async fn summary(Routed(app, request): Routed) -> Reply {
     .await
 }
 
-pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
+pub(super) async fn performance(Routed(state, request): Routed) -> Reply {
     let (step, range_ms) = request.choice("mode", MODES)?;
-    read(&app, move |view, now_ms| {
+    read(&state, move |view, now_ms| {
         let Scope::Miner(address) = request.scope(view)? else {
             return Ok(json!([]));
         };
@@ -79,8 +79,8 @@ pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
     .await
 }
 
-pub(super) async fn settings(Routed(app, request): Routed) -> Reply {
-    let found = app.reader.read(None, move |view| {
+pub(super) async fn settings(Routed(state, request): Routed) -> Reply {
+    let found = state.app.reader.read(None, move |view| {
         let Scope::Miner(address) = request.scope(view)? else {
             return Ok(None);
         };

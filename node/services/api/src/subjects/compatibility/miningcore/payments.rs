@@ -20,9 +20,9 @@ const TRANSFERS_SCANNED_MAX: usize = 10_000;
 /// Maximum number of statement lines that one request scans.
 const LINES_SCANNED_MAX: usize = 1_000;
 
-pub(super) async fn payments(Routed(app, request): Routed) -> Reply {
-    let (mut pager, about) = (request.pager()?, app.about.clone());
-    read(&app, move |view, _| {
+pub(super) async fn payments(Routed(state, request): Routed) -> Reply {
+    let (mut pager, about) = (request.pager()?, state.app.about.clone());
+    read(&state, move |view, _| {
         let miner = match request.scope(view)? {
             Scope::Unknown => return Ok(pager.finish()),
             Scope::Pool if view.are_miners_hidden()? => return Ok(pager.finish()),
@@ -47,9 +47,9 @@ pub(super) async fn payments(Routed(app, request): Routed) -> Reply {
 }
 
 /// Miningcore's "earnings" are payments per UTC day, not credits.
-pub(super) async fn daily_earnings(Routed(app, request): Routed) -> Reply {
+pub(super) async fn daily_earnings(Routed(state, request): Routed) -> Reply {
     let mut pager = request.pager()?;
-    read(&app, move |view, _| {
+    read(&state, move |view, _| {
         let Scope::Miner(address) = request.scope(view)? else {
             return Ok(pager.finish());
         };
@@ -70,9 +70,9 @@ pub(super) async fn daily_earnings(Routed(app, request): Routed) -> Reply {
 }
 
 /// Lists changes to `pendingBalance`, so a payout appears when it is confirmed.
-pub(super) async fn balance_changes(Routed(app, request): Routed) -> Reply {
+pub(super) async fn balance_changes(Routed(state, request): Routed) -> Reply {
     let mut pager = request.pager()?;
-    read(&app, move |view, _| {
+    read(&state, move |view, _| {
         let Scope::Miner(address) = request.scope(view)? else {
             return Ok(pager.finish());
         };

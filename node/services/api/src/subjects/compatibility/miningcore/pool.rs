@@ -13,6 +13,7 @@ use serde_json::{Map, Value, json};
 use super::pools::Pools;
 use super::request::{PAGE_SIZE_DEFAULT, Routed};
 use crate::cluster::types::ClusterStatus;
+use crate::compatibility::CoinState;
 use crate::compatibility::activity::activity;
 use crate::compatibility::charts::Chart;
 use crate::compatibility::history::scan_blocks;
@@ -21,7 +22,6 @@ use crate::compatibility::overview::{
 };
 use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
-use crate::foundation::app::App;
 use crate::foundation::dto::enums::Encryption;
 use crate::foundation::node::info::PoolMetadata;
 use crate::foundation::problem::Problem;
@@ -32,7 +32,7 @@ use crate::miners::stats::MinerStats;
 pub(super) async fn pools(State(pools): State<Pools>) -> Reply {
     let (mut first_read, mut described) = (None, Vec::new());
     for pool in pools.all().await {
-        let read = describe(&pool.app, pool.id).await?;
+        let read = describe(&pool.state, pool.id).await?;
         first_read.get_or_insert((read.index, read.ledger_time_ms));
         described.push(read.value);
     }
@@ -40,17 +40,17 @@ pub(super) async fn pools(State(pools): State<Pools>) -> Reply {
     respond(At { index, ledger_time_ms, value: json!({ "pools": described }) })
 }
 
-pub(super) async fn pool(Routed(app, request): Routed) -> Reply {
-    let described = describe(&app, request.pool_id).await?;
+pub(super) async fn pool(Routed(state, request): Routed) -> Reply {
+    let described = describe(&state, request.pool_id).await?;
     respond(described.map(|pool| json!({ "pool": pool })))
 }
 
-pub(super) async fn performance(Routed(app, request): Routed) -> Reply {
+pub(super) async fn performance(Routed(state, request): Routed) -> Reply {
     let ranges = [("Day", DAY_MS), ("Month", 30 * DAY_MS), ("Hour", HOUR_MS)];
     let range_ms = request.choice("r", ranges)?;
     let step = request.choice("i", [("Hour", Step::Hour), ("Day", Step::Day)])?;
-    let (activity, block_time_ms) = (activity(&app).await, app.about.block_time_ms.max(1));
-    read_overview(&app, move |view, overview, now_ms| {
+    let (activity, block_time_ms) = (activity(&state).await, state.app.about.block_time_ms.max(1));
+    read_overview(&state, move |view, overview, now_ms| {
         let chart = Chart { step, range_ms, now_ms };
         let samples = chart.samples(&view.pool_series(chart.query())?);
         let difficulties = known_difficulties(view, overview, chart)?;
@@ -95,19 +95,20 @@ fn known_difficulties(
     Ok(known)
 }
 
-pub(super) async fn miners(Routed(app, request): Routed) -> Reply {
+pub(super) async fn miners(Routed(state, request): Routed) -> Reply {
     let pager = request.pager()?;
-    let miner_stats = app.miner_stats.get(&app.reader, app.offline_after()).await?;
-    read(&app, move |view, now_ms| {
+    let miner_stats = state.miner_stats.get(&state.app.reader, state.app.offline_after()).await?;
+    read(&state, move |view, now_ms| {
         top_miners(view, &miner_stats.value, pager.offset(), pager.size(), now_ms)
     })
     .await
 }
 
-async fn describe(app: &App, pool_id: String) -> Result<At<Value>, Problem> {
-    let (ports, about) = (ports(app.control.status().await, &app.about), app.about.clone());
-    let coin = describe_coin(app.coin()?, &about);
-    overview_value(app, move |view, overview, now_ms| {
+async fn describe(state: &CoinState, pool_id: String) -> Result<At<Value>, Problem> {
+    let (ports, about) =
+        (ports(state.app.control.status().await, &state.app.about), state.app.about.clone());
+    let coin = describe_coin(state.app.coin()?, &about);
+    overview_value(state, move |view, overview, now_ms| {
         let pool = &overview.pool;
         let address = pool.settings.as_ref().map(|settings| &settings.pool_address);
         let explorer = about.explorer_address_url.as_deref();

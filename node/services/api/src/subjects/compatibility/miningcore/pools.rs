@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use raftpool_ledger::coin::{Coin, CoinId};
 
-use crate::foundation::app::App;
+use crate::compatibility::CoinState;
 use crate::foundation::coins::Coins;
 use crate::foundation::input::shorten;
 use crate::foundation::problem::{self, Problem};
@@ -14,20 +14,20 @@ use crate::foundation::problem::{self, Problem};
 #[derive(Clone)]
 pub(super) struct Pools {
     coins: Arc<Coins>,
-    apps: Arc<BTreeMap<CoinId, App>>,
+    states: Arc<BTreeMap<CoinId, CoinState>>,
 }
 
 /// A coin, identified by one of its pool IDs.
 pub(super) struct Pool {
     pub(super) id: String,
     pub(super) coin: Coin,
-    pub(super) app: App,
+    pub(super) state: CoinState,
 }
 
 impl Pools {
-    pub(super) fn new(coins: &Arc<Coins>, apps: &[App]) -> Self {
-        let apps = apps.iter().map(|app| (app.coin_id, app.clone()));
-        Self { coins: Arc::clone(coins), apps: Arc::new(apps.collect()) }
+    pub(super) fn new(coins: &Arc<Coins>, states: &[CoinState]) -> Self {
+        let states = states.iter().map(|state| (state.app.coin_id, state.clone()));
+        Self { coins: Arc::clone(coins), states: Arc::new(states.collect()) }
     }
 
     /// Returns every served coin under its first pool ID, which defaults to the coin's name. Other
@@ -35,10 +35,10 @@ impl Pools {
     pub(super) async fn all(&self) -> Vec<Pool> {
         let coins = self.coins.served().await;
         let pools = coins.into_iter().filter_map(|coin| {
-            let app = self.apps.get(&coin.params.id)?.clone();
-            let id = app.about.miningcore_pool_ids.first();
+            let state = self.states.get(&coin.params.id)?.clone();
+            let id = state.app.about.miningcore_pool_ids.first();
             let id = id.unwrap_or(&coin.name).clone();
-            Some(Pool { id, coin, app })
+            Some(Pool { id, coin, state })
         });
         pools.collect()
     }
@@ -47,7 +47,7 @@ impl Pools {
     pub(super) async fn find(&self, id: String) -> Result<Pool, Problem> {
         let mut known = Vec::new();
         for pool in self.all().await {
-            if pool.id == id || pool.app.about.miningcore_pool_ids.contains(&id) {
+            if pool.id == id || pool.state.app.about.miningcore_pool_ids.contains(&id) {
                 return Ok(Pool { id, ..pool });
             }
             known.push(format!("\"{}\"", pool.id));

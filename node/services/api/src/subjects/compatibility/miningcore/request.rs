@@ -11,9 +11,9 @@ use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::LedgerView;
 
 use super::pools::Pools;
+use crate::compatibility::CoinState;
 use crate::compatibility::paging::Pager;
 use crate::compatibility::privacy::is_visible;
-use crate::foundation::app::App;
 use crate::foundation::dto::page::ROWS_MAX;
 use crate::foundation::input::shorten;
 use crate::foundation::parameters::path_params::{OfMiner, PathSpec};
@@ -23,7 +23,7 @@ use crate::foundation::problem::{self, Problem};
 pub(super) const PAGE_SIZE_DEFAULT: usize = 15;
 
 /// A request, with the handler state of the coin that its pool ID selects.
-pub(super) struct Routed(pub(super) App, pub(super) Request);
+pub(super) struct Routed(pub(super) CoinState, pub(super) Request);
 
 /// A request for a configured pool ID.
 pub(super) struct Request {
@@ -63,7 +63,7 @@ impl FromRequestParts<Pools> for Routed {
             query,
             is_v2: parts.uri.path().starts_with("/api/v2/"),
         };
-        Ok(Self(pool.app, request))
+        Ok(Self(pool.state, request))
     }
 }
 

@@ -1,0 +1,76 @@
+//! The assembled state of each coin's router. A handler extracts the fields that it needs, by type.
+
+use std::sync::Arc;
+
+use axum::extract::FromRef;
+
+use crate::auth::Accounts;
+use crate::backups::BackupControl;
+use crate::bans::LocalBans;
+use crate::blocks::weights::WeightsCache;
+use crate::cluster::drain::DrainControl;
+use crate::cluster::known_nodes::KnownNodes;
+use crate::compatibility::CoinState;
+use crate::events::Hub;
+use crate::foundation::admin::Admin;
+use crate::foundation::app::App;
+use crate::gateways::provider_fees::FeesCache;
+use crate::health::probes::Checks;
+use crate::incentives::forecast::PendingForecasts;
+use crate::ledger::verify::Verifier;
+use crate::metrics::MetricsScraper;
+use crate::miners::stats::MinerStatsCache;
+use crate::owners::Owners;
+use crate::payouts::PayoutInspector;
+use crate::pool::summary::PoolCache;
+use crate::site::Site;
+
+/// Defines a state whose fields can each be extracted, like axum's `#[derive(FromRef)]`.
+macro_rules! state {
+    ($(#[$doc:meta])+ $name:ident { $($field:ident: $type:ty,)+ }) => {
+        $(#[$doc])+
+        #[derive(Clone)]
+        pub(crate) struct $name {
+            $(pub(super) $field: $type,)+
+        }
+
+        $(impl FromRef<$name> for $type {
+            fn from_ref(state: &$name) -> Self {
+                state.$field.clone()
+            }
+        })+
+    };
+}
+
+state! {
+    /// The state of the public API.
+    ApiState {
+        app: App,
+        checks: Arc<Checks>,
+        compatibility: CoinState,
+        hub: Arc<Hub>,
+        miner_stats: Arc<MinerStatsCache>,
+        nodes: Arc<KnownNodes>,
+        owners: Owners,
+        pool: Arc<PoolCache>,
+        scraper: MetricsScraper,
+        site: Arc<Site>,
+        weights: Arc<WeightsCache>,
+    }
+}
+
+state! {
+    /// The state of the admin socket and the panel. `accounts` is `None` if they are disabled.
+    AdminState {
+        admin: Admin,
+        accounts: Option<Accounts>,
+        backups: Arc<dyn BackupControl>,
+        bans: Arc<dyn LocalBans>,
+        drain: Arc<dyn DrainControl>,
+        forecasts: Arc<PendingForecasts>,
+        miner_stats: Arc<MinerStatsCache>,
+        payouts: Arc<dyn PayoutInspector>,
+        provider_fees: Arc<FeesCache>,
+        verifier: Arc<dyn Verifier>,
+    }
+}
