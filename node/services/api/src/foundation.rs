@@ -2,11 +2,11 @@
 //! endpoint. It knows no subject.
 
 pub(crate) mod admin;
-pub(crate) mod app;
+mod app;
 pub(crate) mod choice;
 pub(crate) mod client_ip;
 pub(crate) mod coins;
-pub(crate) mod common;
+mod common;
 pub mod dto;
 pub(crate) mod endpoint;
 pub(crate) mod export;
@@ -20,12 +20,27 @@ pub(crate) mod origins;
 pub(crate) mod parameters;
 pub(crate) mod paths;
 pub(crate) mod privacy;
-pub(crate) mod private;
+mod private;
 pub(crate) mod problem;
 pub(crate) mod proposing;
 pub(crate) mod rate_limit;
-pub(crate) mod reading;
+mod reading;
 pub(crate) mod spreadsheet;
 pub(crate) mod summary;
 pub(crate) mod throttle;
 pub(crate) mod transport;
+
+pub(crate) use app::App;
+pub(crate) use common::{ApiResult, unknown_block, unknown_miner, unknown_path, unknown_worker};
+pub(crate) use parameters::{
+    Address, ByName, Cursor, EnumParam, NewestFirst, OfBlock, OfBonus, OfLogo, OfMiner,
+    OfMinerPayout, OfPayout, OfReferralCode, OfSale, OfToken, OfWorker, ParamValue, PathParams,
+    PathSpec, ProofParams, QueryParams, RawParams, Rows, SeriesRange, TEXT_LENGTH_MAX, Year,
+    min_index, path_params, pattern_schema, query_params,
+};
+pub(crate) use private::{JsonBody, created, no_content, parse_body, uncached};
+pub(crate) use problem::Problem;
+pub use reading::At;
+pub(crate) use reading::{
+    ARCHIVE_ROWS_MAX, DOWNLOAD_ARCHIVE_ROWS_MAX, Reader, entity_tag, read_at,
+};

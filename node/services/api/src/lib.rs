@@ -54,19 +54,20 @@ mod server;
 mod subjects;
 
 pub use accounts::ACCOUNT_SECRET_PREFIXES;
-pub use auth::{AccountDeps, Accounts, AccountsError, is_key_correct};
-pub use auth::{ContactChannel, DirectMessage, DirectSender, Recipient};
-pub use auth::{GatewayAccess, Onboarding, OnboardingError};
+pub use auth::{
+    AccountDeps, Accounts, AccountsError, ContactChannel, DirectMessage, DirectSender,
+    GatewayAccess, Onboarding, OnboardingError, Recipient, is_key_correct,
+};
 pub use backups::{BackupControl, CreatedBackup};
 pub use bans::LocalBans;
 pub use cluster::drain::DrainControl;
+pub use foundation::At;
 pub use foundation::admin::Undone;
 pub use foundation::issuer::TokenIssuer;
 pub use foundation::node::control;
 pub use foundation::node::control::{ClusterControl, MemberChangeError, MemberChangeStatus};
 pub use foundation::node::info::{BuildInfo, NodeInfo, NodeInfoSource, PayoutInfo, PoolMetadata};
 pub use foundation::problem::{AcceptedFactors, ProblemBody};
-pub use foundation::reading::At;
 pub use foundation::spreadsheet::CsvWriter;
 pub use foundation::{dto, input, node};
 pub use health::probes::is_ready_for_miners;

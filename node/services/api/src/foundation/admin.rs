@@ -30,8 +30,7 @@ use super::proposing::{self, Audience};
 use super::reading::{At, Reader};
 
 pub(crate) use body::{
-    AdminResult, Authored, ChangeRequest, JsonBody, body_address, change_requests, parse_body,
-    path_address,
+    AdminResult, Authored, ChangeRequest, body_address, change_requests, path_address,
 };
 pub(crate) use titles::{account_title, title};
 pub use types::Source;

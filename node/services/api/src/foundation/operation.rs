@@ -15,8 +15,7 @@ use utoipa::{PartialSchema, ToSchema};
 
 use super::dto::{Page, PageBack};
 use super::endpoint::{SchemaFn, Schemas, register, schema_ref};
-use super::parameters::path_params::{PathParams, PathSpec};
-use super::parameters::{QueryParams, QuerySpec};
+use super::parameters::{PathParams, PathSpec, QueryParams, QuerySpec};
 use super::private::Object;
 use super::reading::At;
 use super::transport::Transport;

@@ -20,6 +20,11 @@ use super::problem::Problem;
 pub(crate) use kinds::{
     Address, Cursor, EnumParam, ParamValue, Rows, TEXT_LENGTH_MAX, Year, pattern_schema,
 };
+pub(crate) use path_params::{
+    OfBlock, OfBonus, OfLogo, OfMiner, OfMinerPayout, OfPayout, OfReferralCode, OfSale, OfToken,
+    OfWorker, PathParams, PathSpec, path_params,
+};
+pub(crate) use shared::{ByName, NewestFirst, ProofParams, SeriesRange};
 
 /// Extractor for a request's query parameters.
 pub(crate) struct QueryParams<T = ()> {

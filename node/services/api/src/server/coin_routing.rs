@@ -15,9 +15,9 @@ use hyper::service::Service;
 use hyper_util::service::TowerToHyperService;
 use raftpool_ledger::coin::CoinId;
 
+use crate::foundation::Problem;
 use crate::foundation::coins::Coins;
 use crate::foundation::paths::{API_ROOTS, split_page};
-use crate::foundation::problem::Problem;
 
 /// The only per-coin endpoint outside the API roots.
 const READYZ: &str = "/readyz";

@@ -62,7 +62,7 @@ use super::state::ApiState;
 use crate::foundation::endpoint::{self, Endpoint};
 use crate::foundation::input::shorten;
 use crate::foundation::operation::{Auth, Operation};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, problem};
 
 pub(crate) type PublicEndpoint<S = ApiState> = Endpoint<S, Operation>;
 

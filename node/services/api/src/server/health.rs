@@ -25,8 +25,7 @@ use super::listener::accept::{Acceptor, Listener, ListenerLimits};
 use super::listener::serving::ConnectionTimeouts;
 use crate::foundation::coins::Coins;
 use crate::foundation::node::info::NodeInfoSource;
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::Reader;
+use crate::foundation::{Problem, Reader};
 use crate::health::probes::{Checks, respond_livez, respond_readyz};
 use crate::metrics::MetricsScraper;
 

@@ -12,9 +12,9 @@ pub mod public {
     use crate::blocks::types::Block;
     use crate::cluster::types::Nodes;
     use crate::coins::types::CoinList;
+    use crate::foundation::At;
     use crate::foundation::dto::PageBack;
     use crate::foundation::paths::Get;
-    use crate::foundation::reading::At;
     use crate::miners::types::MinerDetail;
     use crate::payouts::types::PayoutSummary;
     use crate::pool::types::PoolAndNode;

@@ -1,8 +1,10 @@
 //! The assembled state of each coin's router. A handler extracts the fields that it needs, by type.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 
-use axum::extract::FromRef;
+use axum::extract::{FromRef, FromRequestParts};
+use axum::http::request::Parts;
 
 use crate::auth::Accounts;
 use crate::backups::BackupControl;
@@ -12,8 +14,9 @@ use crate::cluster::drain::DrainControl;
 use crate::cluster::known_nodes::KnownNodes;
 use crate::compatibility::CoinState;
 use crate::events::Hub;
+use crate::foundation::App;
 use crate::foundation::admin::Admin;
-use crate::foundation::app::App;
+use crate::foundation::operation::Extractor;
 use crate::gateways::provider_fees::FeesCache;
 use crate::health::probes::Checks;
 use crate::incentives::forecast::PendingForecasts;
@@ -74,3 +77,20 @@ state! {
         verifier: Arc<dyn Verifier>,
     }
 }
+
+/// Lets handlers take the most common fields without `State`.
+macro_rules! extractors {
+    ($($type:ty: $state:ty),+) => {$(
+        impl FromRequestParts<$state> for $type {
+            type Rejection = Infallible;
+
+            async fn from_request_parts(_: &mut Parts, state: &$state) -> Result<Self, Infallible> {
+                Ok(Self::from_ref(state))
+            }
+        }
+
+        impl Extractor for $type {}
+    )+};
+}
+
+extractors!(App: ApiState, Owners: ApiState, Admin: AdminState);

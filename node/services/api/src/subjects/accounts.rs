@@ -34,7 +34,7 @@ use std::time::Duration;
 
 use raftpool_ledger::users::normalize_user_name;
 
-use crate::foundation::problem::Problem;
+use crate::foundation::Problem;
 use crate::foundation::proposing::rejection_problem;
 
 /// Prefixes of session secrets, API tokens and read-only links, in that order.

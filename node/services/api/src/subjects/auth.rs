@@ -14,8 +14,8 @@ use std::sync::Arc;
 use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
 use raftpool_secrets::{Keyring, Purpose, password};
 
+use crate::foundation::Problem;
 use crate::foundation::issuer::{TokenIssuer, first_bytes};
-use crate::foundation::problem::Problem;
 use hashing::Hashing;
 
 pub(crate) use caller::{Access, Caller};

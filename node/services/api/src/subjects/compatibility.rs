@@ -20,7 +20,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::routing::MethodRouter;
 
-use crate::foundation::app::App;
+use crate::foundation::App;
 use crate::miners::stats::MinerStatsCache;
 use crate::pool::summary::PoolCache;
 use activity::ActivityCache;

@@ -14,8 +14,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry};
 
-use crate::foundation::app::App;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{App, Problem, problem};
 
 pub(crate) use collector::PoolCollector;
 pub(crate) use scrape::MetricsScraper;
@@ -59,7 +58,7 @@ impl HttpMetrics {
 
 /// `GET /metrics` on the API's listener, which is public.
 pub(crate) async fn show(
-    State(app): State<App>,
+    app: App,
     State(scraper): State<MetricsScraper>,
 ) -> Result<Response, Problem> {
     if !app.serves_diagnostics {

@@ -13,7 +13,6 @@ pub mod types;
 use std::sync::Arc;
 
 use axum::Extension;
-use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User};
 
@@ -22,8 +21,7 @@ use crate::auth::Caller;
 use crate::bans::types::Blockers;
 use crate::foundation::admin::{Admin, AdminResult, Peer};
 use crate::foundation::node::control::{Lookup, LookupSubject};
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::reading::At;
+use crate::foundation::{At, QueryParams, query_params};
 use term::Term;
 use types::SearchResults;
 
@@ -41,7 +39,7 @@ query_params! {
 }
 
 pub(crate) async fn search(
-    State(admin): State<Admin>,
+    admin: Admin,
     Extension(peer): Extension<Peer>,
     Extension(caller): Extension<Arc<Caller>>,
     params: QueryParams<SearchPage>,

@@ -22,10 +22,8 @@ use crate::branding::types::Branding;
 use crate::cluster::known_nodes::KnownNodes;
 use crate::coins::types::CoinSummary;
 use crate::compatibility::is_root_endpoint;
-use crate::foundation::app::App;
-use crate::foundation::common::unknown_path;
 use crate::foundation::paths::split_page;
-use crate::foundation::reading::entity_tag;
+use crate::foundation::{App, entity_tag, unknown_path};
 
 const UNBUILT: &str = include_str!("site/unbuilt.html");
 
@@ -172,7 +170,7 @@ fn with_default_coin(html: String, coin: &Coin) -> String {
 
 /// Fallback handler that responds with a file, the page or an error.
 pub(crate) async fn show(
-    State(app): State<App>,
+    app: App,
     State(site): State<Arc<Site>>,
     State(nodes): State<Arc<KnownNodes>>,
     method: Method,

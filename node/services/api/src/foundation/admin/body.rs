@@ -7,9 +7,8 @@ use axum::response::{IntoResponse, Response};
 use serde::de::DeserializeOwned;
 
 use super::{Admin, Author, Peer};
+use crate::foundation::private::{JsonBody, parse_body};
 use crate::foundation::problem::{self, Problem};
-
-pub(crate) use crate::foundation::private::{JsonBody, parse_body};
 
 pub(crate) type AdminResult<T> = Result<T, Problem>;
 

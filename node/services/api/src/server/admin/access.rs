@@ -7,9 +7,9 @@ use raftpool_ledger::command::Role;
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
+use crate::foundation::At;
 use crate::foundation::endpoint::{Endpoint, SchemaFn, Schemas, schema_ref};
 use crate::foundation::paths::{Get, Post};
-use crate::foundation::reading::At;
 use crate::server::state::AdminState;
 
 /// A row of the table. Without a permission, the panel denies every request to it.

@@ -40,12 +40,12 @@ use crate::finance::funds::{MoveRequest, ReverseRequest};
 use crate::finance::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
 use crate::finance::undo::UndoPreview;
 use crate::finance::wallet::MoveWalletRequest;
+use crate::foundation::At;
 use crate::foundation::admin::Changed;
 use crate::foundation::dto::PageBack;
 use crate::foundation::endpoint::Endpoint;
 use crate::foundation::export::ExportPart;
 use crate::foundation::paths::{Get, Post};
-use crate::foundation::reading::At;
 use crate::gateways::types::{
     DestinationConfirmation, GatewayRequest, GatewayStatus, RefundSettlement, SaleDecision,
     SaleRecord, SaleResolution, SalesExport, SalesPage,

@@ -13,9 +13,9 @@ use utoipa::ToSchema;
 use super::access::Effect;
 use super::endpoints::{CHANGE_PRICE, permissions};
 use crate::auth::{Accounts, Caller};
+use crate::foundation::Problem;
 use crate::foundation::admin::Admin;
 use crate::foundation::dto::enums::OperatorRoleName;
-use crate::foundation::problem::Problem;
 use crate::settings::types::SettingField;
 
 /// Response of `GET /admin/v1/operator`: the operator who is logged in to the admin panel.
@@ -53,7 +53,7 @@ pub struct Operator {
 pub(crate) struct HasContactUrl(pub(crate) bool);
 
 pub(crate) async fn operator(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(accounts): State<Option<Accounts>>,
     Extension(caller): Extension<Arc<Caller>>,
     Extension(HasContactUrl(has_contact_url)): Extension<HasContactUrl>,

@@ -5,9 +5,8 @@ use axum::http::Method;
 use axum::{Extension, Router};
 
 use super::endpoints::ENDPOINTS;
-use crate::foundation::endpoint;
 use crate::foundation::input::shorten;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, endpoint, problem};
 use crate::server::coin_routing::Unserved;
 use crate::server::state::AdminState;
 

@@ -26,8 +26,8 @@ use tokio::task::JoinSet;
 
 use super::client::Client;
 use super::serving::{ConnectionTimeouts, Responder, run};
-use crate::foundation::problem::{self, Problem};
 use crate::foundation::transport::StreamingFlag;
+use crate::foundation::{Problem, problem};
 
 /// Maximum size of a request's headers.
 const HEADERS_BYTES_MAX: u32 = 16 * 1024;

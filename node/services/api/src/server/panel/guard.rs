@@ -18,9 +18,9 @@ use crate::foundation::admin::check_operator;
 use crate::foundation::client_ip::{self, is_in_networks};
 use crate::foundation::input::shorten;
 use crate::foundation::node::control::ClusterControl;
-use crate::foundation::problem::{self, Problem};
 use crate::foundation::rate_limit::IpRateLimiter;
 use crate::foundation::transport::Transport;
+use crate::foundation::{Problem, problem};
 use crate::server::coin_routing::Unserved;
 use crate::server::public::guard::HEADERS;
 

@@ -10,7 +10,7 @@ use raftpool_ledger::operators::role_name;
 
 use crate::auth::Caller;
 use crate::foundation::admin::Peer;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, problem};
 use crate::server::admin::access::Effect;
 use crate::server::admin::endpoints::permissions;
 

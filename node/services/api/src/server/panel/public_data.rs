@@ -10,11 +10,8 @@ use axum::routing::MethodFilter;
 use raftpool_ledger::command::Role;
 
 use crate::auth::Caller;
-use crate::foundation::app::App;
-use crate::foundation::endpoint;
 use crate::foundation::operation::Auth;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::Reader;
+use crate::foundation::{App, Problem, Reader, endpoint, problem};
 use crate::server::endpoints::ENDPOINTS;
 use crate::server::state::ApiState;
 

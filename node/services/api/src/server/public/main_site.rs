@@ -8,8 +8,7 @@ use axum::http::Method;
 
 use crate::accounts::is_account_path;
 use crate::cluster::known_nodes::KnownNodes;
-use crate::foundation::app::App;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{App, Problem, problem};
 use crate::server::endpoints::is_public_read;
 
 /// Says that accounts are off, which the site needs to know.

@@ -16,20 +16,18 @@ use raftpool_ledger::users::{addresses_in, by_user};
 use super::canonical_name;
 use super::types::{AccountMiner, AccountMiners, ChallengeRequest, SigningPurpose};
 use crate::auth::{AccountRequest, Caller, UserService};
-use crate::foundation::app::App;
-use crate::foundation::common::unknown_miner;
 use crate::foundation::input::trimmed;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::{OfMiner, PathParams};
-use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{
+    App, JsonBody, OfMiner, PathParams, Problem, QueryParams, no_content, parse_body, problem,
+    uncached, unknown_miner,
+};
 use crate::miners::stats::MinerStatsCache;
 use crate::miners::types::MinerDetail;
 use crate::owners::types::SignedText;
 use crate::owners::{ChallengePurpose, Owners};
 
 pub(crate) async fn account_addresses(
-    State(app): State<App>,
+    app: App,
     State(stats): State<Arc<MinerStatsCache>>,
     params: QueryParams,
     caller: Caller,
@@ -69,7 +67,7 @@ pub(crate) async fn unfollow_address(
 }
 
 pub(crate) async fn account_challenge(
-    State(owners): State<Owners>,
+    owners: Owners,
     _: QueryParams,
     request: AccountRequest,
     headers: HeaderMap,
@@ -87,7 +85,7 @@ pub(crate) async fn account_challenge(
 }
 
 pub(crate) async fn own_address(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     caller: Caller,

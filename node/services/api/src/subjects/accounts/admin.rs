@@ -22,9 +22,7 @@ use crate::foundation::dto::Page;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::{address_of_username, shorten, trimmed};
 use crate::foundation::issuer::random_id;
-use crate::foundation::parameters::{QueryParams, Rows, query_params};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, Rows, problem, query_params};
 use crate::incentives::types::PayeeConfirmation;
 
 query_params! {
@@ -60,10 +58,7 @@ change_requests!(
     UserRequest
 );
 
-pub(crate) async fn list(
-    State(admin): State<Admin>,
-    params: QueryParams<UsersPage>,
-) -> AdminResult<At<Users>> {
+pub(crate) async fn list(admin: Admin, params: QueryParams<UsersPage>) -> AdminResult<At<Users>> {
     let UsersPage { search, operators, pending, after, limit } = params.params;
     let search = trimmed(search.as_deref().unwrap_or_default());
     let selection = match (search, operators > Some(0), pending > Some(0)) {
@@ -112,7 +107,7 @@ fn select(
 }
 
 pub(crate) async fn show(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(accounts): State<Option<Accounts>>,
     Extension(peer): Extension<Peer>,
     params: QueryParams,
@@ -143,7 +138,7 @@ fn referrals(view: &LedgerView<'_>, user_id: u64) -> Result<Vec<UserReferrals>, 
 }
 
 pub(crate) async fn create(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(accounts): State<Option<Accounts>>,
     Authored(author, request): Authored<CreateUserRequest>,
 ) -> AdminResult<Changed> {
@@ -162,7 +157,7 @@ pub(crate) async fn create(
 }
 
 pub(crate) async fn set_password(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(accounts): State<Option<Accounts>>,
     Authored(author, request): Authored<PasswordRequest>,
 ) -> AdminResult<Changed> {
@@ -173,7 +168,7 @@ pub(crate) async fn set_password(
 }
 
 pub(crate) async fn confirm_payee(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<PayeeConfirmation>,
 ) -> AdminResult<Changed> {
     let action = Action::ConfirmPayee(trimmed(&request.payee).to_owned());
@@ -183,7 +178,7 @@ pub(crate) async fn confirm_payee(
 }
 
 pub(crate) async fn set_role(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<RoleRequest>,
 ) -> AdminResult<Changed> {
     let action = Action::SetRole(parse_role(request.role.as_deref())?.into());
@@ -193,7 +188,7 @@ pub(crate) async fn set_role(
 }
 
 pub(crate) async fn suspend(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<SuspendRequest>,
 ) -> AdminResult<Changed> {
     let (action, change) = if request.is_suspended {
@@ -207,31 +202,22 @@ pub(crate) async fn suspend(
 }
 
 pub(crate) async fn reset_factors(
-    State(admin): State<Admin>,
+    admin: Admin,
     request: Authored<UserRequest>,
 ) -> AdminResult<Changed> {
     manage_by_name(&admin, request, Action::RemoveFactors(true), ChangeKind::FactorsRemoved).await
 }
 
-pub(crate) async fn unlock(
-    State(admin): State<Admin>,
-    request: Authored<UserRequest>,
-) -> AdminResult<Changed> {
+pub(crate) async fn unlock(admin: Admin, request: Authored<UserRequest>) -> AdminResult<Changed> {
     manage_by_name(&admin, request, Action::Unlock(true), ChangeKind::AccountUnlocked).await
 }
 
-pub(crate) async fn log_out(
-    State(admin): State<Admin>,
-    request: Authored<UserRequest>,
-) -> AdminResult<Changed> {
+pub(crate) async fn log_out(admin: Admin, request: Authored<UserRequest>) -> AdminResult<Changed> {
     manage_by_name(&admin, request, Action::EndCredentials(true), ChangeKind::AccountLoggedOut)
         .await
 }
 
-pub(crate) async fn delete(
-    State(admin): State<Admin>,
-    request: Authored<UserRequest>,
-) -> AdminResult<Changed> {
+pub(crate) async fn delete(admin: Admin, request: Authored<UserRequest>) -> AdminResult<Changed> {
     manage_by_name(&admin, request, Action::Delete(true), ChangeKind::AccountDeleted).await
 }
 

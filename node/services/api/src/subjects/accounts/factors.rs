@@ -8,9 +8,7 @@ use raftpool_secrets::{Purpose, recovery, totp};
 
 use super::types::{NewPassword, NewTotp, RecoveryCodesCreated, TotpOffer};
 use crate::auth::Caller;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::private::{JsonBody, created, no_content, parse_body};
-use crate::foundation::problem::Problem;
+use crate::foundation::{JsonBody, Problem, QueryParams, created, no_content, parse_body};
 
 pub(crate) async fn change_password(
     _: QueryParams,

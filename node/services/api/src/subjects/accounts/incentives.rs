@@ -13,11 +13,9 @@ use super::addresses::canonical;
 use crate::auth::Caller;
 use crate::foundation::dto::PageBack;
 use crate::foundation::input::without_whitespace;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::{OfMiner, PathParams};
-use crate::foundation::parameters::shared::NewestFirst;
-use crate::foundation::private::{JsonBody, parse_body, uncached};
-use crate::foundation::problem::Problem;
+use crate::foundation::{
+    JsonBody, NewestFirst, OfMiner, PathParams, Problem, QueryParams, parse_body, uncached,
+};
 use crate::incentives::readers::IncentivesReader;
 use crate::incentives::referral_code;
 use crate::incentives::types::{

@@ -1,7 +1,6 @@
 //! Creating, listing and revoking invitations of operators. Only the panel serves these endpoints: on the
 //! admin socket, accounts are created directly.
 
-use axum::extract::State;
 use axum::{Extension, Json};
 use raftpool_ledger::command::ChangeInvitation;
 use raftpool_ledger::command::command::Body;
@@ -11,17 +10,11 @@ use super::admin::parse_role;
 use super::invitation_types::{Invitation, InvitationCreated, Invitations, InviteRequest};
 use crate::accounts::admin_types::UserRequest;
 use crate::accounts::canonical_name;
-use crate::foundation::admin::{
-    Admin, AdminResult, Author, Authored, Changed, JsonBody, Peer, parse_body,
-};
+use crate::foundation::admin::{Admin, AdminResult, Author, Authored, Changed, Peer};
 use crate::foundation::dto::enums::ChangeKind;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::reading::At;
+use crate::foundation::{At, JsonBody, QueryParams, parse_body};
 
-pub(crate) async fn list(
-    State(admin): State<Admin>,
-    params: QueryParams,
-) -> AdminResult<At<Invitations>> {
+pub(crate) async fn list(admin: Admin, params: QueryParams) -> AdminResult<At<Invitations>> {
     let now_ms = admin.now_ms();
     let read = admin.reader.read(params.min_index, move |view| {
         let open = view.invitations(now_ms.max(view.time_ms()?))?;
@@ -32,7 +25,7 @@ pub(crate) async fn list(
 }
 
 pub(crate) async fn create(
-    State(admin): State<Admin>,
+    admin: Admin,
     Extension(peer): Extension<Peer>,
     body: JsonBody<InviteRequest>,
 ) -> AdminResult<Json<InvitationCreated>> {
@@ -51,7 +44,7 @@ pub(crate) async fn create(
 }
 
 pub(crate) async fn revoke(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<UserRequest>,
 ) -> AdminResult<Changed> {
     let body = Body::ChangeInvitation(ChangeInvitation {

@@ -13,9 +13,7 @@ use raftpool_secrets::password;
 use super::invitation_types::{AcceptRequest, InvitationLookup, InvitationOffer};
 use crate::auth::AccountRequest;
 use crate::foundation::issuer::random_id;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::private::{JsonBody, no_content, parse_body};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{JsonBody, Problem, QueryParams, no_content, parse_body, problem};
 
 pub(crate) fn router<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new()

@@ -11,11 +11,10 @@ use raftpool_ledger::users::{credential_hash, credential_id};
 use super::ACCOUNT_SECRET_PREFIXES;
 use super::types::{AccountKeyCreated, CreateAccountLink, CreateAccountToken};
 use crate::auth::{Caller, UserService};
-use crate::foundation::naming;
-use crate::foundation::parameters::path_params::{PathParams, path_params};
-use crate::foundation::parameters::{QueryParams, pattern_schema};
-use crate::foundation::private::{JsonBody, created, no_content, parse_body};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{
+    JsonBody, PathParams, Problem, QueryParams, created, naming, no_content, parse_body,
+    path_params, pattern_schema, problem,
+};
 
 path_params! {
     /// A session, token, link or passkey.

@@ -20,11 +20,9 @@ use super::proof::login_error;
 use super::types::{NewPasskey, PasskeyAssertion, PasskeyChallenge, PasskeyOptions};
 use crate::auth::{AccountRequest, Caller, UserService};
 use crate::foundation::issuer::short_id;
-use crate::foundation::naming;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::PathParams;
-use crate::foundation::private::{JsonBody, no_content, parse_body};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{
+    JsonBody, PathParams, Problem, QueryParams, naming, no_content, parse_body, problem,
+};
 
 const CHALLENGE: Purpose = Purpose("passkey challenge");
 const CHALLENGE_LIFETIME_MS: u64 = 300_000;

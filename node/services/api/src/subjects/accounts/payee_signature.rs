@@ -1,18 +1,15 @@
 //! The wallet's signature for a new commission address.
 
-use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
 
 use crate::auth::Caller;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
-use crate::foundation::problem::Problem;
+use crate::foundation::{JsonBody, Problem, QueryParams, no_content, parse_body, uncached};
 use crate::incentives::types::{ChoosePayee, SignedPayee};
 use crate::owners::{ChallengePurpose, Owners};
 
 pub(crate) async fn payee_challenge(
-    State(owners): State<Owners>,
+    owners: Owners,
     _: QueryParams,
     caller: Caller,
     headers: HeaderMap,
@@ -27,7 +24,7 @@ pub(crate) async fn payee_challenge(
 }
 
 pub(crate) async fn sign_payee(
-    State(owners): State<Owners>,
+    owners: Owners,
     _: QueryParams,
     caller: Caller,
     body: JsonBody<SignedPayee>,

@@ -4,7 +4,6 @@
 //! so one user cannot select another's account or open its form. The form is closed once complete,
 //! because it sets the bank account behind the ID that the wallet signs.
 
-use axum::extract::State;
 use axum::response::Response;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::by_user::Change;
@@ -19,11 +18,10 @@ use crate::auth::{Caller, OnboardingError};
 use crate::foundation::choice::known_variant;
 use crate::foundation::input::trimmed;
 use crate::foundation::issuer::random_id;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::{OfMiner, PathParams};
 use crate::foundation::paths::for_coin;
-use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{
+    JsonBody, OfMiner, PathParams, Problem, QueryParams, no_content, parse_body, problem, uncached,
+};
 use crate::gateways::sale_types::{
     ChoosePayoutMethod, GatewayTerms, OnboardingLink, PayoutMethod, PayoutMethods, SaleQuote,
     StartOnboarding,
@@ -85,7 +83,7 @@ pub(crate) async fn remove_payout_method(
 }
 
 pub(crate) async fn start_stripe_onboarding(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     caller: Caller,

@@ -26,9 +26,7 @@ use super::{addresses, canonical_name, incentives, reset, sales, securing};
 use crate::auth::{Access, AccountRequest, Caller, ContactChannel, ListenerKind};
 use crate::foundation::dto::number::time_ms;
 use crate::foundation::issuer::{random_id, short_id};
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::private::{JsonBody, created, parse_body, uncached};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{JsonBody, Problem, QueryParams, created, parse_body, problem, uncached};
 use crate::{groups, notifications};
 
 pub(crate) async fn account_service(

@@ -17,7 +17,7 @@ use super::passkeys;
 use super::types::{Factors, PasskeyAssertion};
 use crate::auth::hashing::Hashing;
 use crate::auth::{AccountRequest, UserService};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, problem};
 
 /// Minimum time from hashing a wrong password to responding. It hides the commit that happens only
 /// if the account exists.

@@ -10,9 +10,8 @@ use raftpool_ledger::users::RESEALED_MAX;
 
 use crate::accounts::admin_types::{ResealRequest, ResealStep};
 use crate::auth::{Accounts, key_missing};
-use crate::foundation::admin::{Admin, AdminResult, Author, JsonBody, Peer, parse_body};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::proposing;
+use crate::foundation::admin::{Admin, AdminResult, Author, Peer};
+use crate::foundation::{JsonBody, Problem, parse_body, problem, proposing};
 
 /// Maximum number of accounts per batch.
 const USERS_MAX: usize = 100;
@@ -30,7 +29,7 @@ pub(crate) async fn sealing_accounts(
 }
 
 pub(crate) async fn step(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(accounts): State<Option<Accounts>>,
     Extension(peer): Extension<Peer>,
     body: JsonBody<ResealRequest>,

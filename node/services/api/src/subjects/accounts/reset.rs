@@ -4,7 +4,6 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use base64::Engine;
@@ -23,9 +22,8 @@ use super::types::{PasswordReset, ResetMailRequest, WalletProof};
 use super::{addresses, canonical_name, proof, securing};
 use crate::auth::{AccountRequest, ContactChannel, DirectMessage, Recipient, UserService};
 use crate::foundation::issuer::first_bytes;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::private::{JsonBody, no_content, parse_body};
-use crate::foundation::problem::{self, AcceptedFactors, Problem};
+use crate::foundation::problem::AcceptedFactors;
+use crate::foundation::{JsonBody, Problem, QueryParams, no_content, parse_body, problem};
 use crate::owners::{ChallengePurpose, Owners, VerifiedChallenge};
 
 const LINK: Purpose = Purpose("password reset");
@@ -74,7 +72,7 @@ pub(crate) async fn ask_reset_mail(
 }
 
 pub(crate) async fn reset_password(
-    State(owners): State<Owners>,
+    owners: Owners,
     _: QueryParams,
     request: AccountRequest,
     body: JsonBody<PasswordReset>,
@@ -103,7 +101,7 @@ pub(crate) async fn reset_password(
 /// Requires everything that the reset does, because the result names private addresses and
 /// channels, but consumes none of it.
 pub(crate) async fn preview_reset(
-    State(owners): State<Owners>,
+    owners: Owners,
     _: QueryParams,
     request: AccountRequest,
     body: JsonBody<ResetProof>,

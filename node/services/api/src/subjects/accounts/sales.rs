@@ -10,11 +10,7 @@ use super::addresses::canonical;
 use super::payout_methods;
 use crate::auth::Caller;
 use crate::foundation::dto::PageBack;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::{OfMiner, OfSale, PathParams};
-use crate::foundation::parameters::shared::NewestFirst;
-use crate::foundation::private::uncached;
-use crate::foundation::problem::Problem;
+use crate::foundation::{NewestFirst, OfMiner, OfSale, PathParams, Problem, QueryParams, uncached};
 use crate::gateways::sale_types::{ExportedSales, SaleReceipt};
 
 /// Maximum number of one address's sales that a page or an account export reads.

@@ -16,9 +16,7 @@ use super::recovery_types::{
 use super::sessions::logged_out;
 use super::types::{NewPassword, PendingChange, PendingKind};
 use crate::auth::{Caller, UserService};
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::private::{JsonBody, parse_body, uncached};
-use crate::foundation::problem::Problem;
+use crate::foundation::{JsonBody, Problem, QueryParams, parse_body, uncached};
 use crate::notifications::display_contact;
 
 pub(crate) async fn secure_account(

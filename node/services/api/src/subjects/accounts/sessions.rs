@@ -14,10 +14,9 @@ use super::types::{AccountLogIn, Factors, LoggedIn};
 use super::{client, passkeys, proof};
 use crate::auth::{AccountRequest, Caller, ListenerKind};
 use crate::foundation::issuer::short_id;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::PathParams;
-use crate::foundation::private::{JsonBody, created, no_content, parse_body};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{
+    JsonBody, PathParams, Problem, QueryParams, created, no_content, parse_body, problem,
+};
 
 /// A session that is about to be created. Its secret is stored nowhere else.
 pub(super) struct NewSession {

@@ -1,14 +1,12 @@
 //! Handlers that list, search and export the audit log.
 
-use axum::extract::State;
 use axum::response::Response;
 
 use super::types::ChangeByHand;
 use crate::foundation::admin::{Admin, AdminResult};
 use crate::foundation::dto::PageBack;
 use crate::foundation::export::{ExportQuery, Month, Table, time};
-use crate::foundation::parameters::{QueryParams, Rows, query_params};
-use crate::foundation::reading::At;
+use crate::foundation::{At, QueryParams, Rows, query_params};
 
 /// Maximum number of audit log entries that one request reads.
 const SCANNED_MAX: usize = 5_000;
@@ -30,7 +28,7 @@ query_params! {
 
 /// Returns the audit log, newest first. A settings change includes the complete settings.
 pub(crate) async fn changes(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<ChangesPage>,
 ) -> AdminResult<At<PageBack<ChangeByHand>>> {
     let ChangesPage { search, before, limit } = params.params;
@@ -55,7 +53,7 @@ pub(crate) async fn changes(
 
 /// Returns one month's entries as CSV, newest first.
 pub(crate) async fn export(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<ExportQuery>,
 ) -> AdminResult<Response> {
     let ExportQuery { month, before } = params.params;

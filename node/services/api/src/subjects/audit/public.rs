@@ -1,16 +1,12 @@
 //! The public list of incidents.
 
-use axum::extract::State;
 use raftpool_ledger::view::Change;
 
 use super::incident_types::{ChangedSetting, Incident};
-use crate::foundation::app::App;
-use crate::foundation::common::ApiResult;
 use crate::foundation::dto::PageBack;
 use crate::foundation::dto::enums::IncidentKind;
-use crate::foundation::parameters::shared::NewestFirst;
-use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::privacy::redact;
+use crate::foundation::{ApiResult, App, NewestFirst, QueryParams, query_params};
 
 /// Maximum number of audit entries that one request scans for incidents.
 const SCAN_MAX: usize = 1_000;
@@ -25,7 +21,7 @@ query_params! {
 }
 
 pub(crate) async fn incidents(
-    State(app): State<App>,
+    app: App,
     query: QueryParams<IncidentsPage>,
 ) -> ApiResult<PageBack<Incident>> {
     let IncidentsPage { what, page } = query.params;

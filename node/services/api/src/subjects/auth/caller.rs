@@ -18,9 +18,8 @@ use utoipa::ToSchema;
 
 use super::{AccountRequest, ListenerKind};
 use crate::foundation::operation::Extractor;
-use crate::foundation::problem::{self, Problem};
 use crate::foundation::proposing::rejection_problem;
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, problem};
 
 /// How many times per idle timeout a session that only reads records its activity in the ledger.
 const TOUCHES_PER_IDLE_TIME: u64 = 6;

@@ -11,8 +11,8 @@ use prometheus::IntCounter;
 use raftpool_secrets::password::Hasher;
 use tokio::sync::{Semaphore, oneshot};
 
-use crate::foundation::problem::{self, Problem};
 use crate::foundation::rate_limit::IpRateLimiter;
+use crate::foundation::{Problem, problem};
 
 /// Maximum number of queued or running hashes per lane.
 const WAITING_MAX: usize = 16;

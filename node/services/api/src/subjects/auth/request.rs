@@ -10,8 +10,8 @@ use raftpool_secrets::passkey::RelyingParty;
 
 use super::{ListenerKind, UserService};
 use crate::foundation::operation::Extractor;
-use crate::foundation::problem::{self, Problem};
 use crate::foundation::transport::{Transport, header_text, host_of};
+use crate::foundation::{Problem, problem};
 
 /// An account request, not necessarily authenticated.
 #[derive(Clone)]

@@ -15,11 +15,9 @@ use tokio::sync::Semaphore;
 use super::hashing::{Hashing, ReservedLane};
 use super::{Accounts, ContactChannel, Recipient, fingerprints};
 use crate::foundation::issuer::TokenIssuer;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::proposing;
 use crate::foundation::proposing::rejection_problem;
 use crate::foundation::rate_limit::IpRateLimiter;
-use crate::foundation::reading::Reader;
+use crate::foundation::{Problem, Reader, problem, proposing};
 
 /// Author of account commands. Not the account's name, because the log outlives a deleted account.
 const AUTHOR: &str = "account";

@@ -7,7 +7,7 @@ use axum::extract::State;
 
 use crate::backups::{BackupControl, CreatedBackup};
 use crate::foundation::admin::AdminResult;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, problem};
 
 pub(crate) async fn create(
     State(backups): State<Arc<dyn BackupControl>>,

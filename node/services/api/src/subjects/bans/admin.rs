@@ -17,9 +17,7 @@ use crate::foundation::admin::{
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::trimmed;
 use crate::foundation::node::types::NodeBan;
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, problem, query_params};
 
 /// Maximum number of ledger bans in a response.
 const BANS_SHOWN: usize = 500;
@@ -37,7 +35,7 @@ query_params! {
 change_requests!(LiftRequest);
 
 pub(crate) async fn list(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(bans): State<Arc<dyn LocalBans>>,
     params: QueryParams<After>,
 ) -> AdminResult<At<Bans>> {
@@ -60,7 +58,7 @@ pub(crate) async fn list(
 }
 
 pub(crate) async fn lift(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(bans): State<Arc<dyn LocalBans>>,
     Authored(author, request): Authored<LiftRequest>,
 ) -> AdminResult<Changed> {

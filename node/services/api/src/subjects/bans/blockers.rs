@@ -1,7 +1,6 @@
 //! Answers why a miner cannot connect: its bans in the ledger and on each node, those of the
 //! networks that it connects from, and the nodes' recent rejections.
 
-use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::bans::{BanTarget, IpNetwork};
 use raftpool_ledger::view::LedgerView;
@@ -9,8 +8,7 @@ use raftpool_ledger::view::LedgerView;
 use super::types::{ActiveBan, Blockers, BroadBan};
 use crate::foundation::admin::{Admin, AdminResult, body_address};
 use crate::foundation::node::control::{Lookup, LookupSubject};
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::reading::At;
+use crate::foundation::{At, QueryParams, query_params};
 
 /// Maximum number of a miner's worker bans in a response.
 const WORKER_BANS_MAX: usize = 500;
@@ -26,7 +24,7 @@ query_params! {
 }
 
 pub(crate) async fn show(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<BlockersQuery>,
 ) -> AdminResult<At<Blockers>> {
     let subject = match &params.params.address {

@@ -1,6 +1,5 @@
 //! Banning a worker, an address or a network.
 
-use axum::extract::State;
 use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
 use raftpool_ledger::StateError;
@@ -14,8 +13,8 @@ use super::admin::parse_network;
 use super::types::{BanImposed, BanRequest};
 use crate::foundation::admin::{Admin, AdminResult, Authored, body_address, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
-use crate::foundation::naming;
-use crate::foundation::problem::{self, INDEX_HEADER, Problem};
+use crate::foundation::problem::INDEX_HEADER;
+use crate::foundation::{Problem, naming, problem};
 
 /// The target of a ban request.
 #[derive(Clone)]
@@ -27,7 +26,7 @@ enum Target {
 change_requests!(BanRequest);
 
 pub(crate) async fn ban(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<BanRequest>,
 ) -> AdminResult<BanImposed> {
     let target = Target::of(&admin, &request)?;

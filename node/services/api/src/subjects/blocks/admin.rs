@@ -12,15 +12,13 @@ use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_req
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::parse_hash;
 use crate::foundation::input::shorten;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, problem};
 use crate::payouts::PayoutInspector;
 
 change_requests!(AcknowledgeRequest, ConfirmRequest);
 
 pub(crate) async fn list(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams,
 ) -> AdminResult<At<StrayBlocks>> {
@@ -36,7 +34,7 @@ pub(crate) async fn list(
 }
 
 pub(crate) async fn acknowledge(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<AcknowledgeRequest>,
 ) -> AdminResult<Changed> {
     let AcknowledgeRequest { reason, hash, .. } = request;
@@ -47,7 +45,7 @@ pub(crate) async fn acknowledge(
 
 /// The block keeps its weights, so that it can be reopened if the chain pays it after all.
 pub(crate) async fn discard(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<AcknowledgeRequest>,
 ) -> AdminResult<Changed> {
     let hash = read_hash(&request.hash)?;
@@ -63,7 +61,7 @@ pub(crate) async fn discard(
 /// Settles a block whose fees are too high to accept from a single daemon. The daemons are queried
 /// again, and the operator must supply the same amount from an independent source.
 pub(crate) async fn confirm(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<ConfirmRequest>,
 ) -> AdminResult<Changed> {

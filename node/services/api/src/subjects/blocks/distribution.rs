@@ -19,9 +19,7 @@ use crate::foundation::admin::{
 };
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::{shorten, trimmed};
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, problem, query_params};
 use crate::payouts::PayoutInspector;
 
 /// Maximum number of miners listed in a preview.
@@ -55,7 +53,7 @@ pub(super) struct Plan {
 change_requests!(DistributeRequest);
 
 pub(crate) async fn preview(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams<Wanted>,
 ) -> AdminResult<At<Distribution>> {
@@ -72,7 +70,7 @@ pub(crate) async fn preview(
 }
 
 pub(crate) async fn distribute(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<DistributeRequest>,
 ) -> AdminResult<Changed> {

@@ -1,20 +1,16 @@
 //! Endpoints for found blocks.
 
-use axum::extract::State;
 use raftpool_ledger::view::{self, BlockStatus};
 
 use super::counts::BlockCounts;
 use super::types::{Block, BlockShares, MinerShare};
-use crate::foundation::app::App;
-use crate::foundation::common::{ApiResult, unknown_block};
 use crate::foundation::dto::enums::BlockState;
 use crate::foundation::dto::{Page, PageBack};
-use crate::foundation::parameters::path_params::{OfBlock, PathParams};
-use crate::foundation::parameters::shared::{ByName, NewestFirst, SeriesRange};
-use crate::foundation::parameters::{Address, QueryParams, query_params};
 use crate::foundation::privacy::Selection;
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::At;
+use crate::foundation::{
+    Address, ApiResult, App, At, ByName, NewestFirst, OfBlock, PathParams, Problem, QueryParams,
+    SeriesRange, query_params, unknown_block,
+};
 
 /// Maximum number of blocks that one filtered request scans.
 const SCAN_MAX: usize = 2_000;
@@ -41,10 +37,7 @@ query_params! {
     }
 }
 
-pub(crate) async fn blocks(
-    State(app): State<App>,
-    query: QueryParams<BlocksPage>,
-) -> ApiResult<PageBack<Block>> {
+pub(crate) async fn blocks(app: App, query: QueryParams<BlocksPage>) -> ApiResult<PageBack<Block>> {
     let BlocksPage { status, miner, page } = query.params;
     app.reader
         .read(query.min_index, move |view| {
@@ -68,7 +61,7 @@ pub(crate) async fn blocks(
 }
 
 pub(crate) async fn block_counts(
-    State(app): State<App>,
+    app: App,
     query: QueryParams<SeriesRange>,
 ) -> ApiResult<BlockCounts> {
     let range = query.params.query();
@@ -76,7 +69,7 @@ pub(crate) async fn block_counts(
 }
 
 pub(crate) async fn block(
-    State(app): State<App>,
+    app: App,
     PathParams(hash): PathParams<OfBlock>,
     query: QueryParams,
 ) -> ApiResult<Block> {
@@ -91,7 +84,7 @@ pub(crate) async fn block(
 }
 
 pub(crate) async fn block_shares(
-    State(app): State<App>,
+    app: App,
     PathParams(hash): PathParams<OfBlock>,
     query: QueryParams<SharesParams>,
 ) -> ApiResult<BlockShares> {

@@ -20,9 +20,7 @@ use super::distribution::{PARTS_MAX, Plan, plan_stray, read_scheme, rejected};
 use super::stray_types::{DistributionPart, PlannedBlock, StrayPlan};
 use crate::foundation::admin::{Admin, AdminResult};
 use crate::foundation::dto::Hash;
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, problem, query_params};
 use crate::payouts::PayoutInspector;
 
 /// Number of credits to miners after which a preview takes no further block. It limits the memory
@@ -41,7 +39,7 @@ query_params! {
 }
 
 pub(crate) async fn preview(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams<CommonScheme>,
 ) -> AdminResult<At<StrayPlan>> {

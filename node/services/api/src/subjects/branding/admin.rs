@@ -1,6 +1,5 @@
 //! Showing and changing the branding. Input is normalised here and validated by the ledger.
 
-use axum::extract::State;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use raftpool_ledger::coin::CoinId;
@@ -12,25 +11,20 @@ use super::types::{BrandingRequest, BrandingSettings};
 use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::without_whitespace;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams};
 
 /// Fits the largest logo in base64 together with the longest terms.
 pub(crate) const BODY_BYTES_MAX: usize = 256 * 1024;
 
 change_requests!(BrandingRequest);
 
-pub(crate) async fn show(
-    State(admin): State<Admin>,
-    params: QueryParams,
-) -> AdminResult<At<BrandingSettings>> {
+pub(crate) async fn show(admin: Admin, params: QueryParams) -> AdminResult<At<BrandingSettings>> {
     let read = admin.reader.read(params.min_index, BrandingSettings::read);
     read.await
 }
 
 pub(crate) async fn change(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<BrandingRequest>,
 ) -> AdminResult<Changed> {
     let body = Body::SetBranding(command_of(request, admin.coin_id)?);

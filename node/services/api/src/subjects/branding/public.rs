@@ -1,34 +1,25 @@
 //! The pool's branding, logo and terms of service.
 
-use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use raftpool_ledger::branding::image_type;
 
 use super::types::{Branding, ServiceTerms};
-use crate::foundation::app::App;
-use crate::foundation::common::ApiResult;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::{OfLogo, PathParams};
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::entity_tag;
+use crate::foundation::{ApiResult, App, OfLogo, PathParams, Problem, QueryParams, entity_tag};
 
-pub(crate) async fn branding(State(app): State<App>, query: QueryParams) -> ApiResult<Branding> {
+pub(crate) async fn branding(app: App, query: QueryParams) -> ApiResult<Branding> {
     let stored = app.reader.read(query.min_index, |view| view.branding());
     let configured_name = app.about.pool_name.as_deref();
     Ok(stored.await?.map(|it| Branding::new(it, app.coin_id, configured_name)))
 }
 
-pub(crate) async fn service_terms(
-    State(app): State<App>,
-    query: QueryParams,
-) -> ApiResult<ServiceTerms> {
+pub(crate) async fn service_terms(app: App, query: QueryParams) -> ApiResult<ServiceTerms> {
     let read = app.reader.read(query.min_index, |view| view.branding_terms());
     Ok(read.await?.map(|lines| ServiceTerms { lines }))
 }
 
 pub(crate) async fn logo(
-    State(app): State<App>,
+    app: App,
     PathParams(hash): PathParams<OfLogo>,
     query: QueryParams,
 ) -> Result<Response, Problem> {

@@ -1,6 +1,6 @@
 //! Cluster status and membership changes.
 
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::{Extension, Json};
 use raftpool_health::merge_coin_findings;
 use raftpool_ledger::coin::CoinId;
@@ -9,25 +9,18 @@ use raftpool_ledger::node_invitations::invitation_id;
 use super::types::{
     ClusterStatus, MemberChangeResponse, MemberRequest, NodeInvitation, NodeInvitations,
 };
-use crate::foundation::admin::{
-    Admin, AdminResult, Author, JsonBody, Peer, check_operator, parse_body,
-};
+use crate::foundation::admin::{Admin, AdminResult, Author, Peer, check_operator};
 use crate::foundation::input::shorten;
 use crate::foundation::node::control::{MemberChangeError, MemberChangeStatus};
 use crate::foundation::node::types::MemberChange;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, JsonBody, Problem, QueryParams, parse_body, problem};
 
-pub(crate) async fn status(
-    State(admin): State<Admin>,
-    _: QueryParams,
-) -> AdminResult<Json<ClusterStatus>> {
+pub(crate) async fn status(admin: Admin, _: QueryParams) -> AdminResult<Json<ClusterStatus>> {
     Ok(Json(status_of_all_coins(&admin, |_, _| {}).await))
 }
 
 pub(crate) async fn invitations(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams,
 ) -> AdminResult<At<NodeInvitations>> {
     admin.catch_up().await?;
@@ -47,7 +40,7 @@ pub(crate) async fn invitations(
 }
 
 pub(crate) async fn change(
-    State(admin): State<Admin>,
+    admin: Admin,
     Extension(peer): Extension<Peer>,
     Path(name): Path<String>,
     body: JsonBody<MemberRequest>,

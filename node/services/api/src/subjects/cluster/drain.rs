@@ -8,10 +8,9 @@ use axum::{Extension, Json};
 use raftpool_ledger::cluster::BoxFuture;
 use serde::{Deserialize, Serialize};
 
-use crate::foundation::admin::{AdminResult, Author, JsonBody, Peer, parse_body};
+use crate::foundation::admin::{AdminResult, Author, Peer};
 use crate::foundation::dto::enums::DrainPhaseName;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{JsonBody, Problem, QueryParams, parse_body, problem};
 
 /// Drains and undrains the node that receives the request.
 pub trait DrainControl: Send + Sync + 'static {

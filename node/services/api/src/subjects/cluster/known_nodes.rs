@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use tokio::sync::watch;
 
 use super::types::{ClusterNode, ClusterStatus, Nodes};
-use crate::foundation::app::App;
+use crate::foundation::App;
 
 #[derive(Default)]
 pub(crate) struct KnownNodes {

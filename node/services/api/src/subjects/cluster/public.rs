@@ -12,12 +12,10 @@ use super::connect_types::Connect;
 use super::known_nodes::KnownNodes;
 use super::miner_addresses::remove_private_hosts;
 use super::types::Nodes;
-use crate::foundation::app::App;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::Problem;
+use crate::foundation::{App, Problem, QueryParams};
 
 pub(crate) async fn nodes(
-    State(app): State<App>,
+    app: App,
     State(known): State<Arc<KnownNodes>>,
     _: QueryParams,
 ) -> Result<Json<Nodes>, Problem> {
@@ -25,7 +23,7 @@ pub(crate) async fn nodes(
 }
 
 pub(crate) async fn connect(
-    State(app): State<App>,
+    app: App,
     State(known): State<Arc<KnownNodes>>,
     parts: Parts,
     _: QueryParams,

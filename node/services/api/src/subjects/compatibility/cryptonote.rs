@@ -20,7 +20,7 @@ use super::values::{Reply, number, unix_time};
 use crate::cluster::types::Endpoint;
 use crate::foundation::dto::enums::Encryption;
 use crate::foundation::dto::number::blocks_of_work;
-use crate::foundation::parameters::path_params::{OfMiner, PathSpec};
+use crate::foundation::{OfMiner, PathSpec};
 use crate::workers::types::Hashrates;
 
 /// The family of the coins that serve this API.

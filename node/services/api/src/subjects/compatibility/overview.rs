@@ -11,8 +11,7 @@ use super::values::{Reply, coins, number, respond};
 use crate::cluster::miner_addresses::remove_private_hosts;
 use crate::cluster::types::{ClusterStatus, Endpoint};
 use crate::foundation::dto::enums::Protocol;
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem};
 use crate::miners::stats::MinerStats;
 use crate::pool::types::{OfferedScheme, Pool};
 

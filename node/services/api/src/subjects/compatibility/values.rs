@@ -6,9 +6,8 @@ use jiff::Timestamp;
 use raftpool_ledger::coin::Currency;
 use serde_json::Value;
 
-use crate::foundation::json;
-use crate::foundation::problem::{self, INDEX_HEADER, Problem};
-use crate::foundation::reading::{At, entity_tag};
+use crate::foundation::problem::INDEX_HEADER;
+use crate::foundation::{At, Problem, entity_tag, json, problem};
 
 pub(super) type Reply = Result<Response, Problem>;
 

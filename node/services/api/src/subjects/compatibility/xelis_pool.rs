@@ -18,8 +18,7 @@ use super::values::{Reply, coins, number, unix_time};
 use crate::blocks::types::amount_of;
 use crate::foundation::dto::Hash;
 use crate::foundation::dto::number::blocks_of_work;
-use crate::foundation::parameters::path_params::{OfMiner, PathParams, PathSpec};
-use crate::foundation::problem::Problem;
+use crate::foundation::{OfMiner, PathParams, PathSpec, Problem};
 
 /// List lengths, as in the original.
 const BLOCKS_MAX: usize = 100;

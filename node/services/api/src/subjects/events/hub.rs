@@ -18,7 +18,7 @@ use super::types::MinerUpdate;
 use crate::cluster::known_nodes::KnownNodes;
 use crate::foundation::json::to_text;
 use crate::foundation::node::control::ClusterControl;
-use crate::foundation::reading::{At, Reader};
+use crate::foundation::{At, Reader};
 use crate::pool::summary::PoolCache;
 use crate::pool::types::{PayoutQueue, Pool};
 

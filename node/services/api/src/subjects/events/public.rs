@@ -9,11 +9,9 @@ use axum::response::sse::Sse;
 use axum::response::{IntoResponse, Response};
 
 use crate::events::{Hub, Topics, open};
-use crate::foundation::app::App;
 use crate::foundation::input::shorten;
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::problem::Problem;
 use crate::foundation::transport::StreamingFlag;
+use crate::foundation::{App, Problem, QueryParams, query_params};
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
@@ -36,7 +34,7 @@ query_params! {
 }
 
 pub(crate) async fn events(
-    State(app): State<App>,
+    app: App,
     State(hub): State<Arc<Hub>>,
     query: QueryParams<EventsParams>,
     request: Request,

@@ -23,8 +23,7 @@ use super::topics::Topics;
 use super::types::{Hello, MinerUpdate, Ping, Reset};
 use crate::foundation::dto::enums::ResetReason;
 use crate::foundation::json::to_text;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, problem};
 use crate::pool::summary::PoolCache;
 use crate::pool::types::{PayoutQueue, Pool};
 

@@ -3,8 +3,7 @@
 use utoipa::openapi::Object;
 
 use crate::foundation::input::{is_address, shorten};
-use crate::foundation::parameters::{Cursor, ParamValue};
-use crate::foundation::problem::Problem;
+use crate::foundation::{Cursor, ParamValue, Problem};
 
 /// Maximum number of miners that one stream can watch.
 const MINERS_MAX: usize = 4;

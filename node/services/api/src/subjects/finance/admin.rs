@@ -1,6 +1,5 @@
 //! The pool's own fees and income.
 
-use axum::extract::State;
 use raftpool_ledger::command::WithdrawFees;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view;
@@ -12,8 +11,7 @@ use crate::foundation::admin::{
 };
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::ChangeKind;
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::reading::At;
+use crate::foundation::{At, QueryParams, query_params};
 
 /// Maximum number of journal entries read for one page of income.
 const INCOME_ENTRIES_MAX: usize = 20_000;
@@ -129,10 +127,7 @@ impl From<view::IncomePage> for IncomePage {
 
 change_requests!(WithdrawRequest);
 
-pub(crate) async fn fees(
-    State(admin): State<Admin>,
-    params: QueryParams,
-) -> AdminResult<At<PoolFees>> {
+pub(crate) async fn fees(admin: Admin, params: QueryParams) -> AdminResult<At<PoolFees>> {
     admin
         .reader
         .read(params.min_index, |view| {
@@ -151,7 +146,7 @@ pub(crate) async fn fees(
 }
 
 pub(crate) async fn withdraw(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<WithdrawRequest>,
 ) -> AdminResult<Changed> {
     let body = Body::WithdrawFees(WithdrawFees {
@@ -175,7 +170,7 @@ query_params! {
 }
 
 pub(crate) async fn income(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<IncomeQuery>,
 ) -> AdminResult<At<IncomePage>> {
     let since_ms = params.params.since_ms.unwrap_or_default();

@@ -15,7 +15,7 @@ use crate::foundation::admin::{
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::shorten;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, problem};
 use crate::payouts::PayoutInspector;
 
 /// Request body for `POST /admin/v1/funds/move`.
@@ -62,7 +62,7 @@ pub struct ReverseRequest {
 change_requests!(MoveRequest, ReverseRequest);
 
 pub(crate) async fn move_funds(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<MoveRequest>,
 ) -> AdminResult<Changed> {
@@ -95,7 +95,7 @@ pub(crate) async fn move_funds(
 }
 
 pub(crate) async fn reverse(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<ReverseRequest>,
 ) -> AdminResult<Changed> {
     let ReverseRequest { reason, index, .. } = request;

@@ -11,11 +11,11 @@ use serde::{Deserialize, Serialize};
 
 use super::funds::check_in_wallet;
 use crate::foundation::admin::{
-    Admin, AdminResult, Authored, Changed, JsonBody, body_address, change_requests, parse_body,
+    Admin, AdminResult, Authored, Changed, body_address, change_requests,
 };
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::Decimal;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{JsonBody, Problem, parse_body, problem};
 use crate::payouts::PayoutInspector;
 use crate::payouts::admin_types::PastPayments;
 
@@ -79,7 +79,7 @@ pub struct ImportWallet {
 change_requests!(ImportRequest);
 
 pub(crate) async fn import(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<ImportRequest>,
 ) -> AdminResult<Changed> {
@@ -115,7 +115,7 @@ pub(crate) async fn import(
 }
 
 pub(crate) async fn lookup(
-    State(admin): State<Admin>,
+    admin: Admin,
     body: JsonBody<ImportLookup>,
 ) -> AdminResult<Json<OpeningBalances>> {
     let ImportLookup { miners } = parse_body(body)?;

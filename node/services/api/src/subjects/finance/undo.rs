@@ -1,6 +1,5 @@
 //! What a reversal, debit, rejection or hold stops, and what it comes too late for (guarantee P12).
 
-use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, HoldAddress, MoveFunds, ReverseMove};
 use raftpool_ledger::compose;
@@ -8,9 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::foundation::admin::{Admin, AdminResult, Undone, body_address};
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, query_params};
 use crate::gateways::sales::rejection;
 
 /// The author and the reason of a command that is only tried.
@@ -40,7 +37,7 @@ query_params! {
 }
 
 pub(crate) async fn preview(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<UndoQuery>,
 ) -> AdminResult<At<UndoPreview>> {
     let command = compose(PREVIEW, admin.now_ms(), command_of(&admin, params.params)?);

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, problem};
 use crate::payouts::PayoutInspector;
 
 /// Request body for `POST /admin/v1/wallet/move`.
@@ -30,7 +30,7 @@ pub struct MoveWalletRequest {
 change_requests!(MoveWalletRequest);
 
 pub(crate) async fn move_wallet(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<MoveWalletRequest>,
 ) -> AdminResult<Changed> {

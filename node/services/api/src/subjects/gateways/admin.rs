@@ -21,9 +21,7 @@ use crate::foundation::admin::{
 use crate::foundation::choice::known_variant;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::trimmed;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, problem};
 
 change_requests!(DestinationConfirmation, GatewayRequest);
 
@@ -33,7 +31,7 @@ pub(crate) async fn propose(admin: &Admin, author: &Author, body: Body) -> Admin
 }
 
 pub(crate) async fn status(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(fees): State<Arc<FeesCache>>,
     params: QueryParams,
 ) -> AdminResult<At<GatewayStatus>> {
@@ -88,15 +86,12 @@ fn open_sales(view: &LedgerView<'_>) -> Result<Vec<SaleDetail>, StateError> {
     Ok(details.collect())
 }
 
-pub(crate) async fn pause(
-    State(admin): State<Admin>,
-    request: Authored<GatewayRequest>,
-) -> AdminResult<Changed> {
+pub(crate) async fn pause(admin: Admin, request: Authored<GatewayRequest>) -> AdminResult<Changed> {
     set_paused(&admin, request, true).await
 }
 
 pub(crate) async fn resume(
-    State(admin): State<Admin>,
+    admin: Admin,
     request: Authored<GatewayRequest>,
 ) -> AdminResult<Changed> {
     set_paused(&admin, request, false).await
@@ -117,7 +112,7 @@ async fn set_paused(
 }
 
 pub(crate) async fn waive(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<GatewayRequest>,
 ) -> AdminResult<Changed> {
     let body = Body::WaiveReconciliation(WaiveReconciliation {
@@ -128,7 +123,7 @@ pub(crate) async fn waive(
 }
 
 pub(crate) async fn confirm(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(accounts): State<Option<Accounts>>,
     Authored(author, request): Authored<DestinationConfirmation>,
 ) -> AdminResult<Changed> {

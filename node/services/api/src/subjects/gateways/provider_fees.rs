@@ -12,9 +12,8 @@ use utoipa::ToSchema;
 
 use crate::foundation::dto::enums::ProviderName;
 use crate::foundation::export::Month;
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::Reader;
 use crate::foundation::summary::Summary;
+use crate::foundation::{Problem, Reader};
 
 /// Minimum time between two scans of the sales.
 const FEES_TTL: Duration = Duration::from_secs(1);

@@ -1,6 +1,5 @@
 //! Handlers for listing sales and for operator decisions on them.
 
-use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     Account, ApproveSale, RecordSale, ResolveSale, SaleState, SettleRefund,
@@ -18,9 +17,7 @@ use crate::foundation::admin::{
 use crate::foundation::choice::known_variant;
 use crate::foundation::dto::PageBack;
 use crate::foundation::input::{shorten, trimmed};
-use crate::foundation::parameters::{QueryParams, Rows, query_params};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, Rows, problem, query_params};
 
 query_params! {
     /// A page of sales.
@@ -37,7 +34,7 @@ query_params! {
 change_requests!(RefundSettlement, SaleDecision, SaleRecord, SaleResolution);
 
 pub(crate) async fn list(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<SalesQuery>,
 ) -> AdminResult<At<SalesPage>> {
     let SalesQuery { address, before, limit } = params.params;
@@ -57,7 +54,7 @@ pub(crate) async fn list(
 }
 
 pub(crate) async fn approve(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<SaleDecision>,
 ) -> AdminResult<Changed> {
     let body = Body::ApproveSale(ApproveSale { sale_id: request.sale_id, reason: request.reason });
@@ -65,7 +62,7 @@ pub(crate) async fn approve(
 }
 
 pub(crate) async fn reject(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<SaleDecision>,
 ) -> AdminResult<Changed> {
     propose(&admin, &author, rejection(request.sale_id, request.reason)).await
@@ -82,7 +79,7 @@ pub(crate) fn rejection(sale_id: u64, reason: String) -> Body {
 }
 
 pub(crate) async fn resolve(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<SaleResolution>,
 ) -> AdminResult<Changed> {
     let body = Body::ResolveSale(ResolveSale {
@@ -96,7 +93,7 @@ pub(crate) async fn resolve(
 }
 
 pub(crate) async fn settle(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<RefundSettlement>,
 ) -> AdminResult<Changed> {
     let source = match &request.from {
@@ -121,7 +118,7 @@ pub(crate) async fn settle(
 }
 
 pub(crate) async fn record(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<SaleRecord>,
 ) -> AdminResult<Changed> {
     let currency = trimmed(&request.currency).to_ascii_uppercase();

@@ -5,7 +5,6 @@
 //! refund is listed the same way, in the month in which it was settled.
 
 use axum::Json;
-use axum::extract::State;
 use axum::response::IntoResponse;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::SaleState;
@@ -15,9 +14,9 @@ use raftpool_ledger::sales::{Refund, Sale, fiat_value, provider_name};
 use super::types::SalesExport;
 use crate::foundation::admin::{Admin, AdminResult};
 use crate::foundation::export::{ExportQuery, Month, time};
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::{self, INDEX_HEADER, Problem};
+use crate::foundation::problem::INDEX_HEADER;
 use crate::foundation::spreadsheet::CsvWriter;
+use crate::foundation::{Problem, QueryParams, problem};
 
 /// Maximum number of sales that one request reads.
 const SALES_READ_MAX: usize = 2_000;
@@ -42,7 +41,7 @@ const HEADER: [&str; 16] = [
 ];
 
 pub(crate) async fn export(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<ExportQuery>,
 ) -> AdminResult<impl IntoResponse> {
     let ExportQuery { month, before } = params.params;

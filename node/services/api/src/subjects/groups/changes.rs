@@ -16,11 +16,9 @@ use super::types::{
 };
 use crate::auth::Caller;
 use crate::foundation::input::{shorten, trimmed};
-use crate::foundation::naming;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::PathParams;
-use crate::foundation::private::{JsonBody, created, no_content, parse_body};
-use crate::foundation::problem::Problem;
+use crate::foundation::{
+    JsonBody, PathParams, Problem, QueryParams, created, naming, no_content, parse_body,
+};
 
 pub(crate) async fn make_group(
     _: QueryParams,

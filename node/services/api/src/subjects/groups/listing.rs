@@ -7,8 +7,7 @@ use raftpool_ledger::worker_state::Presence;
 use super::types::AccountWorker;
 use super::worker_list::{WORKERS_READ_MAX, addresses_of, group_of};
 use crate::foundation::dto::Page;
-use crate::foundation::parameters::shared::ByName;
-use crate::foundation::parameters::{Address, query_params};
+use crate::foundation::{Address, ByName, query_params};
 use crate::workers::types::{OfflineAfter, WorkerFilter, WorkerHealth};
 
 const WORKERS_PER_READ: usize = 500;

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use axum::extract::State;
 use axum::response::Response;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, User};
@@ -13,18 +12,14 @@ use super::series::GroupSlice;
 use super::types::{GroupEarnings, GroupSeries};
 use super::worker_list::addresses_of;
 use crate::auth::Caller;
-use crate::foundation::app::App;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::shared::SeriesRange;
-use crate::foundation::private::uncached;
-use crate::foundation::problem::Problem;
+use crate::foundation::{App, Problem, QueryParams, SeriesRange, uncached};
 use crate::payouts::types::{AccountPayouts, MinerPayout};
 
 /// Maximum number of payouts in a response. Older ones are listed per address.
 const PAYOUTS_MAX: usize = 10;
 
 pub(crate) async fn account_series(
-    State(app): State<App>,
+    app: App,
     params: QueryParams<SeriesRange>,
     caller: Caller,
 ) -> Result<Response, Problem> {
@@ -37,7 +32,7 @@ pub(crate) async fn account_series(
 }
 
 pub(crate) async fn account_earnings(
-    State(app): State<App>,
+    app: App,
     params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {
@@ -50,7 +45,7 @@ pub(crate) async fn account_earnings(
 }
 
 pub(crate) async fn account_payouts(
-    State(app): State<App>,
+    app: App,
     params: QueryParams,
     caller: Caller,
 ) -> Result<Response, Problem> {

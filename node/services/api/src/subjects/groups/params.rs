@@ -4,9 +4,7 @@ use raftpool_ledger::view::User;
 
 use crate::foundation::input::{shorten, trimmed};
 use crate::foundation::issuer::TokenIssuer;
-use crate::foundation::parameters::ParamValue;
-use crate::foundation::parameters::path_params::path_params;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{ParamValue, Problem, path_params, problem};
 
 path_params! {
     /// One group.

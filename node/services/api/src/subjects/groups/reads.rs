@@ -2,7 +2,6 @@
 //!
 //! These reads are large, so they do not use the read permits that logins wait for.
 
-use axum::extract::State;
 use axum::response::Response;
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::StateError;
@@ -16,13 +15,10 @@ use super::series::GroupSlice;
 use super::types::{GroupEarnings, GroupSeries, Groups};
 use super::worker_list::{UNGROUPED, WorkerList};
 use crate::auth::Caller;
-use crate::foundation::app::App;
 use crate::foundation::input::trimmed;
-use crate::foundation::parameters::path_params::PathParams;
-use crate::foundation::parameters::shared::SeriesRange;
-use crate::foundation::parameters::{Address, QueryParams, query_params};
-use crate::foundation::private::uncached;
-use crate::foundation::problem::Problem;
+use crate::foundation::{
+    Address, App, PathParams, Problem, QueryParams, SeriesRange, query_params, uncached,
+};
 
 query_params! {
     /// Limits the totals to the workers of one address.
@@ -42,7 +38,7 @@ query_params! {
 }
 
 pub(crate) async fn groups(
-    State(app): State<App>,
+    app: App,
     params: QueryParams<AddressFilter>,
     caller: Caller,
 ) -> Result<Response, Problem> {
@@ -57,7 +53,7 @@ pub(crate) async fn groups(
 }
 
 pub(crate) async fn group_series(
-    State(app): State<App>,
+    app: App,
     PathParams(group): PathParams<OfGroup>,
     params: QueryParams<GroupSeriesParams>,
     caller: Caller,
@@ -82,7 +78,7 @@ pub(crate) async fn group_series(
 }
 
 pub(crate) async fn group_earnings(
-    State(app): State<App>,
+    app: App,
     PathParams(group): PathParams<OfGroup>,
     params: QueryParams<AddressFilter>,
     caller: Caller,
@@ -106,7 +102,7 @@ pub(crate) async fn group_earnings(
 }
 
 pub(crate) async fn account_workers(
-    State(app): State<App>,
+    app: App,
     params: QueryParams<WorkersParams>,
     caller: Caller,
 ) -> Result<Response, Problem> {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use axum::extract::Path;
 use axum::extract::rejection::PathRejection;
-use axum::extract::{Path, State};
 use axum::{Extension, Json};
 use raftpool_alarms::Alert;
 use raftpool_health::{mark_recovery, update_pause};
@@ -18,9 +18,7 @@ use super::PoolHealth;
 use crate::cluster::admin::status_of_all_coins;
 use crate::cluster::types::ClusterStatus;
 use crate::foundation::admin::Admin;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, problem};
 
 /// The Markdown of each runbook, by name.
 pub type Runbooks = BTreeMap<&'static str, &'static str>;
@@ -32,10 +30,7 @@ pub struct Runbook {
     pub markdown: String,
 }
 
-pub(crate) async fn health(
-    State(admin): State<Admin>,
-    query: QueryParams,
-) -> Result<At<PoolHealth>, Problem> {
+pub(crate) async fn health(admin: Admin, query: QueryParams) -> Result<At<PoolHealth>, Problem> {
     // The status may be a second old, and an operator who has just paused payouts expects to see
     // the pause.
     let pauses = admin.reader.read(query.min_index, pauses).await?;

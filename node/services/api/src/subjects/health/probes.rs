@@ -15,9 +15,7 @@ use axum::response::{IntoResponse, Response};
 use raftpool_coin_traits::Condition;
 
 use crate::cluster::node_types::Readiness;
-use crate::foundation::app::App;
-use crate::foundation::parameters::RawParams;
-use crate::foundation::problem::Problem;
+use crate::foundation::{App, Problem, RawParams};
 use checks::Purpose;
 
 pub(crate) use checks::Checks;
@@ -33,7 +31,7 @@ pub(crate) async fn livez(
 
 /// `GET /readyz` on the API's listener, which is public.
 pub(crate) async fn readyz(
-    State(app): State<App>,
+    app: App,
     State(checks): State<Arc<Checks>>,
     uri: Uri,
 ) -> Result<Response, Problem> {

@@ -12,9 +12,8 @@ use raftpool_ledger::incentives::{Forecast, day_of};
 use raftpool_ledger::settings::check_settings;
 use tokio::sync::Mutex;
 
-use crate::foundation::admin::{Admin, AdminResult, JsonBody, parse_body};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::admin::{Admin, AdminResult};
+use crate::foundation::{At, JsonBody, Problem, parse_body, problem};
 use crate::settings::admin::complete_settings;
 use crate::settings::types::incentives::{ForecastRequest, ForecastResponse};
 
@@ -31,7 +30,7 @@ type ForecastKey = (Settings, u64);
 pub(crate) struct PendingForecasts(Mutex<Vec<(ForecastKey, Forecast)>>);
 
 pub(crate) async fn forecast(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(forecasts): State<Arc<PendingForecasts>>,
     body: JsonBody<ForecastRequest>,
 ) -> AdminResult<At<ForecastResponse>> {

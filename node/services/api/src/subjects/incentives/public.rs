@@ -10,13 +10,12 @@ use super::types::{
     BonusProof, BonusShare, DayCredit, MinerBonus, MinerIncentives, PastBonus, PoolIncentives,
     ReferralCodeStatus,
 };
-use crate::foundation::app::App;
-use crate::foundation::common::ApiResult;
 use crate::foundation::dto::page::Numbered;
 use crate::foundation::dto::{Page, PageBack};
-use crate::foundation::parameters::path_params::{OfBonus, OfMiner, OfReferralCode, PathParams};
-use crate::foundation::parameters::shared::NewestFirst;
-use crate::foundation::parameters::{QueryParams, Rows, query_params};
+use crate::foundation::{
+    ApiResult, App, NewestFirst, OfBonus, OfMiner, OfReferralCode, PathParams, QueryParams, Rows,
+    query_params,
+};
 use crate::miners::stats::MinerStatsCache;
 
 /// Maximum number of bonuses that one request scans for a miner.
@@ -32,16 +31,13 @@ query_params! {
     }
 }
 
-pub(crate) async fn incentives(
-    State(app): State<App>,
-    query: QueryParams,
-) -> ApiResult<PoolIncentives> {
+pub(crate) async fn incentives(app: App, query: QueryParams) -> ApiResult<PoolIncentives> {
     let now_ms = app.clock.now_ms();
     app.reader.read(query.min_index, move |view| IncentivesReader::read(view, now_ms)?.pool()).await
 }
 
 pub(crate) async fn referral_code_status(
-    State(app): State<App>,
+    app: App,
     PathParams(code): PathParams<OfReferralCode>,
     query: QueryParams,
 ) -> ApiResult<ReferralCodeStatus> {
@@ -54,7 +50,7 @@ pub(crate) async fn referral_code_status(
 }
 
 pub(crate) async fn bonuses(
-    State(app): State<App>,
+    app: App,
     query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<PastBonus>> {
     let NewestFirst { before, limit } = query.params;
@@ -67,7 +63,7 @@ pub(crate) async fn bonuses(
 }
 
 pub(crate) async fn bonus(
-    State(app): State<App>,
+    app: App,
     PathParams(day): PathParams<OfBonus>,
     query: QueryParams<BonusParams>,
 ) -> ApiResult<BonusProof> {
@@ -100,7 +96,7 @@ pub(crate) async fn bonus(
 }
 
 pub(crate) async fn miner_incentives(
-    State(app): State<App>,
+    app: App,
     State(stats): State<Arc<MinerStatsCache>>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
@@ -115,7 +111,7 @@ pub(crate) async fn miner_incentives(
 }
 
 pub(crate) async fn miner_credits(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<DayCredit>> {
@@ -130,7 +126,7 @@ pub(crate) async fn miner_credits(
 }
 
 pub(crate) async fn miner_bonuses(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<MinerBonus>> {

@@ -1,8 +1,8 @@
 //! Generation and parsing of referral codes.
 
+use crate::foundation::Problem;
 use crate::foundation::input::{shorten, trimmed, without_whitespace};
 use crate::foundation::issuer::{TokenIssuer, random_id};
-use crate::foundation::problem::Problem;
 
 /// Excludes 0, o, 1, i and l, which are easily confused.
 const ALPHABET: &[u8] = b"23456789abcdefghjkmnpqrstuvwxyz";

@@ -20,9 +20,7 @@ use super::export::selection::Selection;
 use super::export::{ExportRow, export};
 use super::types::BlockProof;
 use crate::foundation::admin::{Admin, AdminResult, body_address};
-use crate::foundation::parameters::shared::ProofParams;
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::reading::At;
+use crate::foundation::{At, ProofParams, QueryParams, query_params};
 use crate::gateways::provider_fees::FeesCache;
 
 /// Size at which buffered lines are sent as a chunk.
@@ -34,7 +32,7 @@ const CHUNKS_BUFFERED: usize = 8;
 /// consistent view, which is held until the last line is written. A failure aborts the response, so
 /// that a partial export is not mistaken for a complete one.
 pub(crate) async fn export_all(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<Selected>,
 ) -> AdminResult<Response> {
     let selection = selection(&admin, params.params)?;
@@ -128,7 +126,7 @@ impl LineWriter {
 
 /// `GET /admin/v1/accounts`: all accounts and the reserve's risk.
 pub(crate) async fn accounts(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(fees): State<Arc<FeesCache>>,
     params: QueryParams,
 ) -> AdminResult<At<AccountsAndReserve>> {
@@ -142,7 +140,7 @@ pub(crate) async fn accounts(
 
 /// Returns the distribution of a PPLNS block if it were found now.
 pub(crate) async fn simulate_block(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<ProofParams>,
 ) -> AdminResult<At<BlockProof>> {
     super::public::simulate_block(&admin.reader, params, admin.control.template()).await

@@ -20,13 +20,13 @@ use super::export::{ExportCoin, miners_accounts};
 use super::statement::statement_page;
 use crate::blocks::readers::rewards_of;
 use crate::blocks::weights::WeightsCache;
-use crate::foundation::app::App;
 use crate::foundation::dto::PageBack;
-use crate::foundation::parameters::path_params::{OfMiner, PathParams};
-use crate::foundation::parameters::{QueryParams, Year, query_params};
-use crate::foundation::problem::{INDEX_HEADER, LEDGER_UNREADABLE, Problem};
-use crate::foundation::reading::{At, DOWNLOAD_ARCHIVE_ROWS_MAX};
+use crate::foundation::problem::{INDEX_HEADER, LEDGER_UNREADABLE};
 use crate::foundation::spreadsheet::CsvWriter;
+use crate::foundation::{
+    App, At, DOWNLOAD_ARCHIVE_ROWS_MAX, OfMiner, PathParams, Problem, QueryParams, Year,
+    query_params,
+};
 use crate::payouts::types::MinerPayout;
 
 /// Maximum number of rows in a file.
@@ -46,7 +46,7 @@ query_params! {
 }
 
 pub(crate) async fn rewards_csv(
-    State(app): State<App>,
+    app: App,
     State(weights): State<Arc<WeightsCache>>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<DownloadParams>,
@@ -74,7 +74,7 @@ pub(crate) async fn rewards_csv(
 }
 
 pub(crate) async fn payouts_csv(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<DownloadParams>,
 ) -> Result<Response, Problem> {
@@ -98,7 +98,7 @@ pub(crate) async fn payouts_csv(
 }
 
 pub(crate) async fn statement_csv(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<DownloadParams>,
 ) -> Result<Response, Problem> {
@@ -131,7 +131,7 @@ query_params! {
 }
 
 pub(crate) async fn yearly_csv(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<OfYear>,
 ) -> Result<Response, Problem> {

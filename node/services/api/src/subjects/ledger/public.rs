@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use axum::extract::State;
 use raftpool_coin_traits::TemplateInfo;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{BlockPart, EntryKind, JournalEntry, JournalEntryId, JournalQuery};
@@ -10,18 +9,14 @@ use utoipa::openapi::Object;
 
 use super::types::{BlockProof, Entry, ProofPart, Reserve, Statement, Weights};
 use crate::blocks::types::amount_of;
-use crate::foundation::app::App;
-use crate::foundation::common::{ApiResult, unknown_block};
 use crate::foundation::dto::Page;
 use crate::foundation::input::shorten;
-use crate::foundation::parameters::path_params::{OfBlock, OfMiner, PathParams};
-use crate::foundation::parameters::shared::{NewestFirst, ProofParams};
-use crate::foundation::parameters::{
-    Cursor, ParamValue, QueryParams, Rows, TEXT_LENGTH_MAX, pattern_schema, query_params,
-};
 use crate::foundation::privacy::Selection;
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::Reader;
+use crate::foundation::{
+    ApiResult, App, Cursor, NewestFirst, OfBlock, OfMiner, ParamValue, PathParams, Problem,
+    ProofParams, QueryParams, Reader, Rows, TEXT_LENGTH_MAX, pattern_schema, query_params,
+    unknown_block,
+};
 use crate::network::next_block::NextBlock;
 
 query_params! {
@@ -42,10 +37,7 @@ query_params! {
     }
 }
 
-pub(crate) async fn reserve(
-    State(app): State<App>,
-    query: QueryParams,
-) -> ApiResult<ReserveResponse> {
+pub(crate) async fn reserve(app: App, query: QueryParams) -> ApiResult<ReserveResponse> {
     app.reader
         .read(query.min_index, |view| {
             let reserve = Reserve::read(view)?;
@@ -62,7 +54,7 @@ pub(crate) struct ReserveResponse {
 }
 
 pub(crate) async fn journal(
-    State(app): State<App>,
+    app: App,
     request_query: QueryParams<JournalPage>,
 ) -> ApiResult<Page<Entry>> {
     let JournalPage { block, payout, account, since_ms, after, limit } = request_query.params;
@@ -152,7 +144,7 @@ impl ParamValue for JournalCursor {
 }
 
 pub(crate) async fn statement(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<NewestFirst>,
 ) -> ApiResult<Statement> {
@@ -165,7 +157,7 @@ pub(crate) async fn statement(
 }
 
 pub(crate) async fn block_proof(
-    State(app): State<App>,
+    app: App,
     PathParams(hash): PathParams<OfBlock>,
     query: QueryParams<ProofParams>,
 ) -> ApiResult<BlockProof> {
@@ -187,7 +179,7 @@ pub(crate) async fn block_proof(
 }
 
 pub(crate) async fn window_shares(
-    State(app): State<App>,
+    app: App,
     query: QueryParams<ProofParams>,
 ) -> ApiResult<BlockProof> {
     simulate(&app.reader, query, Selection::Listed, app.live.node().template).await

@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 
-use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use jiff::Timestamp;
@@ -16,12 +15,8 @@ use super::downloads::{
     ARCHIVED_PAYEES_MAX, ROWS_MAX, csv_file, payout_rows, period_of, year_or_current,
 };
 use crate::auth::Caller;
-use crate::foundation::app::App;
 use crate::foundation::dto::PageBack;
-use crate::foundation::parameters::path_params::{OfMiner, PathParams};
-use crate::foundation::parameters::{QueryParams, Year, query_params};
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::At;
+use crate::foundation::{App, At, OfMiner, PathParams, Problem, QueryParams, Year, query_params};
 
 const COLUMNS: [&str; 6] = ["date_utc", "amount", "symbol", "network_fee", "method", "transaction"];
 /// Amounts in currency are private, so only the report of an account has these.
@@ -38,7 +33,7 @@ query_params! {
 }
 
 pub(crate) async fn tax_csv(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<TaxParams>,
 ) -> Result<Response, Problem> {
@@ -46,7 +41,7 @@ pub(crate) async fn tax_csv(
 }
 
 pub(crate) async fn account_tax_csv(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<TaxParams>,
     caller: Caller,

@@ -8,8 +8,7 @@ use raftpool_ledger::view::LedgerView;
 
 use super::archive_types::{ArchiveStatus, Verified, VerifyProgress};
 use crate::foundation::admin::{Admin, AdminResult};
-use crate::foundation::parameters::{QueryParams, query_params};
-use crate::foundation::reading::At;
+use crate::foundation::{At, QueryParams, query_params};
 
 /// Checks that need the node's checkpoint and archive files. The methods may block.
 pub trait Verifier: Send + Sync + 'static {
@@ -32,7 +31,7 @@ query_params! {
 }
 
 pub(crate) async fn verify(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(verifier): State<Arc<dyn Verifier>>,
     params: QueryParams<Extent>,
 ) -> AdminResult<At<Verified>> {
@@ -42,7 +41,7 @@ pub(crate) async fn verify(
 }
 
 pub(crate) async fn progress(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(verifier): State<Arc<dyn Verifier>>,
     params: QueryParams,
 ) -> AdminResult<At<VerifyProgress>> {
@@ -51,7 +50,7 @@ pub(crate) async fn progress(
 }
 
 pub(crate) async fn archive(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(verifier): State<Arc<dyn Verifier>>,
     params: QueryParams,
 ) -> AdminResult<At<ArchiveStatus>> {

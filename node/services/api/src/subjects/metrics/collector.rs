@@ -18,7 +18,7 @@ use super::families::{counter, counters, gauge, gauges};
 use crate::foundation::dto::number::age_ms;
 use crate::foundation::dto::rejects;
 use crate::foundation::node::info::{NodeInfo, NodeInfoSource};
-use crate::foundation::reading::read_at;
+use crate::foundation::read_at;
 
 /// 2^64, the score of one block's expected work. Metrics are floats; the API has the exact values.
 const SCORE_ONE: f64 = 18_446_744_073_709_551_616.0;

@@ -12,8 +12,7 @@ use raftpool_ledger::coin::{Coin, CoinId};
 
 use super::families::add_label;
 use crate::foundation::coins::Coins;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::Reader;
+use crate::foundation::{Problem, Reader, problem};
 
 /// The registries to scrape, and the reader that limits concurrent scrapes.
 #[derive(Clone)]

@@ -19,9 +19,7 @@ use crate::foundation::admin::{
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::ratio;
-use crate::foundation::parameters::{QueryParams, Rows, query_params};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, Rows, problem, query_params};
 use crate::gateways::destination_types::PaymentDestination;
 use crate::settings::types::scheme;
 use crate::workers::types::OfflineAfter;
@@ -29,7 +27,7 @@ use crate::workers::types::OfflineAfter;
 change_requests!(PreferencesRequest);
 
 pub(crate) async fn miner(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(accounts): State<Option<Accounts>>,
     Extension(peer): Extension<Peer>,
     params: QueryParams,
@@ -63,7 +61,7 @@ pub(crate) async fn miner(
 }
 
 pub(crate) async fn set_preferences(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<PreferencesRequest>,
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;
@@ -98,7 +96,7 @@ query_params! {
 }
 
 pub(crate) async fn largest(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(miner_stats): State<Arc<MinerStatsCache>>,
     params: QueryParams<Largest>,
 ) -> AdminResult<At<LargestMiners>> {

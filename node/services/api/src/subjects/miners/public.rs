@@ -14,17 +14,15 @@ use super::types::{Miner, MinerDetail, MinerEarnings, TopMiners};
 use crate::blocks::readers::rewards_of;
 use crate::blocks::reward_types::Reward;
 use crate::blocks::weights::WeightsCache;
-use crate::foundation::app::App;
-use crate::foundation::common::{ApiResult, unknown_miner, unknown_worker};
 use crate::foundation::dto::enums::Ranking;
 use crate::foundation::dto::{Page, PageBack};
 use crate::foundation::json::SanitizedJson;
-use crate::foundation::parameters::path_params::{OfMiner, OfWorker, PathParams};
-use crate::foundation::parameters::shared::{ByName, NewestFirst};
-use crate::foundation::parameters::{QueryParams, Rows, query_params};
 use crate::foundation::privacy::listed;
-use crate::foundation::problem::{INDEX_NOT_REACHED, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::problem::INDEX_NOT_REACHED;
+use crate::foundation::{
+    ApiResult, App, At, ByName, NewestFirst, OfMiner, OfWorker, PathParams, Problem, QueryParams,
+    Rows, query_params, unknown_miner, unknown_worker,
+};
 use crate::gateways::sale_types::MinerSale;
 use crate::payouts::types::MinerPayout;
 use crate::workers::types::{WorkerDetail, WorkerFilter, WorkerHealth};
@@ -42,10 +40,7 @@ query_params! {
     }
 }
 
-pub(crate) async fn miners(
-    State(app): State<App>,
-    query: QueryParams<ByName>,
-) -> ApiResult<Page<Miner>> {
+pub(crate) async fn miners(app: App, query: QueryParams<ByName>) -> ApiResult<Page<Miner>> {
     let ByName { after, limit } = query.params;
     app.reader
         .read(query.min_index, move |view| {
@@ -88,7 +83,7 @@ fn listed_miners(
 }
 
 pub(crate) async fn miner(
-    State(app): State<App>,
+    app: App,
     State(stats): State<Arc<MinerStatsCache>>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
@@ -113,7 +108,7 @@ query_params! {
 }
 
 pub(crate) async fn workers(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<WorkersPage>,
 ) -> ApiResult<Page<WorkerHealth>> {
@@ -151,7 +146,7 @@ pub(crate) async fn workers(
 }
 
 pub(crate) async fn worker(
-    State(app): State<App>,
+    app: App,
     PathParams((address, name)): PathParams<OfWorker>,
     query: QueryParams,
 ) -> ApiResult<WorkerDetail> {
@@ -174,7 +169,7 @@ pub(crate) async fn worker(
 }
 
 pub(crate) async fn rewards(
-    State(app): State<App>,
+    app: App,
     State(weights): State<Arc<WeightsCache>>,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<NewestFirst>,
@@ -192,7 +187,7 @@ pub(crate) async fn rewards(
 const REWARDS_SCAN_MAX: usize = 1_000;
 
 pub(crate) async fn top_miners(
-    State(app): State<App>,
+    app: App,
     State(stats): State<Arc<MinerStatsCache>>,
     query: QueryParams<RankingParams>,
 ) -> ApiResult<TopMiners> {
@@ -216,7 +211,7 @@ pub(crate) async fn top_miners(
 }
 
 pub(crate) async fn refusals(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     parts: Parts,
     _: QueryParams,
@@ -229,7 +224,7 @@ pub(crate) async fn refusals(
 }
 
 pub(crate) async fn miner_payouts(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<MinerPayout>> {
@@ -244,7 +239,7 @@ pub(crate) async fn miner_payouts(
 }
 
 pub(crate) async fn miner_sales(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams<NewestFirst>,
 ) -> ApiResult<PageBack<MinerSale>> {
@@ -258,7 +253,7 @@ pub(crate) async fn miner_sales(
 }
 
 pub(crate) async fn miner_earnings(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
 ) -> ApiResult<MinerEarnings> {

@@ -11,9 +11,8 @@ use raftpool_ledger::view::{self, LedgerView};
 
 use super::admin_types::LargestMiner;
 use super::totals::{FarmCache, TotalsReader};
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::{At, Reader};
 use crate::foundation::summary::Summary;
+use crate::foundation::{At, Problem, Reader};
 use crate::miners::types::Active;
 use crate::workers::types::{OfflineAfter, WorkerCounts};
 

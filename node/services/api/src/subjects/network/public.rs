@@ -1,17 +1,9 @@
 //! The endpoints under `/api/v1/network`, which describe the chain rather than the pool.
 
-use axum::extract::State;
-
 use super::types::{Network, NetworkFees};
-use crate::foundation::app::App;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::At;
+use crate::foundation::{App, At, Problem, QueryParams};
 
-pub(crate) async fn network(
-    State(app): State<App>,
-    query: QueryParams,
-) -> Result<At<Network>, Problem> {
+pub(crate) async fn network(app: App, query: QueryParams) -> Result<At<Network>, Problem> {
     let read = app.reader.read(query.min_index, |view| {
         let name = view.settings()?.map(|settings| settings.network);
         let fees = view.network_fees()?;
@@ -24,9 +16,6 @@ pub(crate) async fn network(
     }))
 }
 
-pub(crate) async fn network_fees(
-    State(app): State<App>,
-    query: QueryParams,
-) -> Result<At<NetworkFees>, Problem> {
+pub(crate) async fn network_fees(app: App, query: QueryParams) -> Result<At<NetworkFees>, Problem> {
     app.reader.read(query.min_index, NetworkFees::read).await
 }

@@ -15,8 +15,8 @@ use super::recipients::fingerprint;
 use super::sending::send;
 use super::types::Sending;
 use crate::auth::{Caller, ContactChannel, Recipient};
+use crate::foundation::Problem;
 use crate::foundation::issuer::random_id;
-use crate::foundation::problem::Problem;
 
 const CODE: Purpose = Purpose("contact code");
 const CODE_DIGITS: usize = 8;

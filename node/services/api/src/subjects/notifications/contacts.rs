@@ -17,11 +17,10 @@ use super::types::{
 };
 use crate::auth::{Caller, ContactChannel, UserService};
 use crate::foundation::json::SanitizedJson;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::PathParams;
-use crate::foundation::private::{JsonBody, created, no_content, parse_body, uncached};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{
+    At, JsonBody, PathParams, Problem, QueryParams, created, no_content, parse_body, problem,
+    uncached,
+};
 use crate::groups::params::{OfContact, new_id};
 
 pub(crate) async fn contacts(query: QueryParams, caller: Caller) -> Result<Response, Problem> {

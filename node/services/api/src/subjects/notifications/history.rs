@@ -8,10 +8,7 @@ use super::sending::{NOT_DELIVERED, may_read_errors};
 use super::types::{Notification, NotificationState, NotificationSubject};
 use crate::auth::{Caller, ContactChannel};
 use crate::foundation::dto::PageBack;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::shared::NewestFirst;
-use crate::foundation::private::uncached;
-use crate::foundation::problem::Problem;
+use crate::foundation::{NewestFirst, Problem, QueryParams, uncached};
 
 pub(crate) async fn notices(
     query: QueryParams<NewestFirst>,

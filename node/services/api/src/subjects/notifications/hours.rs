@@ -9,9 +9,7 @@ use raftpool_ledger::view::User;
 use super::types::NotificationHours;
 use crate::auth::Caller;
 use crate::foundation::input::{shorten, trimmed};
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::private::{JsonBody, no_content, parse_body};
-use crate::foundation::problem::Problem;
+use crate::foundation::{JsonBody, Problem, QueryParams, no_content, parse_body};
 
 pub(crate) async fn set_notice_hours(
     _: QueryParams,

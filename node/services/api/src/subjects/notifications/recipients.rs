@@ -9,7 +9,7 @@ use raftpool_secrets::Purpose;
 use super::types::AddContact;
 use crate::auth::{ContactChannel, Recipient, UserService, fingerprints};
 use crate::foundation::input::trimmed;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, problem};
 
 /// Maximum length of a recipient or token.
 const TEXT_BYTES_MAX: usize = 1_024;

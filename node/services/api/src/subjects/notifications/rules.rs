@@ -15,9 +15,7 @@ use super::types::{
 };
 use crate::auth::Caller;
 use crate::foundation::input::{shorten, trimmed};
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
-use crate::foundation::problem::Problem;
+use crate::foundation::{JsonBody, Problem, QueryParams, no_content, parse_body, uncached};
 use crate::groups::params::address;
 
 pub(crate) async fn notice_settings(

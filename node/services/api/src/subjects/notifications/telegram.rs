@@ -10,9 +10,7 @@ use raftpool_secrets::{Purpose, StartToken};
 use super::recipients::decrypt_recipient;
 use super::types::TelegramLink;
 use crate::auth::Caller;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::private::created;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, QueryParams, created, problem};
 use crate::groups::params::new_id;
 
 pub(crate) async fn create_telegram_link(

@@ -14,10 +14,9 @@ use raftpool_ledger::view::ContactState;
 use raftpool_secrets::{Keyring, Purpose};
 
 use crate::auth::UserService;
-use crate::foundation::parameters::path_params::{PathParams, path_params};
-use crate::foundation::parameters::{QueryParams, pattern_schema};
-use crate::foundation::private::no_content;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{
+    PathParams, Problem, QueryParams, no_content, path_params, pattern_schema, problem,
+};
 
 const UNSUBSCRIBE: Purpose = Purpose("unsubscribe");
 

@@ -3,22 +3,20 @@
 //! The challenge reveals the destination, so these endpoints require a session, like the settings.
 //! Only a signature over that challenge confirms the destination; a session is not enough.
 
-use axum::extract::State;
 use axum::http::request::Parts;
 use axum::response::Response;
 use raftpool_ledger::command::{ChangeByOwner, Provider};
 
 use crate::auth::key_missing;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::{OfMiner, PathParams};
-use crate::foundation::private::{JsonBody, no_content, parse_body, uncached};
-use crate::foundation::problem::Problem;
 use crate::foundation::transport::Transport;
+use crate::foundation::{
+    JsonBody, OfMiner, PathParams, Problem, QueryParams, no_content, parse_body, uncached,
+};
 use crate::owners::types::SignedText;
 use crate::owners::{ChallengePurpose, Owners};
 
 pub(crate) async fn destination_challenge(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
@@ -32,7 +30,7 @@ pub(crate) async fn destination_challenge(
 }
 
 pub(crate) async fn sign_destination(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
@@ -50,7 +48,7 @@ pub(crate) async fn sign_destination(
 }
 
 pub(crate) async fn remove_destination(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,

@@ -2,7 +2,6 @@
 //!
 //! Responses are private to the session, so they are never cached.
 
-use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use axum::response::Response;
@@ -12,16 +11,12 @@ use super::types::{
     ChangeSettings, CreateOwnToken, OpenSession, OwnTokenCreated, OwnerSettings, SessionOpened,
     SetLabel,
 };
-use crate::foundation::common::ApiResult;
 use crate::foundation::issuer::NewToken;
-use crate::foundation::naming;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::path_params::{
-    OfMiner, OfMinerPayout, OfToken, OfWorker, PathParams,
-};
-use crate::foundation::private::{JsonBody, created, no_content, parse_body, uncached};
-use crate::foundation::problem::{self, Problem};
 use crate::foundation::transport::Transport;
+use crate::foundation::{
+    ApiResult, JsonBody, OfMiner, OfMinerPayout, OfToken, OfWorker, PathParams, Problem,
+    QueryParams, created, naming, no_content, parse_body, problem, uncached,
+};
 use crate::gateways::destination_types::PaymentDestination;
 use crate::incentives::readers::IncentivesReader;
 use crate::incentives::referral_code;
@@ -31,7 +26,7 @@ use crate::payouts::readers::payment_proof;
 use crate::settings::types::scheme;
 
 pub(crate) async fn challenge(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     transport: Transport,
@@ -43,7 +38,7 @@ pub(crate) async fn challenge(
 }
 
 pub(crate) async fn open_session(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     transport: Transport,
@@ -56,7 +51,7 @@ pub(crate) async fn open_session(
 }
 
 pub(crate) async fn close_session(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
@@ -67,7 +62,7 @@ pub(crate) async fn close_session(
 }
 
 pub(crate) async fn close_sessions(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
@@ -78,7 +73,7 @@ pub(crate) async fn close_sessions(
 }
 
 pub(crate) async fn evict_account(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
@@ -89,7 +84,7 @@ pub(crate) async fn evict_account(
 }
 
 pub(crate) async fn settings(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
     request: Parts,
@@ -99,7 +94,7 @@ pub(crate) async fn settings(
 }
 
 pub(crate) async fn change_settings(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
@@ -111,7 +106,7 @@ pub(crate) async fn change_settings(
 }
 
 pub(crate) async fn request_payout(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
@@ -122,7 +117,7 @@ pub(crate) async fn request_payout(
 }
 
 pub(crate) async fn set_label(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams((address, worker)): PathParams<OfWorker>,
     _: QueryParams,
     request: Parts,
@@ -136,7 +131,7 @@ pub(crate) async fn set_label(
 }
 
 pub(crate) async fn retire_worker(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams((address, worker)): PathParams<OfWorker>,
     _: QueryParams,
     request: Parts,
@@ -147,7 +142,7 @@ pub(crate) async fn retire_worker(
 }
 
 pub(crate) async fn make_token(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
@@ -174,7 +169,7 @@ pub(crate) async fn make_token(
 }
 
 pub(crate) async fn revoke_token(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams((address, revoked_token_id)): PathParams<OfToken>,
     _: QueryParams,
     request: Parts,
@@ -185,7 +180,7 @@ pub(crate) async fn revoke_token(
 }
 
 pub(crate) async fn referral(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     query: QueryParams,
     request: Parts,
@@ -195,7 +190,7 @@ pub(crate) async fn referral(
 }
 
 pub(crate) async fn bind_referral(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams(address): PathParams<OfMiner>,
     _: QueryParams,
     request: Parts,
@@ -211,7 +206,7 @@ pub(crate) async fn bind_referral(
 }
 
 pub(crate) async fn payout_proof(
-    State(owners): State<Owners>,
+    owners: Owners,
     PathParams((address, id)): PathParams<OfMinerPayout>,
     query: QueryParams,
     request: Parts,

@@ -7,8 +7,8 @@
 use axum::http::HeaderMap;
 
 use super::Owners;
-use crate::foundation::problem::{self, Problem};
 use crate::foundation::transport::{Transport, header_text, host_of};
+use crate::foundation::{Problem, problem};
 
 /// Maximum length of a site in a challenge. Longer names lose their leading labels.
 const SITE_BYTES_MAX: usize = 64;

@@ -24,11 +24,9 @@ use crate::foundation::admin::{
 };
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::{Page, PageBack};
-use crate::foundation::parameters::path_params::{OfPayout, PathParams};
-use crate::foundation::parameters::shared::ByName;
-use crate::foundation::parameters::{QueryParams, Rows, query_params};
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{
+    At, ByName, OfPayout, PathParams, Problem, QueryParams, Rows, problem, query_params,
+};
 
 query_params! {
     /// A page of payouts.
@@ -52,7 +50,7 @@ change_requests!(
 );
 
 pub(crate) async fn history(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(inspector): State<Arc<dyn PayoutInspector>>,
     params: QueryParams<HistoryPage>,
 ) -> AdminResult<At<History>> {
@@ -72,7 +70,7 @@ pub(crate) async fn history(
 }
 
 pub(crate) async fn proof(
-    State(admin): State<Admin>,
+    admin: Admin,
     PathParams(id): PathParams<OfPayout>,
     params: QueryParams,
 ) -> AdminResult<At<PaymentProof>> {
@@ -81,7 +79,7 @@ pub(crate) async fn proof(
 }
 
 pub(crate) async fn simulation(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(inspector): State<Arc<dyn PayoutInspector>>,
     params: QueryParams,
 ) -> AdminResult<At<Simulation>> {
@@ -90,17 +88,11 @@ pub(crate) async fn simulation(
     admin.reader.read(params.min_index, move |_| Ok(simulated)).await
 }
 
-pub(crate) async fn pause(
-    State(admin): State<Admin>,
-    request: Authored<PauseRequest>,
-) -> AdminResult<Changed> {
+pub(crate) async fn pause(admin: Admin, request: Authored<PauseRequest>) -> AdminResult<Changed> {
     set_paused(&admin, request, true).await
 }
 
-pub(crate) async fn resume(
-    State(admin): State<Admin>,
-    request: Authored<PauseRequest>,
-) -> AdminResult<Changed> {
+pub(crate) async fn resume(admin: Admin, request: Authored<PauseRequest>) -> AdminResult<Changed> {
     set_paused(&admin, request, false).await
 }
 
@@ -115,7 +107,7 @@ async fn set_paused(
 }
 
 pub(crate) async fn release(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<ReleaseRequest>,
 ) -> AdminResult<Changed> {
     let ReleaseRequest { reason, payout_id, .. } = request;
@@ -150,7 +142,7 @@ async fn open_payout_id(admin: &Admin) -> Result<u64, Problem> {
 }
 
 pub(crate) async fn approve(
-    State(admin): State<Admin>,
+    admin: Admin,
     request: Authored<DecisionRequest>,
 ) -> AdminResult<Changed> {
     let build = |payout_id, reason| Body::ApprovePayout(ApprovePayout { payout_id, reason });
@@ -158,7 +150,7 @@ pub(crate) async fn approve(
 }
 
 pub(crate) async fn reject(
-    State(admin): State<Admin>,
+    admin: Admin,
     request: Authored<DecisionRequest>,
 ) -> AdminResult<Changed> {
     let build = |payout_id, reason| Body::RejectPayout(RejectPayout { payout_id, reason });
@@ -177,7 +169,7 @@ async fn approve_or_reject(
 }
 
 pub(crate) async fn abandon(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(inspector): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<AbandonRequest>,
 ) -> AdminResult<Changed> {
@@ -241,10 +233,7 @@ async fn decide(
     Ok(Changed { payout_id: Some(payout_id), ..changed })
 }
 
-pub(crate) async fn holds(
-    State(admin): State<Admin>,
-    params: QueryParams<ByName>,
-) -> AdminResult<At<Holds>> {
+pub(crate) async fn holds(admin: Admin, params: QueryParams<ByName>) -> AdminResult<At<Holds>> {
     let ByName { after, limit } = params.params;
     let source = admin.source().await;
     admin
@@ -258,7 +247,7 @@ pub(crate) async fn holds(
 }
 
 pub(crate) async fn hold(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<HoldRequest>,
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;
@@ -301,7 +290,7 @@ async fn keep_earlier_hold(
 }
 
 pub(crate) async fn pay_miner(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<PayMinerRequest>,
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;

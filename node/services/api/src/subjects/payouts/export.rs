@@ -1,13 +1,12 @@
 //! One month's confirmed transfers as CSV.
 
-use axum::extract::State;
 use axum::response::Response;
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::view::Payout;
 
+use crate::foundation::QueryParams;
 use crate::foundation::admin::{Admin, AdminResult};
 use crate::foundation::export::{ExportQuery, Month, Table, time};
-use crate::foundation::parameters::QueryParams;
 
 /// Maximum number of payouts that one request reads.
 const PAYOUTS_READ_MAX: usize = 500;
@@ -20,7 +19,7 @@ const PAYOUT_HEADER: [&str; 8] =
 
 /// Returns a row for each transfer of the payouts that were confirmed in a month.
 pub(crate) async fn payouts(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<ExportQuery>,
 ) -> AdminResult<Response> {
     let ExportQuery { month, before } = params.params;

@@ -1,16 +1,12 @@
 //! Public payout endpoints.
 
-use axum::extract::State;
-
 use super::types::{PayoutDetail, PayoutSummary};
-use crate::foundation::app::App;
-use crate::foundation::common::ApiResult;
 use crate::foundation::dto::PageBack;
 use crate::foundation::dto::enums::PayoutStage;
-use crate::foundation::parameters::path_params::{OfPayout, PathParams};
-use crate::foundation::parameters::shared::NewestFirst;
-use crate::foundation::parameters::{QueryParams, query_params};
 use crate::foundation::privacy::{listed, reveals_amount};
+use crate::foundation::{
+    ApiResult, App, NewestFirst, OfPayout, PathParams, QueryParams, query_params,
+};
 use crate::payouts::readers::public_summary;
 
 /// Maximum number of payouts that one filtered request scans.
@@ -26,7 +22,7 @@ query_params! {
 }
 
 pub(crate) async fn payouts(
-    State(app): State<App>,
+    app: App,
     query: QueryParams<PayoutsPage>,
 ) -> ApiResult<PageBack<PayoutSummary>> {
     let PayoutsPage { status, page } = query.params;
@@ -45,7 +41,7 @@ pub(crate) async fn payouts(
 }
 
 pub(crate) async fn payout(
-    State(app): State<App>,
+    app: App,
     PathParams(id): PathParams<OfPayout>,
     query: QueryParams,
 ) -> ApiResult<PayoutDetail> {

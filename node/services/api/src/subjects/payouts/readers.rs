@@ -6,8 +6,7 @@ use raftpool_ledger::view::{LedgerView, Payout};
 use super::types::{PaymentProof, PayoutSummary};
 use crate::foundation::dto::Hash;
 use crate::foundation::privacy::reveals_amount;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, problem};
 
 /// Returns the transaction key of the executed variant, or an error that explains why there is
 /// none.

@@ -18,9 +18,7 @@ use crate::foundation::admin::{
 };
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::{ChangeKind, DifferenceKind, DifferenceName};
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, problem};
 
 /// Request body for `POST /admin/v1/payouts/reconciliation`.
 #[derive(Debug, Serialize, Deserialize)]
@@ -157,7 +155,7 @@ pub struct Difference {
 change_requests!(ReconcileRequest);
 
 pub(crate) async fn preview(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams,
 ) -> AdminResult<At<Reconciliation>> {
@@ -167,7 +165,7 @@ pub(crate) async fn preview(
 }
 
 pub(crate) async fn reconcile(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<ReconcileRequest>,
 ) -> AdminResult<Changed> {

@@ -8,17 +8,13 @@ use raftpool_ledger::view::SeriesQuery;
 
 use super::types::{PayoutQueue, Pool, PoolOverview};
 use crate::foundation::admin::{Admin, AdminResult};
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::reading::At;
+use crate::foundation::{At, QueryParams};
 use crate::gateways::queue::SaleGroup;
 use crate::miners::stats::MinerStatsCache;
 use crate::series::types::Series;
 use crate::workers::types::{OfflineAfter, last_day};
 
-pub(crate) async fn summary(
-    State(admin): State<Admin>,
-    params: QueryParams,
-) -> AdminResult<At<Pool>> {
+pub(crate) async fn summary(admin: Admin, params: QueryParams) -> AdminResult<At<Pool>> {
     let now_ms = admin.now_ms();
     admin
         .reader
@@ -32,7 +28,7 @@ pub(crate) async fn summary(
 }
 
 pub(crate) async fn show(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(miner_stats): State<Arc<MinerStatsCache>>,
     params: QueryParams,
 ) -> AdminResult<At<PoolOverview>> {

@@ -9,13 +9,11 @@ use super::types::PoolAndNode;
 use crate::blocks::delay_types::Lateness;
 use crate::blocks::effort_types::Effort;
 use crate::cluster::node_types::Node;
-use crate::foundation::app::App;
-use crate::foundation::common::ApiResult;
-use crate::foundation::parameters::QueryParams;
+use crate::foundation::{ApiResult, App, QueryParams};
 use crate::miners::stats::MinerStatsCache;
 
 pub(crate) async fn pool(
-    State(app): State<App>,
+    app: App,
     State(cache): State<Arc<PoolCache>>,
     State(miner_stats): State<Arc<MinerStatsCache>>,
     query: QueryParams,
@@ -37,13 +35,13 @@ pub(crate) async fn pool(
 }
 
 pub(crate) async fn lateness(
-    State(app): State<App>,
+    app: App,
     State(cache): State<Arc<PoolCache>>,
     query: QueryParams,
 ) -> ApiResult<Lateness> {
     Ok(cache.block_delays(&app.reader, query.min_index).await?.map(Lateness::from))
 }
 
-pub(crate) async fn effort(State(app): State<App>, query: QueryParams) -> ApiResult<Effort> {
+pub(crate) async fn effort(app: App, query: QueryParams) -> ApiResult<Effort> {
     app.reader.read(query.min_index, Effort::read).await
 }

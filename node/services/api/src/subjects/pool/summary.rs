@@ -7,9 +7,8 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::{BlockDelays, LedgerView};
 
 use super::types::{PayoutQueue, Pool};
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::{At, Reader};
 use crate::foundation::summary::Summary;
+use crate::foundation::{At, Problem, Reader};
 
 /// Minimum time between two counts of the miners that await a payout.
 const QUEUE_TTL: Duration = Duration::from_secs(1);

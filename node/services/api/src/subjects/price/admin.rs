@@ -1,6 +1,5 @@
 //! Showing and changing the coin's price.
 
-use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{self, PriceAction, SetPrice};
 use raftpool_ledger::price::{JUMP_PERCENT_MAX, format_price, is_jump};
@@ -8,16 +7,11 @@ use raftpool_ledger::price::{JUMP_PERCENT_MAX, format_price, is_jump};
 use super::types::{Price, PriceChange, PriceRequest, PriceStatus};
 use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, problem};
 
 change_requests!(PriceRequest);
 
-pub(crate) async fn show(
-    State(admin): State<Admin>,
-    params: QueryParams,
-) -> AdminResult<At<PriceStatus>> {
+pub(crate) async fn show(admin: Admin, params: QueryParams) -> AdminResult<At<PriceStatus>> {
     // Catch up with the leader, if there is one.
     admin.source().await;
     let now_ms = admin.now_ms();
@@ -36,7 +30,7 @@ pub(crate) async fn show(
 }
 
 pub(crate) async fn change(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<PriceRequest>,
 ) -> AdminResult<Changed> {
     let confirmation =

@@ -1,14 +1,12 @@
 //! Lists miners for operators, all or those whose address matches a [search term](Term).
 
-use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{LedgerView, Miner};
 
 use crate::foundation::admin::{Admin, AdminResult};
 use crate::foundation::dto::Page;
 use crate::foundation::dto::page::ROWS_MAX;
-use crate::foundation::parameters::{QueryParams, Rows, query_params};
-use crate::foundation::reading::At;
+use crate::foundation::{At, QueryParams, Rows, query_params};
 use crate::search::term::Term;
 use crate::search::types::{MinerFound, MinersFound};
 
@@ -28,7 +26,7 @@ query_params! {
 }
 
 pub(crate) async fn search(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<MinersPage>,
 ) -> AdminResult<At<MinersFound>> {
     let MinersPage { search, after, limit } = params.params;

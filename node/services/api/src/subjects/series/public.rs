@@ -1,16 +1,14 @@
 //! Time series of the work of the pool, a miner or a worker.
 
-use axum::extract::State;
 use raftpool_ledger::StateError;
 use raftpool_ledger::series::Step;
 use raftpool_ledger::view::{LedgerView, SeriesQuery};
 
 use super::types::Series;
-use crate::foundation::app::App;
-use crate::foundation::common::{ApiResult, unknown_miner, unknown_worker};
-use crate::foundation::parameters::path_params::{OfMiner, PathParams};
-use crate::foundation::parameters::shared::SeriesRange;
-use crate::foundation::parameters::{QueryParams, query_params};
+use crate::foundation::{
+    ApiResult, App, OfMiner, PathParams, QueryParams, SeriesRange, query_params, unknown_miner,
+    unknown_worker,
+};
 
 query_params! {
     /// The worker and time range of a miner's series.
@@ -22,7 +20,7 @@ query_params! {
 }
 
 pub(crate) async fn pool_series(
-    State(app): State<App>,
+    app: App,
     request_query: QueryParams<SeriesRange>,
 ) -> ApiResult<Series> {
     let query = request_query.params.query();
@@ -30,7 +28,7 @@ pub(crate) async fn pool_series(
 }
 
 pub(crate) async fn miner_series(
-    State(app): State<App>,
+    app: App,
     PathParams(address): PathParams<OfMiner>,
     request_query: QueryParams<MinerSeriesParams>,
 ) -> ApiResult<Series> {

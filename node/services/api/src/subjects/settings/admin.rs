@@ -1,6 +1,5 @@
 //! Reads and updates the pool settings.
 
-use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, Settings};
 
@@ -8,24 +7,19 @@ use super::types::AdminSettings;
 use super::types::incentives::canonicalize_addresses;
 use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::problem::{self, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem, QueryParams, problem};
 use crate::settings::admin_types::{SettingsInForce, SettingsRequest};
 
 change_requests!(SettingsRequest);
 
-pub(crate) async fn show(
-    State(admin): State<Admin>,
-    params: QueryParams,
-) -> AdminResult<At<SettingsInForce>> {
+pub(crate) async fn show(admin: Admin, params: QueryParams) -> AdminResult<At<SettingsInForce>> {
     let source = admin.source().await;
     let current = admin.settings(params.min_index).await?;
     Ok(current.map(|it| SettingsInForce { source, settings: it.map(AdminSettings::from) }))
 }
 
 pub(crate) async fn change(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<SettingsRequest>,
 ) -> AdminResult<Changed> {
     let _lock = admin.lock_changes().await?;

@@ -3,7 +3,6 @@
 mod incentives;
 
 use axum::Extension;
-use axum::extract::State;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ChangeSettings, Command, Role, Settings, UserState};
 use raftpool_ledger::sales::{are_terms_worse, highest_charge_bps};
@@ -15,9 +14,9 @@ use raftpool_ledger::{StateError, compose};
 
 use super::admin::complete_settings;
 use crate::cluster::types::ClusterNode;
-use crate::foundation::admin::{Admin, AdminResult, JsonBody, Peer, parse_body};
+use crate::foundation::admin::{Admin, AdminResult, Peer};
 use crate::foundation::node::control::ShareCap;
-use crate::foundation::reading::At;
+use crate::foundation::{At, JsonBody, parse_body};
 use crate::settings::admin_types::{ReviewRequest, SettingError, SettingsReview};
 
 /// Raising a fee above this value triggers a warning.
@@ -29,7 +28,7 @@ const JUMP_BPS: u32 = 200;
 const ASSUMED_CAPACITY: u128 = 200;
 
 pub(crate) async fn review(
-    State(admin): State<Admin>,
+    admin: Admin,
     Extension(peer): Extension<Peer>,
     body: JsonBody<ReviewRequest>,
 ) -> AdminResult<At<SettingsReview>> {

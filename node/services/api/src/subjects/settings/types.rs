@@ -16,9 +16,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
+use crate::foundation::Problem;
 use crate::foundation::dto::Decimal;
 use crate::foundation::input::shorten;
-use crate::foundation::problem::Problem;
 use table::KEYS;
 
 pub use crate::foundation::choice::Choice;

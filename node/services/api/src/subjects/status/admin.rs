@@ -13,8 +13,7 @@ use crate::audit::types::ChangeByHand;
 use crate::blocks::stray_types::StrayCounts;
 use crate::cluster::types::{ClusterNode, ClusterStatus};
 use crate::foundation::admin::{Admin, AdminResult, Source};
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::reading::At;
+use crate::foundation::{At, QueryParams};
 use crate::payouts::PayoutInspector;
 use crate::payouts::admin_types::{Approval, NonceStatus};
 use crate::payouts::types::PayoutDetail;
@@ -24,7 +23,7 @@ use crate::settings::types::AdminSettings;
 const CHANGES_SHOWN: usize = 5;
 
 pub(crate) async fn status(
-    State(admin): State<Admin>,
+    admin: Admin,
     State(payouts): State<Arc<dyn PayoutInspector>>,
     params: QueryParams,
 ) -> AdminResult<At<Status>> {

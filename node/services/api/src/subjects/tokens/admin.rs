@@ -1,7 +1,7 @@
 //! Handlers that create, list, revoke and require mining tokens.
 
+use axum::extract::Path;
 use axum::extract::rejection::PathRejection;
-use axum::extract::{Path, State};
 use axum::http::HeaderValue;
 use axum::response::{IntoResponse, Response};
 use raftpool_ledger::command::command::Body;
@@ -19,16 +19,13 @@ use crate::foundation::dto::Page;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::shorten;
 use crate::foundation::issuer::NewToken;
-use crate::foundation::naming;
-use crate::foundation::parameters::QueryParams;
-use crate::foundation::parameters::shared::ByName;
-use crate::foundation::problem::{self, INDEX_HEADER, Problem};
-use crate::foundation::reading::At;
+use crate::foundation::problem::INDEX_HEADER;
+use crate::foundation::{At, ByName, Problem, QueryParams, naming, problem};
 
 change_requests!(CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest);
 
 pub(crate) async fn rules(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams<ByName>,
 ) -> AdminResult<At<TokenRules>> {
     let ByName { after, limit } = params.params;
@@ -44,7 +41,7 @@ pub(crate) async fn rules(
 }
 
 pub(crate) async fn tokens(
-    State(admin): State<Admin>,
+    admin: Admin,
     params: QueryParams,
     path: Result<Path<String>, PathRejection>,
 ) -> AdminResult<At<Tokens>> {
@@ -67,7 +64,7 @@ pub(crate) async fn tokens(
 }
 
 pub(crate) async fn create(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<CreateTokenRequest>,
 ) -> AdminResult<TokenCreated> {
     let address = body_address(&admin, &request.address)?;
@@ -92,7 +89,7 @@ pub(crate) async fn create(
 }
 
 pub(crate) async fn revoke(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<RevokeTokenRequest>,
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;
@@ -109,7 +106,7 @@ pub(crate) async fn revoke(
 }
 
 pub(crate) async fn require(
-    State(admin): State<Admin>,
+    admin: Admin,
     Authored(author, request): Authored<RequireTokenRequest>,
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;

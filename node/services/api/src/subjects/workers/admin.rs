@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use axum::extract::Path;
 use axum::extract::rejection::PathRejection;
-use axum::extract::{Path, State};
 use raftpool_ledger::StateError;
 use raftpool_ledger::view::{self, LedgerView};
 
@@ -12,8 +12,7 @@ use crate::foundation::admin::{Admin, AdminResult, path_address};
 use crate::foundation::dto::Page;
 use crate::foundation::input::trimmed;
 use crate::foundation::node::control::{Connections, ConnectionsQuery};
-use crate::foundation::parameters::{QueryParams, Rows, query_params};
-use crate::foundation::reading::At;
+use crate::foundation::{At, QueryParams, Rows, query_params};
 use crate::workers::admin_types::{MinerWorker, MinerWorkers, WorkerSummary};
 
 query_params! {
@@ -29,7 +28,7 @@ query_params! {
 }
 
 pub(crate) async fn list(
-    State(admin): State<Admin>,
+    admin: Admin,
     path: Result<Path<String>, PathRejection>,
     params: QueryParams<WorkersPage>,
 ) -> AdminResult<At<MinerWorkers>> {

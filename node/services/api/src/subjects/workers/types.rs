@@ -9,13 +9,13 @@ use raftpool_ledger::worker_state::Presence;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::foundation::EnumParam;
 use crate::foundation::dto::enums::{SchemeName, WorkerStateName};
 use crate::foundation::dto::keys::RejectCounts;
 use crate::foundation::dto::number::time_ms;
 use crate::foundation::dto::open_enum::ApiEnum;
 use crate::foundation::dto::{Decimal, rejects};
 use crate::foundation::node::types::Session;
-use crate::foundation::parameters::EnumParam;
 
 pub(crate) use raftpool_ledger::worker_state::OfflineAfter;
 

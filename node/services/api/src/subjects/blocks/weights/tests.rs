@@ -15,7 +15,7 @@ use raftpool_ledger::{Cluster, Outcome, StateRead, compose};
 use super::*;
 use crate::blocks::readers::rewards_of;
 use crate::blocks::reward_types::Reward;
-use crate::foundation::reading::DOWNLOAD_ARCHIVE_ROWS_MAX;
+use crate::foundation::DOWNLOAD_ARCHIVE_ROWS_MAX;
 use crate::ledger::export::export;
 use crate::ledger::export::selection::Selection;
 

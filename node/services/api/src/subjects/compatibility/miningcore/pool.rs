@@ -24,8 +24,7 @@ use crate::compatibility::privacy::is_listed;
 use crate::compatibility::values::{Reply, coins, iso_time, link, number, respond};
 use crate::foundation::dto::enums::Encryption;
 use crate::foundation::node::info::PoolMetadata;
-use crate::foundation::problem::Problem;
-use crate::foundation::reading::At;
+use crate::foundation::{At, Problem};
 use crate::miners::stats::MinerStats;
 
 /// Each coin is read separately; the response has the index of the first read, which is the lowest.

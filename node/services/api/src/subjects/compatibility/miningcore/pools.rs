@@ -8,7 +8,7 @@ use raftpool_ledger::coin::{Coin, CoinId};
 use crate::compatibility::CoinState;
 use crate::foundation::coins::Coins;
 use crate::foundation::input::shorten;
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{Problem, problem};
 
 /// Handler state for all coins.
 #[derive(Clone)]

@@ -16,8 +16,7 @@ use crate::compatibility::paging::Pager;
 use crate::compatibility::privacy::is_visible;
 use crate::foundation::dto::page::ROWS_MAX;
 use crate::foundation::input::shorten;
-use crate::foundation::parameters::path_params::{OfMiner, PathSpec};
-use crate::foundation::problem::{self, Problem};
+use crate::foundation::{OfMiner, PathSpec, Problem, problem};
 
 /// Miningcore's default page size.
 pub(super) const PAGE_SIZE_DEFAULT: usize = 15;

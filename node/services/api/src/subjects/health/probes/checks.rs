@@ -10,9 +10,8 @@ use tokio::time::Instant;
 
 use crate::foundation::dto::open_enum::ApiEnum;
 use crate::foundation::node::info::NodeInfoSource;
-use crate::foundation::parameters::EnumParam;
 use crate::foundation::privacy::redact;
-use crate::foundation::reading::Reader;
+use crate::foundation::{EnumParam, Reader};
 
 /// Time allowed for the cluster to confirm that this node is up to date.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
