@@ -23,6 +23,7 @@ mod health;
 mod hidden;
 mod incentives;
 mod invalid_requests;
+mod layers;
 mod ledger;
 mod limits;
 mod members;
