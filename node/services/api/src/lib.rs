@@ -1,38 +1,37 @@
 //! The HTTP server: the REST API under `/api/v1`, an event stream, metrics, health checks and the
-//! dashboard's files. Start reading at `endpoints`, the table of the public API.
+//! dashboard's files. Start reading at `server::endpoints`, the table of the public API.
 //!
-//! Operators use [`admin`], on a Unix domain socket, and the [`panel`]. The crate accesses the
-//! cluster only through the [`raftpool_ledger::Cluster`] handle. The state of the running process
-//! comes from [`NodeInfoSource`], and that of the other nodes from [`ClusterControl`].
+//! Operators use the [`AdminServer`], on a Unix domain socket, and the [`panel`]. Both serve the
+//! table in [`paths`]. The crate accesses the cluster only through the [`raftpool_ledger::Cluster`]
+//! handle. The state of the running process comes from [`NodeInfoSource`], and that of the other
+//! nodes from [`ClusterControl`].
 //!
-//! # Requests
+//! # Layers
 //!
-//! Each subject, such as `blocks`, `miners` or `payouts`, has one folder with its types, its ledger
-//! reads (`readers`) and its handlers (`public` and `admin`).
+//! | Folder | Contents | May use |
+//! |---|---|---|
+//! | `foundation` | Parameters, errors, reads, proposals, CSV, shared types ([`dto`]), the node's interfaces, and the means to declare an endpoint | No subject |
+//! | `subjects` | One folder for each subject, such as [`blocks`] or [`payouts`], with its types, reads (`readers`), handlers (`public` and `admin`) and caches | The foundation, and the subjects below it |
+//! | `server` | Listeners, TLS, routers, the endpoint tables, the assembled state and the OpenAPI documents | Everything |
 //!
-//! | Module | Contents |
-//! |---|---|
-//! | `endpoints` | The public endpoints, from which their router and OpenAPI document are derived |
-//! | [`paths`] | The admin endpoints, with the request and response types that the CLI uses |
-//! | [`dto`] | Shared response types. An enumerated value that only a newer node knows is preserved (`dto::open_enum`) |
-//! | `http::parameters`, `http::reading` | Request parameters; a single ledger read per request |
-//! | `http::guard`, `owners` | The checks common to all requests; proof of address ownership |
-//! | `accounts`, `groups`, [`notifications`] | Login ([`Accounts`]), and the handlers for logged-in users |
-//! | [`admin`], [`panel`] | The admin socket, and the listener that exposes its handlers to operators by role |
-//! | [`search`] | The panel's one search, for whatever a support ticket contains |
-//! | [`health`] | The pool's health, as the panel shows it |
-//! | `compatibility` | The read APIs of other pool software, over the same readers |
+//! `tests/it/layers.rs` lists the order of the modules and enforces it. The root re-exports the
+//! subjects, so their paths omit the layer, as in `crate::blocks`.
+//!
+//! A handler takes `App` or `Admin` for the ledger and the node, and `State<T>` for any other field
+//! of `server::state`, such as its subject's cache.
 //!
 //! # Serving
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `http::server::apps` | A router and handler state for each coin, with limits shared between coins |
-//! | `coins::routing` | Removes the prefix `/coins/NAME` and selects the router |
-//! | `http::server::tls` | Distinguishes TLS from plain HTTP by the first byte |
-//! | `http::server::http2`, `http::server::https` | HTTP/2 when it is negotiated over TLS; redirects of pages to HTTPS |
-//! | `events` | One task reads the journal once a second for all subscribers, so every node reports the same events under the same indexes |
-//! | `health::probes` | `/livez` and each coin's `/readyz`, on a listener that shares no connections, rate limits or reads with the API |
+//! | `server::public::apps` | The handler state of each coin, with limits shared between coins |
+//! | `server::public::guard` | The checks common to all public requests |
+//! | `server::coin_routing` | Removes the prefix `/coins/NAME` and selects the router |
+//! | `server::listener` | TLS and plain HTTP on one port, HTTP/2 over TLS, and redirects of pages to HTTPS |
+//! | `server::health` | `/livez` and each coin's `/readyz`, on a listener that shares no connections, rate limits or reads with the API |
+//! | `auth`, [`owners`] | The identity of a logged-in user; proof of address ownership |
+//! | [`events`] | One task reads the journal once a second for all subscribers, so every node reports the same events under the same indexes |
+//! | `compatibility` | The read APIs of other pool software, over the same readers |
 //!
 //! # Invariants
 //!
