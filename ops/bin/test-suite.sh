@@ -22,7 +22,7 @@ external='
   raftpool-notify::notify ^mail::'
 # These are slow and have a fixed size.
 slow='
-  raftpool-api ^blocks::weights::tests:: _archive_rows$
+  raftpool-api ^subjects::blocks::weights::tests:: _archive_rows$
   raftpool-api::it ^contract::hostile_ csv_links_
   raftpool-cli every_command_works_without_config_
   raftpool-xelis-devnet random_histories_

@@ -395,7 +395,7 @@ groups:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the ledger differs from the chain or the wallet ({{ $labels.kind }})'
           runbook: raftpool help LedgerMismatch
       - alert: ForeignSpend
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"foreign_spend|unexplained_nonce|abandoned_executed"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind=~"foreign_spend|unexplained_nonce"}) == 1'
         labels: { severity: page }
         annotations:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the wallet spent funds that are not recorded in the ledger ({{ $labels.kind }})'
@@ -422,7 +422,7 @@ groups:
           summary: '{{ with $labels.coin }}{{ . }}: {{ end }}the daily limit of a wallet delays payouts'
           runbook: raftpool help WalletLimitReached
       - alert: PayoutAlarm
-        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"foreign_miner|daemons_disagree|implausible_reward|daemon_missing|history_pruned|stray_blocks|insolvent|wallet_shortfall|chain_reorganized|foreign_spend|unexplained_nonce|not_backed_up|standstill|backlog|wallet_limit|approval_wanted|luck_implausible|reserve_low|reserve_exhausted|abandoned_executed|credits_overdue"}) == 1'
+        expr: 'max by (coin, kind) (raftpool_payout_alarm{kind!~"foreign_miner|daemons_disagree|implausible_reward|daemon_missing|history_pruned|stray_blocks|insolvent|wallet_shortfall|chain_reorganized|foreign_spend|unexplained_nonce|not_backed_up|standstill|backlog|wallet_limit|approval_wanted|luck_implausible|reserve_low|reserve_exhausted|credits_overdue"}) == 1'
         for: 5m
         labels: { severity: ticket }
         annotations:

@@ -31,9 +31,6 @@ pub struct OpenSession {
     pub end_others: bool,
 }
 
-/// A newly created session.
-// No `Debug`, to keep the session secret out of logs.
-
 /// Request body that proves that the account owns an address.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -44,6 +41,8 @@ pub struct SignedText {
     pub signature: String,
 }
 
+/// A newly created session.
+// No `Debug`, to keep the session secret out of logs.
 #[derive(Serialize, ToSchema)]
 pub struct SessionOpened {
     /// Log index at which the session was created.
