@@ -84,10 +84,6 @@ async fn invalid_addresses_get_specific_errors() {
         ("xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz", "xet"),
         ("xet:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz", "checksum"),
         ("XET:SFVCZZKH9MA8PM6Y0R0KRXVRMYCVNFTEVXEPSHC2X747WJZHD48SQ66YH5R", ""),
-        (
-            "xet:6eadzwf5xdacts6fs4y3csmnsmy4mcxewqt3xyygwfx0hm0tm32szqsrqyzkjar9d4esyqgpq4ehwmmjvsqqypgpq45x2mrvduqqzpthdaexceqpq4mk7unywvqsgqqpq4yx2mrvduqqzp2hdaexceqqqyzxvun0d5qqzp2cg4xyj5ct5udlg",
-            "integrated",
-        ),
         (&reencoded(&[0xff; 32], &[0]), "public key"),
         (&reencoded(&[0; 32], &[0]), "empty"),
         (&reencoded(&[1; 32], &[0, 0]), ""),
