@@ -2,6 +2,9 @@
 //!
 //! Comments and unit tests are exempt.
 
+// Test helpers may panic, like the tests themselves.
+#![allow(clippy::unwrap_used)]
+
 use std::fs;
 use std::path::Path;
 

@@ -52,7 +52,9 @@ impl GatewaySection {
 
 impl Default for GatewaySection {
     fn default() -> Self {
-        Self { min_minor: None, ..Self::from(None) }
+        let mut section = Self::from(None);
+        section.min_minor = None;
+        section
     }
 }
 
