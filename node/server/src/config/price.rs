@@ -41,8 +41,9 @@ pub struct PriceSource {
     /// or a string.
     #[serde(deserialize_with = "text")]
     pub pointer: String,
-    /// JSON pointer to the Unix time of the price, in seconds or milliseconds. If it is set, a price
-    /// older than `lifetime_ms` is ignored; otherwise, one that stops changing is.
+    /// JSON pointer to the time of the price: RFC 3339, or Unix time in seconds or milliseconds. If
+    /// it is set, a price older than `lifetime_ms` is ignored, and the feed has no price that this
+    /// source contradicts. Otherwise, a price that stops changing is ignored.
     pub time_pointer: Option<String>,
 }
 

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use hyper::Request;
-use hyper::header::ACCEPT;
+use hyper::header::{ACCEPT, RETRY_AFTER};
+use jiff::Timestamp;
+use jiff::fmt::rfc2822::DateTimeParser;
 use raftpool_ledger::price::{PRICE_NANO_MAX, parse_nano};
 use raftpool_net::http::Client;
 use serde_json::value::RawValue;
@@ -15,13 +17,35 @@ use crate::config::PriceSource;
 /// Unix times below this are in seconds: it is the year 5138 in seconds, and 1973 in milliseconds.
 const SECONDS_MAX: u64 = 100_000_000_000;
 
-/// Fetches the source's price in billionths. Fails if its timestamp is before `oldest_ms`.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) struct Quote {
+    /// The price in billionths.
+    pub(super) nano: u64,
+    /// The source's own date of the price, if it has `time_pointer`.
+    pub(super) time_ms: Option<u64>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct FetchError {
+    pub(super) cause: String,
+    /// The time before which the source wants no request, or 0.
+    pub(super) retry_at_ms: u64,
+}
+
+impl<T: Into<String>> From<T> for FetchError {
+    fn from(cause: T) -> Self {
+        Self { cause: cause.into(), retry_at_ms: 0 }
+    }
+}
+
+/// Fetches the source's price. Fails if its date is before `oldest_ms`.
 pub(super) async fn fetch(
     client: &Client,
     source: &PriceSource,
     timeout: Duration,
     oldest_ms: u64,
-) -> Result<u64, String> {
+    now_ms: u64,
+) -> Result<Quote, FetchError> {
     let request = Request::get(source.url.as_str())
         .header(ACCEPT, "application/json")
         .body(Bytes::new())
@@ -31,24 +55,47 @@ pub(super) async fn fetch(
         .map_err(|_| "timed out")?
         .map_err(|error| error.to_string())?;
     if !response.status().is_success() {
-        return Err(format!("HTTP status {}", response.status().as_u16()));
+        let retry_after = response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok());
+        return Err(FetchError {
+            cause: format!("HTTP status {}", response.status().as_u16()),
+            retry_at_ms: retry_after.and_then(|it| parse_retry_after(it, now_ms)).unwrap_or(0),
+        });
     }
-    extract(response.body(), source, oldest_ms)
+    Ok(extract(response.body(), source, oldest_ms)?)
 }
 
-fn extract(body: &[u8], source: &PriceSource, oldest_ms: u64) -> Result<u64, String> {
-    let root: &RawValue = serde_json::from_slice(body).map_err(|_| "invalid JSON")?;
-    if let Some(pointer) = &source.time_pointer {
-        let time = text_at(root, pointer).and_then(|text| text.parse::<u64>().ok());
-        let time = time.ok_or_else(|| format!("no Unix time at `{pointer}`"))?;
-        let time_ms = if time < SECONDS_MAX { time * 1_000 } else { time };
-        if time_ms < oldest_ms {
-            return Err("outdated price".into());
+/// Returns the time that a `Retry-After` header names, in seconds from now or as a date.
+fn parse_retry_after(text: &str, now_ms: u64) -> Option<u64> {
+    match text.parse::<u64>() {
+        Ok(seconds) => Some(now_ms.saturating_add(seconds.saturating_mul(1_000))),
+        Err(_) => {
+            DateTimeParser::new().parse_timestamp(text).ok()?.as_millisecond().try_into().ok()
         }
+    }
+}
+
+/// Parses a Unix time or an RFC 3339 time into milliseconds.
+fn parse_time(text: &str) -> Option<u64> {
+    match text.parse::<u64>() {
+        Ok(time) => Some(if time < SECONDS_MAX { time * 1_000 } else { time }),
+        Err(_) => text.parse::<Timestamp>().ok()?.as_millisecond().try_into().ok(),
+    }
+}
+
+fn extract(body: &[u8], source: &PriceSource, oldest_ms: u64) -> Result<Quote, String> {
+    let root: &RawValue = serde_json::from_slice(body).map_err(|_| "invalid JSON")?;
+    let time_at = |pointer: &str| {
+        let time_ms = text_at(root, pointer).and_then(parse_time);
+        time_ms.ok_or_else(|| format!("no Unix or RFC 3339 time at `{pointer}`"))
+    };
+    let time_ms = source.time_pointer.as_deref().map(time_at).transpose()?;
+    if time_ms.is_some_and(|time_ms| time_ms < oldest_ms) {
+        return Err("outdated price".into());
     }
     text_at(root, &source.pointer)
         .and_then(parse_nano)
         .filter(|nano| (1..=PRICE_NANO_MAX).contains(nano))
+        .map(|nano| Quote { nano, time_ms })
         .ok_or_else(|| format!("no valid price at `{}`", source.pointer))
 }
 
@@ -82,7 +129,7 @@ mod tests {
             pointer: pointer.into(),
             time_pointer: time_pointer.map(Into::into),
         };
-        extract(body.as_bytes(), &source, OLDEST_MS)
+        extract(body.as_bytes(), &source, OLDEST_MS).map(|quote| quote.nano)
     }
 
     #[test]
@@ -104,7 +151,11 @@ mod tests {
     fn outdated_price_is_ignored() {
         let dated = |time: &str| price(&format!(r#"{{"p":1,"t":{time}}}"#), "/p", Some("/t"));
         assert!(dated("1700000000").is_ok() && dated("1700000000000").is_ok());
-        for time in ["1699999999", "1699999999999", "null"] {
+        for time in [r#""2023-11-14T22:13:20Z""#, r#""2023-11-14T17:13:20.5-05:00""#] {
+            assert_eq!(dated(time), Ok(1_000_000_000), "{time}");
+        }
+        let (earlier, local) = (r#""2023-11-14T23:13:19+01:00""#, r#""2024-01-01T00:00:00""#);
+        for time in ["1699999999", "1699999999999", "null", earlier, local] {
             assert!(dated(time).is_err(), "{time}");
         }
     }

@@ -138,7 +138,7 @@ fn quotes_of(results: &[Result<u64, String>]) -> Vec<u64> {
     results.iter().flatten().copied().collect()
 }
 
-fn agree(one: u64, other: u64) -> bool {
+pub(super) fn agree(one: u64, other: u64) -> bool {
     u128::from(one.max(other)) * 100 < u128::from(one.min(other)) * (100 + SPREAD_PERCENT)
 }
 

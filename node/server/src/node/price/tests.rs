@@ -43,6 +43,34 @@ async fn sources() -> String {
     format!("http://{address}")
 }
 
+/// A source whose response the test sets.
+#[derive(Clone, Default)]
+struct Scripted {
+    /// The price in thousandths. Without one, the status is 429.
+    price: Arc<AtomicU64>,
+    requests: Arc<AtomicU64>,
+}
+
+impl Scripted {
+    /// Starts a source that dates its price with the clock's time, and returns its URL.
+    async fn start(&self, clock: Arc<TestClock>, retry_after: &'static str) -> String {
+        let source = self.clone();
+        let respond = move || async move {
+            source.requests.fetch_add(1, Ordering::Relaxed);
+            let (status, body) = match source.price.load(Ordering::Relaxed) {
+                0 => (StatusCode::TOO_MANY_REQUESTS, String::new()),
+                price => (StatusCode::OK, format!(r#"{{"p":{price}e-3,"t":{}}}"#, clock.now_ms())),
+            };
+            (status, [("retry-after", retry_after)], body)
+        };
+        let router = Router::new().route("/dated", get(respond));
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        tokio::spawn(async move { axum::serve(listener, router).await });
+        format!("http://{address}/dated")
+    }
+}
+
 /// Returns a price that is close to 0.05 and differs in every response.
 fn moving() -> String {
     static NANO: AtomicU64 = AtomicU64::new(50_000_000);
@@ -142,13 +170,34 @@ async fn two_sources_outvote_broken_ones_and_are_polled_once_per_interval() {
 }
 
 #[tokio::test]
-async fn only_a_failed_poll_is_repeated_within_a_minute() {
-    let (base, cluster) = (sources().await, cluster());
-    for (paths, is_repeated) in [(["a", "b"], false), (["a", "error"], true)] {
-        let mut feed = feed(&cluster, paths.map(|path| format!("{base}/{path}")));
-        feed.step().await;
-        let soon = raftpool_leader::time::now() + Duration::from_secs(60);
-        assert_eq!(feed.poller.unwrap().next_poll <= soon, is_repeated, "{paths:?}");
+async fn delay_after_failed_polls_doubles_up_to_the_interval() {
+    let (base, cluster, clock) = (sources().await, cluster(), clock());
+    let source = Scripted::default();
+    let urls = [format!("{base}/a"), source.start(clock.clone(), "0").await];
+    let mut feed = feed_at(&cluster, urls, clock.clone());
+    for (price, minutes) in [(0, 1), (0, 2), (0, 4), (0, 5), (0, 5), (50, 5), (0, 1)] {
+        source.price.store(price, Ordering::Relaxed);
+        let (before, delay) = (raftpool_leader::time::now(), Duration::from_secs(60 * minutes));
+        poll_for(&mut feed, &clock, 0).await;
+        let expected = before + delay..=raftpool_leader::time::now() + delay;
+        assert!(expected.contains(&feed.poller.as_ref().unwrap().next_poll), "{minutes}");
+    }
+}
+
+#[tokio::test]
+async fn source_is_not_requested_before_its_retry_after() {
+    // The clock starts at 08:00.
+    for retry_after in ["1500", "Fri, 15 Jan 2027 08:25:00 GMT"] {
+        let (base, cluster, clock) = (sources().await, cluster(), clock());
+        let source = Scripted::default();
+        let limited = source.start(clock.clone(), retry_after).await;
+        let urls = [format!("{base}/a"), format!("{base}/b"), limited];
+        let mut feed = feed_at(&cluster, urls, clock.clone());
+        poll_for(&mut feed, &clock, 20).await;
+        assert_eq!(source.requests.load(Ordering::Relaxed), 1, "{retry_after}");
+        assert!(current(&cluster).is_some());
+        poll_for(&mut feed, &clock, 10).await;
+        assert_eq!(source.requests.load(Ordering::Relaxed), 2, "{retry_after}");
     }
 }
 
@@ -206,21 +255,40 @@ async fn faulty_source_is_reported_after_one_price_lifetime() {
 }
 
 #[tokio::test]
+async fn no_price_is_current_that_a_dated_source_contradicts() {
+    // With one frozen source there is no agreement, but the earlier price has not expired yet.
+    for frozen in [&["a", "b"][..], &["a"]] {
+        let (base, cluster, clock) = (sources().await, cluster(), clock());
+        let source = Scripted::default();
+        let live = source.start(clock.clone(), "0").await;
+        let urls = frozen.iter().map(|path| format!("{base}/{path}")).chain([live]);
+        let mut feed = feed_at(&cluster, urls, clock.clone());
+        // It falls by 16%, fails, and returns.
+        for (price, has_price) in [(50, true), (42, false), (0, false), (42, false), (51, true)] {
+            source.price.store(price, Ordering::Relaxed);
+            let faults = poll_for(&mut feed, &clock, 0).await;
+            assert_eq!(current(&cluster).is_some(), has_price, "{frozen:?} {price}");
+            assert_eq!(kinds(&faults).contains(&AlarmKind::NoPrice), !has_price, "{faults:?}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn frozen_sources_do_not_outvote_a_live_one() {
     let (base, cluster, clock) = (sources().await, cluster(), clock());
     let urls = ["a", "b", "dated"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
     let faults = poll_for(&mut feed, &clock, 50).await;
-    assert_eq!(kinds(&faults), [AlarmKind::PriceSource]);
-    let faults = poll_for(&mut feed, &clock, 40).await;
     assert_eq!(kinds(&faults), [AlarmKind::NoPrice, AlarmKind::PriceSource]);
+    assert!(faults[0].detail.contains("quotes 0.02, not 0.051"), "{faults:?}");
+    let faults = poll_for(&mut feed, &clock, 40).await;
     assert!(faults[0].detail.contains("frozen at 0.052"), "{faults:?}");
 }
 
 #[tokio::test]
 async fn a_quiet_source_counts_while_a_live_one_confirms_it() {
     let (base, cluster, clock) = (sources().await, cluster(), clock());
-    let urls = ["a", "moving", "dated"].map(|path| format!("{base}/{path}"));
+    let urls = ["a", "moving", "error"].map(|path| format!("{base}/{path}"));
     let mut feed = feed_at(&cluster, urls, clock.clone());
     let faults = poll_for(&mut feed, &clock, 300).await;
     assert_eq!(kinds(&faults), [AlarmKind::PriceSource]);
