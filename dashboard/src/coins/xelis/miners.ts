@@ -56,7 +56,7 @@ const COMMANDS: readonly Program[] = [
   },
   {
     id: "rigel",
-    name: "Rigel",
+    name: "Rigel (Nvidia)",
     device: "gpu",
     protocol: "stratum",
     hasTls: true,
