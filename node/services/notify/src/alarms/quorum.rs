@@ -83,6 +83,10 @@ impl QuorumAlarm {
         if open.is_none() && outage.is_none() {
             return Ok(());
         }
+        if self.alarm.state == Recurring && outage.is_none() && self.notified.is_empty() {
+            // Nobody has heard of this loss, so its end must not wait for a quiet hour.
+            self.alarm.state = Lasting;
+        }
         let (alarm, timer) = (&self.alarm, self.timers.of(&self.alarm));
         let has_returned = operators.iter().any(|it| it.has_recently_resolved(&alarm.finding));
         // The end waits for another outage that is about to be reported, so that it names it.

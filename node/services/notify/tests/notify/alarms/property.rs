@@ -36,6 +36,12 @@ async fn newest_message_agrees_with_the_drawn_faults() {
     assert!(violations.is_empty(), "{violations:#?}");
 }
 
+/// The seed draws a second loss of the quorum within an hour, while the mail is down.
+#[tokio::test]
+async fn recurring_loss_of_quorum_is_reported_when_the_mail_is_back() {
+    assert_eq!(run(1_037).await, BTreeMap::new());
+}
+
 async fn run(seed: u64) -> BTreeMap<&'static str, String> {
     let mut random = Random::new(seed);
     let mut nodes = Nodes::start(if seed.is_multiple_of(3) { 1 } else { 3 }).await;
