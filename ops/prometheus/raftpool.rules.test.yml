@@ -789,6 +789,7 @@ tests:
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NoBackup"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="CertificateFaulty"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NoticesStuck"}', values: '1x400' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="NotificationLimitReached"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="PriceUnavailable"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="PriceSourceFaulty"}', values: '1x400' }
       - { series: 'raftpool_health_findings{instance="node-1:9100",alert="GatewayUnavailable"}', values: '1x400' }
@@ -919,6 +920,13 @@ tests:
             exp_annotations:
               summary: 'node-1:9100 rejected a command that would stop every node'
               runbook: raftpool help CommandRejected
+      - alertname: NotificationLimitReached
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+            exp_annotations:
+              summary: 'the pool has exhausted a limit on notifications'
+              runbook: raftpool help NotificationLimitReached
       - alertname: LinkFaulty
         eval_time: 11m
         exp_alerts:
@@ -958,9 +966,6 @@ tests:
     input_series:
       - { series: 'raftpool_accounts_key_mismatch{instance="node-1:9100"}', values: '1x40' }
       - { series: 'raftpool_notices_oldest_due_seconds{instance="node-1:9100"}', values: '0+60x40' }
-      - { series: 'raftpool_notices_total{instance="node-1:9100",way="mail",result="retry"}', values: '0+1x40' }
-      - { series: 'raftpool_notices_total{instance="node-1:9100",way="mail",result="sent"}', values: '7x40' }
-      - { series: 'raftpool_notices_total{instance="node-1:9100",way="sms",result="sent"}', values: '0+1x40' }
     alert_rule_test:
       - alertname: AccountsKeyMismatch
         eval_time: 6m
@@ -975,10 +980,6 @@ tests:
           - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'notifications are not being delivered'
-              runbook: raftpool help NoticesStuck
-          - exp_labels: { way: 'mail', severity: 'ticket' }
-            exp_annotations:
-              summary: 'notifications are not being delivered by mail'
               runbook: raftpool help NoticesStuck
   - interval: 1m
     input_series:
@@ -1052,7 +1053,7 @@ tests:
       - { series: 'raftpool_accounts_key_mismatch{instance="node-1:9100"}', values: '0x130' }
       - { series: 'raftpool_notices_oldest_due_seconds{instance="node-1:9100"}', values: '1x130' }
       - { series: 'raftpool_notices_total{instance="node-1:9100",way="mail",result="retry"}', values: '0+1x130' }
-      - { series: 'raftpool_notices_total{instance="node-1:9100",way="mail",result="sent"}', values: '0+9x130' }
+      - { series: 'raftpool_notices_total{instance="node-1:9100",way="mail",result="sent"}', values: '7x130' }
       - { series: 'raftpool_notices_total{instance="node-1:9100",way="webhook",result="retry"}', values: '0+1x130' }
       - { series: 'raftpool_http_requests_total{instance="node-1:9100",route="/",status="2xx"}', values: '0+80x130' }
       - { series: 'raftpool_payout_alarm{instance="node-1:9100",reconciler="payouts",kind="insolvent"}', values: '0x130' }
@@ -1135,6 +1136,7 @@ tests:
       - { alertname: NoticesStuck, eval_time: 2h, exp_alerts: [] }
       - { alertname: PriceUnavailable, eval_time: 2h, exp_alerts: [] }
       - { alertname: PriceSourceFaulty, eval_time: 2h, exp_alerts: [] }
+      - { alertname: NotificationLimitReached, eval_time: 2h, exp_alerts: [] }
       - { alertname: GatewayUnavailable, eval_time: 2h, exp_alerts: [] }
       - { alertname: GatewayPaused, eval_time: 2h, exp_alerts: [] }
       - { alertname: SaleUnresolved, eval_time: 2h, exp_alerts: [] }

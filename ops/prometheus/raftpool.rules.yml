@@ -243,13 +243,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is missing an accounts encryption key'
           runbook: raftpool help AccountsKeyMismatch
-      # Only channels that use the pool's servers; a failing webhook is its owner's responsibility.
+      # Only the leader can tell a failing channel from one failing recipient.
       - alert: NoticesStuck
-        expr: 'max(raftpool_notices_oldest_due_seconds) > 900 or (sum by (way) (increase(raftpool_notices_total{way=~"mail|sms|telegram",result=~"retry|failed|unknown"}[1h])) > 2.5 unless sum by (way) (increase(raftpool_notices_total{result="sent"}[1h])) > 0) or max(raftpool_health_findings{alert="NoticesStuck"}) > 0'
+        expr: 'max(raftpool_notices_oldest_due_seconds) > 900 or max(raftpool_health_findings{alert="NoticesStuck"}) > 0'
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: 'notifications are not being delivered{{ if $labels.way }} by {{ $labels.way }}{{ end }}'
+          summary: 'notifications are not being delivered'
           runbook: raftpool help NoticesStuck
   # These rules forward the nodes' own alarms. `make generated` writes them from the table in
   # node/support/alarms/src/table.rs.
@@ -484,3 +484,10 @@ groups:
         annotations:
           summary: 'a cluster certificate of {{ $labels.instance }} has expired'
           runbook: raftpool help CertificateExpired
+      - alert: NotificationLimitReached
+        expr: 'max(raftpool_health_findings{alert="NotificationLimitReached"}) > 0'
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'the pool has exhausted a limit on notifications'
+          runbook: raftpool help NotificationLimitReached

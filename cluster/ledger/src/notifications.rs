@@ -2,8 +2,9 @@
 //!
 //! An event comes from a command (`events`) or from the leader (`reports`). The `rules` select
 //! which of the user's `contacts` are notified, the `outbox` merges notifications, `pacing` limits
-//! them, and `delivery` records the results of sending them.
+//! them for each user and `budget` for the pool, and `delivery` records the results of sending them.
 
+mod budget;
 pub(crate) mod contacts;
 pub(crate) mod delivery;
 pub(crate) mod events;

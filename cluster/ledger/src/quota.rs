@@ -4,6 +4,7 @@ use raftpool_base::time::DAY_MS;
 
 use crate::draft::Draft;
 use crate::error::CommandError;
+use crate::reader::{LedgerView, Result as ViewResult};
 use crate::{UserRejection, key};
 
 /// The subject of pool-wide quotas.
@@ -41,6 +42,7 @@ pub(crate) const PAYOUT_NOTIFICATIONS: Quota = quota(13, 20, "payout and block n
 pub(crate) const SECURITY_NOTIFICATIONS: Quota = quota(14, 20, "security notifications");
 pub(crate) const ALARM_NOTIFICATIONS: Quota = quota(15, 200, "alarm notifications");
 pub(crate) const URGENT_NOTIFICATIONS: Quota = quota(21, 20, "additional urgent notifications");
+pub(crate) const URGENT_ALARMS: Quota = quota(30, 20, "additional new alarms");
 pub(crate) const URGENT_STOPS: Quota = quota(22, 2, "urgent offline reports per worker");
 pub(crate) const SECURING_REPORTS: Quota = quota(23, 10, "reports of a secured account");
 pub(crate) const LOCK_WARNINGS: Quota = quota(17, 1, "failed login warnings");
@@ -50,10 +52,17 @@ pub(crate) const DESTINATIONS: Quota = quota(19, 20, "new payment destinations p
 pub(crate) const DESTINATION_SIGNATURES: Quota =
     quota(20, 100, "confirmed payment destinations per account");
 
-/// Returns the pool-wide SMS quota. The operator sets the limit, because SMS messages cost money.
-pub(crate) const fn sms_per_pool(max: u64) -> Quota {
-    quota(16, max, "SMS messages across the pool")
-}
+// The parts of a provider's daily limit, whose sizes `notifications::budget` sets.
+pub(crate) const SMS_SHARED: Quota = quota(16, 0, "SMS messages across the pool");
+pub(crate) const SMS_ALARMS: Quota = quota(24, 0, "SMS messages reserved for alarms");
+pub(crate) const SMS_STRANGERS: Quota =
+    quota(25, 0, "verification and test messages by SMS across the pool");
+pub(crate) const NTFY_SHARED: Quota = quota(26, 0, "ntfy messages across the pool");
+pub(crate) const NTFY_ALARMS: Quota = quota(27, 0, "ntfy messages reserved for alarms");
+pub(crate) const NTFY_STRANGERS: Quota =
+    quota(28, 0, "verification and test messages by ntfy across the pool");
+/// Marks a notification that has been counted today.
+pub(crate) const NTFY_COUNTED: Quota = quota(29, 1, "charges per ntfy message");
 
 /// Returns the time at which the counters next reset.
 pub(crate) fn next_day_ms(now_ms: u64) -> u64 {
@@ -63,6 +72,22 @@ pub(crate) fn next_day_ms(now_ms: u64) -> u64 {
 impl Quota {
     pub(crate) fn with_max(self, max: u64) -> Self {
         Self { max, ..self }
+    }
+
+    /// Describes the limit if the pool has reached it on the day of `now_ms`.
+    pub(crate) fn describe_reached(
+        self,
+        view: &LedgerView<'_>,
+        now_ms: u64,
+    ) -> ViewResult<Option<String>> {
+        let today = view.load(key::count(now_ms / DAY_MS, self.number, POOL))?;
+        let is_reached = today.is_some_and(|today| today.count >= self.max);
+        Ok(is_reached.then(|| format!("{} {} a day", self.max, self.what)))
+    }
+
+    /// Returns whether a unit is left today.
+    pub(crate) fn has_room(self, draft: &Draft<'_>, subject: &[u8]) -> Result<bool, CommandError> {
+        Ok(self.used(draft, subject)? < self.max)
     }
 
     /// Consumes one unit of the quota, or rejects the command if it is exhausted.

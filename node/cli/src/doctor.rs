@@ -50,6 +50,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
         findings.push(Finding::problem(&mode.key, mode.problem, mode.advice));
     }
     findings.extend(accounts::examine(&config.raw));
+    findings.extend(accounts::examine_bot(&config.raw).await);
     findings.extend(gateways::examine(&config.raw).await);
     findings.extend(names::examine(config, &client).await);
     findings.extend(storage::examine(config).await);

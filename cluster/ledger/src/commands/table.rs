@@ -348,7 +348,8 @@ commands! { (draft, settings, it)
         rule: Accounts; scope: Coin; access: Node, Control; approvals: Usual; credits: [];
 
     ConfirmContact "confirm_contact" => notifications::contacts::confirm(with_accounts(draft)?, it);
-        rule: Accounts; scope: Coin; access: Recipient, Control; approvals: Usual; credits: [];
+        rule: Accounts, ChannelRecovery if it.existing_contact_id != 0;
+        scope: Coin; access: Recipient, Control; approvals: Usual; credits: [];
     Unsubscribe "unsubscribe" => notifications::contacts::unsubscribe(with_accounts(draft)?, it);
         rule: Accounts; scope: Coin; access: Recipient, Neutral; approvals: Usual; credits: [];
     CountMessage "count_message" =>
@@ -359,7 +360,8 @@ commands! { (draft, settings, it)
             TypedAlarms if notifications::kinds::has_typed_alarm(it);
         scope: Coin; access: Node, Neutral; approvals: Usual; credits: [];
     ClaimNotifications "claim_notices" => notifications::delivery::claim(with_accounts(draft)?, it);
-        rule: Accounts; scope: Coin; access: Node, Neutral; approvals: Usual; credits: [];
+        rule: Accounts, AlarmBudgets if !it.ntfy_sh_ids.is_empty();
+        scope: Coin; access: Node, Neutral; approvals: Usual; credits: [];
     RecordDeliveries "note_notices" =>
             notifications::delivery::record_results(with_accounts(draft)?, it);
         rule: Accounts; scope: Coin; access: Node, Neutral; approvals: Usual; credits: [];

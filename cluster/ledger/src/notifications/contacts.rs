@@ -2,13 +2,14 @@
 
 use raftpool_proto::ledger::{Contact, ContactState, NotificationSettings, Pending, User};
 
+use super::budget::Budget;
 use super::kinds::security_payload;
 use super::outbox::notify_user;
 use super::settings::{all_contacts, change_settings, is_confirmed, is_mailbox, is_on};
 use super::{CHANNELS, KINDS};
 use crate::check::check_hash;
 use crate::command::{
-    AddContact, ChangeContact, Channel, ConfirmContact, CountMessage, NotificationEvent,
+    AddContact, ChangeContact, Channel, ConfirmContact, CountMessage, NotificationEvent, Role,
     SecurityEvent, Unsubscribe,
 };
 use crate::draft::Draft;
@@ -81,6 +82,9 @@ pub(crate) fn confirm(
 ) -> Result<Outcome, CommandError> {
     let user = store::find(draft, command.user_id)?;
     store::check_active(&user)?;
+    if command.existing_contact_id != 0 {
+        return change_settings(draft, user.id, |_, settings| reconnect(settings, command));
+    }
     let is_correct = change_settings(draft, user.id, |_, settings| {
         let contact =
             find(settings, command.contact_id).or(Err(UserRejection::ConfirmationExpired))?;
@@ -117,6 +121,28 @@ pub(crate) fn confirm(
             .map(|until_ms| Pending { until_ms, ..contact.pending.unwrap_or_default() });
         Ok(Outcome::Done)
     })
+}
+
+/// Enables the existing contact in place of the new one. It takes over the code, by which a repeated
+/// command is recognized.
+fn reconnect(
+    settings: &mut NotificationSettings,
+    command: &ConfirmContact,
+) -> Result<Outcome, CommandError> {
+    let is_new = |it: &Contact| {
+        it.id == command.contact_id && it.code_hash == command.code_hash && !is_confirmed(it)
+    };
+    let has_new = settings.contacts.iter().any(is_new);
+    let existing = find_confirmed(settings, command.existing_contact_id)?;
+    if has_new {
+        existing.set_state(ContactState::On);
+        existing.refusals = 0;
+        existing.code_hash.clone_from(&command.code_hash);
+        settings.contacts.retain(|it| !is_new(it));
+    } else if existing.code_hash != command.code_hash {
+        return Err(UserRejection::ConfirmationExpired.into());
+    }
+    Ok(Outcome::Done)
 }
 
 pub(crate) fn change(
@@ -286,12 +312,23 @@ fn count_own_message(
     channel: Channel,
     sms_max: u64,
 ) -> Result<(), CommandError> {
-    let user = user_id.to_be_bytes();
+    let (user, subject) = (store::find(draft, user_id)?, user_id.to_be_bytes());
+    let has_budgets = draft.has_rule(Rule::AlarmBudgets)?;
     if channel == Channel::Sms {
-        quota::SMS_PER_USER.take(draft, &user)?;
-        quota::sms_per_pool(sms_max).take(draft, quota::POOL)?;
+        quota::SMS_PER_USER.take(draft, &subject)?;
     }
-    quota::MESSAGES_PER_USER.take(draft, &user)?;
+    match channel {
+        Channel::Sms if has_budgets => Budget::sms(sms_max).take_requested(draft, &user)?,
+        Channel::Sms => quota::SMS_SHARED.with_max(sms_max).take(draft, quota::POOL)?,
+        // For any server. These messages are not paced, and ntfy also locks out an IP address after
+        // a burst of 60 requests or 30 wrong tokens.
+        Channel::Ntfy if has_budgets => Budget::ntfy().take_requested(draft, &user)?,
+        _ => {}
+    }
+    quota::MESSAGES_PER_USER.take(draft, &subject)?;
+    if has_budgets && user.role() != Role::None {
+        return Ok(());
+    }
     quota::MESSAGES_PER_POOL.take(draft, quota::POOL)
 }
 

@@ -4,22 +4,26 @@
 //! A leader may crash in between. A claimed SMS leaves the outbox, so it is sent at most once. Any
 //! other notification becomes due again with the same ID and events, so it is sent at least once.
 
-use raftpool_base::time::HOUR_MS;
+use raftpool_base::time::{HOUR_MS, MINUTE_MS};
 use raftpool_proto::ledger::{Contact, ContactState, Notification, NotificationState};
 
+use super::budget::Budget;
 use super::contacts::find;
-use super::outbox::{discard, is_guaranteed, is_waiting, may_receive, replace};
+use super::kinds::security_payload;
+use super::outbox::{discard, is_guaranteed, is_waiting, may_receive, notify_user, replace};
 use super::pacing::pool_sms_quota;
 use super::settings::{all_contacts, change_settings, is_on, is_reachable};
 use crate::check::invalid;
 use crate::command::{
-    Channel, ClaimNotifications, Delivery, NotificationKind, NotificationResult, RecordDeliveries,
+    Channel, ClaimNotifications, Delivery, NotificationEvent, NotificationKind, NotificationResult,
+    RecordDeliveries, SecurityEvent,
 };
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::payouts::check_term;
 use crate::text::sanitize_text;
 use crate::users::check::{check_count, check_id, require};
+use crate::users::store;
 use crate::{Outcome, Rule, quota};
 
 /// Maximum number of notifications per claim, and of results per command.
@@ -28,6 +32,8 @@ pub const BATCH_MAX: usize = 100;
 /// Number of consecutive rejected deliveries that disable a contact.
 const REJECTIONS_MAX: u32 = 3;
 const DETAIL_BYTES_MAX: usize = 300;
+/// How often an alarm beyond the daily limit is tried again, because an operator may raise that.
+const OVER_BUDGET_RETRY_MS: u64 = 15 * MINUTE_MS;
 
 pub(crate) fn claim(
     draft: &mut Draft<'_>,
@@ -36,6 +42,7 @@ pub(crate) fn claim(
     check_term(draft, command.term)?;
     check_id("claim_id", command.claim_id)?;
     check_count("notifications per claim", command.notice_ids.len(), BATCH_MAX)?;
+    check_count("notifications per claim", command.ntfy_sh_ids.len(), BATCH_MAX)?;
     require(command.lease_ms <= HOUR_MS, "lease_ms", "must be at most an hour")?;
     let now_ms = draft.time_ms;
     let is_due = |notification: &Notification| {
@@ -53,17 +60,8 @@ pub(crate) fn claim(
             discard(draft, notification, reason)?;
             continue;
         }
-        let is_billable = notification.channel() == Channel::Sms && notification.tries == 0;
-        if is_billable
-            && !pool_sms_quota(draft, notification.kind(), command.sms_per_day_max)?
-                .try_take(draft, quota::POOL)?
-        {
-            if is_guaranteed {
-                notification.due_at_ms = quota::next_day_ms(now_ms);
-                replace(draft, *id, Some(&notification))?;
-            } else {
-                discard(draft, notification, "the pool has used up its SMS of the day")?;
-            }
+        if !try_count(draft, command, &notification)? {
+            defer_or_discard(draft, notification, is_guaranteed)?;
             continue;
         }
         if notification.channel() == Channel::Sms {
@@ -77,6 +75,49 @@ pub(crate) fn claim(
         replace(draft, *id, Some(&notification))?;
     }
     Ok(Outcome::Done)
+}
+
+/// Counts a notification towards its provider's daily limit. Returns false if that is exhausted.
+fn try_count(
+    draft: &mut Draft<'_>,
+    command: &ClaimNotifications,
+    notification: &Notification,
+) -> Result<bool, CommandError> {
+    if notification.channel() == Channel::Sms && notification.tries == 0 {
+        if draft.has_rule(Rule::AlarmBudgets)? {
+            return Budget::sms(command.sms_per_day_max).try_take(draft, notification);
+        }
+        let quota = pool_sms_quota(draft, notification.kind(), command.sms_per_day_max)?;
+        return quota.try_take(draft, quota::POOL);
+    }
+    // Its retries can go on for days, and the server counts it on the day when one succeeds.
+    let id = notification.id.to_be_bytes();
+    if command.ntfy_sh_ids.contains(&notification.id) && quota::NTFY_COUNTED.has_room(draft, &id)? {
+        return Ok(Budget::ntfy().try_take(draft, notification)?
+            && quota::NTFY_COUNTED.try_take(draft, &id)?);
+    }
+    Ok(true)
+}
+
+/// Handles a notification that is beyond its provider's daily limit.
+fn defer_or_discard(
+    draft: &mut Draft<'_>,
+    mut notification: Notification,
+    is_guaranteed: bool,
+) -> Result<(), CommandError> {
+    let (now_ms, is_sms) = (draft.time_ms, notification.channel() == Channel::Sms);
+    let next_day_ms = quota::next_day_ms(now_ms);
+    let is_of_today = quota::next_day_ms(notification.raised_at_ms) == next_day_ms;
+    if notification.kind() == NotificationKind::Alarm && draft.has_rule(Rule::AlarmBudgets)? {
+        notification.due_at_ms = next_day_ms.min(now_ms.saturating_add(OVER_BUDGET_RETRY_MS));
+    } else if is_guaranteed || !is_sms && is_of_today {
+        notification.due_at_ms = next_day_ms;
+    } else if is_sms {
+        return discard(draft, notification, "the pool has used up its SMS of the day");
+    } else {
+        return discard(draft, notification, "the pool has used up its ntfy messages of the day");
+    }
+    replace(draft, notification.id, Some(&notification))
 }
 
 /// Returns the reason why a notification must no longer be sent, if any.
@@ -137,7 +178,15 @@ pub(crate) fn record_results(
         notification.changed_at_ms = draft.time_ms;
         notification.detail = sanitize_text(&result.detail, DETAIL_BYTES_MAX);
         replace(draft, notification.id, Some(&notification))?;
-        update_contact_state(draft, &notification, result.delivery())?;
+        let has_bounced = update_contact_state(draft, &notification, result.delivery())?;
+        if has_bounced && draft.has_rule(Rule::ChannelRecovery)? {
+            let user = store::find(draft, notification.user_id)?;
+            let event = NotificationEvent {
+                contact_id: notification.contact_id,
+                ..security_payload(SecurityEvent::ContactBounced)
+            };
+            notify_user(draft, &user, event)?;
+        }
     }
     Ok(Outcome::Done)
 }
@@ -153,24 +202,28 @@ fn is_applicable(notification: &Notification, result: &NotificationResult) -> bo
     }
 }
 
+/// Returns whether the result disabled the contact.
 fn update_contact_state(
     draft: &mut Draft<'_>,
     notification: &Notification,
     delivery: Delivery,
-) -> Result<(), CommandError> {
+) -> Result<bool, CommandError> {
     change_settings(draft, notification.user_id, |draft, settings| {
-        if let Ok(contact) = find(settings, notification.contact_id) {
-            contact.refusals = match delivery {
-                Delivery::Sent => 0,
-                Delivery::Refused => contact.refusals.saturating_add(1),
-                _ => contact.refusals,
-            };
-            let is_in_use = is_on(contact)
-                || (is_reachable(contact) && draft.has_rule(Rule::SecurityNotifications)?);
-            if is_in_use && (delivery == Delivery::Gone || contact.refusals >= REJECTIONS_MAX) {
-                contact.set_state(ContactState::Bounced);
-            }
+        let Ok(contact) = find(settings, notification.contact_id) else {
+            return Ok(false);
+        };
+        contact.refusals = match delivery {
+            Delivery::Sent => 0,
+            Delivery::Refused => contact.refusals.saturating_add(1),
+            _ => contact.refusals,
+        };
+        let is_in_use = is_on(contact)
+            || (is_reachable(contact) && draft.has_rule(Rule::SecurityNotifications)?);
+        let has_bounced =
+            is_in_use && (delivery == Delivery::Gone || contact.refusals >= REJECTIONS_MAX);
+        if has_bounced {
+            contact.set_state(ContactState::Bounced);
         }
-        Ok(())
+        Ok(has_bounced)
     })
 }

@@ -9,6 +9,7 @@ use raftpool_proto::ledger::{
     SecuringEffect, User,
 };
 
+use super::budget::extra_records;
 use super::kinds::security_payload;
 use super::pacing::Pacing;
 use super::settings::{all_contacts, change_settings, is_on, is_reachable};
@@ -243,7 +244,11 @@ fn enqueue(
     let Some(due_at_ms) = pacing.schedule(draft, kind, contact.channel(), last.as_ref())? else {
         return enqueue(draft, pacing, contact, NotificationKind::Overflow, event);
     };
-    let Some(id) = allocate_id(draft, NOTIFICATIONS_MAX)? else {
+    let capacity = match extra_records(draft, kind)? {
+        0 => NOTIFICATIONS_MAX,
+        extra => NOTIFICATIONS_MAX + RESERVED_MAX + extra,
+    };
+    let Some(id) = allocate_id(draft, capacity)? else {
         return count_dropped(draft);
     };
     contact.newest_notices.insert(slot, id);

@@ -4,6 +4,7 @@
 //! - Other events are sent immediately within their category's daily quota.
 //! - Beyond it, urgent events are sent immediately from a reserve.
 //! - The rest is combined: by kind at intervals, or in the day's summary if it is routine or an SMS.
+//! - An alarm has the same quota by SMS as on other channels, and never waits for the summary.
 
 use raftpool_base::time::{DAY_MS, HOUR_MS, MINUTE_MS};
 use raftpool_proto::ledger::Notification;
@@ -25,6 +26,7 @@ const OVER_QUOTA_INTERVAL_MS: u64 = 45 * MINUTE_MS;
 pub(super) struct Pacing {
     pub(super) user_id: u64,
     is_urgent: bool,
+    has_alarm_budget: bool,
 }
 
 impl Pacing {
@@ -44,7 +46,9 @@ impl Pacing {
             NotificationKind::Security | NotificationKind::PayoutHeld => true,
             _ => false,
         };
-        Ok(Self { user_id, is_urgent })
+        let has_alarm_budget =
+            event.kind() == NotificationKind::Alarm && draft.has_rule(Rule::AlarmBudgets)?;
+        Ok(Self { user_id, is_urgent, has_alarm_budget })
     }
 
     /// Counts a new notification and returns when it is due, or `None` if the event belongs in the
@@ -74,7 +78,7 @@ impl Pacing {
         if self.try_take(draft, quota_of(kind), channel)? || self.try_reserve(draft, channel)? {
             return Ok(Some(now_ms));
         }
-        let waits_for_summary = channel == Channel::Sms || is_routine(kind);
+        let waits_for_summary = self.is_rationed(channel) || is_routine(kind);
         Ok((!waits_for_summary).then(|| after_last(OVER_QUOTA_INTERVAL_MS)))
     }
 
@@ -94,7 +98,13 @@ impl Pacing {
     }
 
     fn try_reserve(self, draft: &mut Draft<'_>, channel: Channel) -> Result<bool, CommandError> {
-        Ok(self.is_urgent && self.try_take(draft, quota::URGENT_NOTIFICATIONS, channel)?)
+        let reserve =
+            if self.has_alarm_budget { quota::URGENT_ALARMS } else { quota::URGENT_NOTIFICATIONS };
+        Ok(self.is_urgent && self.try_take(draft, reserve, channel)?)
+    }
+
+    fn is_rationed(self, channel: Channel) -> bool {
+        channel == Channel::Sms && !self.has_alarm_budget
     }
 
     fn try_take(
@@ -103,23 +113,24 @@ impl Pacing {
         quota: Quota,
         channel: Channel,
     ) -> Result<bool, CommandError> {
-        let quota = if channel == Channel::Sms { quota.with_max(SMS_PER_DAY_MAX) } else { quota };
+        let quota = if self.is_rationed(channel) { quota.with_max(SMS_PER_DAY_MAX) } else { quota };
         let subject = [&self.user_id.to_be_bytes()[..], &i32::from(channel).to_be_bytes()].concat();
         quota.try_take(draft, &subject)
     }
 }
 
-/// Returns the pool's SMS quota for a kind. Routine messages leave its last quarter, rounded down.
+/// Returns the pool's SMS quota for a kind before `Rule::AlarmBudgets`. Routine messages leave its
+/// last quarter, rounded down.
 pub(super) fn pool_sms_quota(
     draft: &Draft<'_>,
     kind: NotificationKind,
     daily_max: u64,
 ) -> Result<Quota, CommandError> {
     let is_limited = is_routine(kind) && draft.has_rule(Rule::NotificationPacing)?;
-    Ok(quota::sms_per_pool(if is_limited { daily_max - daily_max / 4 } else { daily_max }))
+    Ok(quota::SMS_SHARED.with_max(if is_limited { daily_max - daily_max / 4 } else { daily_max }))
 }
 
-fn is_routine(kind: NotificationKind) -> bool {
+pub(super) fn is_routine(kind: NotificationKind) -> bool {
     use NotificationKind::{BlockFound, Overflow, PayoutSent, WorkerBack};
     matches!(kind, PayoutSent | BlockFound | WorkerBack | Overflow)
 }

@@ -5,6 +5,7 @@ use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::{Reference, Report, User};
 
 use super::KINDS;
+use super::budget::extra_records;
 use super::outbox::{change_totals, count_dropped, notify_user};
 use super::settings::change_settings;
 use crate::check::{ADDRESS_BYTES_MAX, WORKER_BYTES_MAX};
@@ -94,9 +95,10 @@ fn begin(
         }
         remove(draft, user_id, &existing)?;
     }
+    let extra = event.as_ref().map_or(Ok(0), |event| extra_records(draft, event.kind()))?;
     let view = draft.view();
-    if view.outbox()?.reports >= REPORTS_MAX
-        || view.notification_settings(user_id)?.reports >= REPORTS_PER_USER_MAX
+    if view.outbox()?.reports >= REPORTS_MAX + extra
+        || view.notification_settings(user_id)?.reports >= REPORTS_PER_USER_MAX + extra
     {
         count_dropped(draft)?;
         return Ok(false);

@@ -7,7 +7,7 @@ use raftpool_proto::ledger::{
 };
 
 use super::RETENTION_MS;
-use super::outbox::{may_receive, subscribed_contacts};
+use super::outbox::{is_waiting, may_receive, subscribed_contacts};
 use super::settings::{drop_expired, is_on};
 use crate::coin::CoinId;
 use crate::command::{NotificationEvent, NotificationKind, UserState};
@@ -73,6 +73,21 @@ impl LedgerView<'_> {
         self.page(key::notifications_due_until(now_ms), limit, |_, id| {
             self.indexed_notification(id)
         })
+    }
+
+    /// Returns each contact's newest alarm of each coin if it is due, oldest first, however many
+    /// other notifications are due.
+    pub fn due_alarms(&self, now_ms: u64) -> Result<Vec<Notification>> {
+        let mut alarms = Vec::new();
+        for (_, contact) in self.alarm_recipients()? {
+            for id in contact.newest_notices.values() {
+                alarms.extend(self.notification(*id)?.filter(|it| {
+                    it.kind() == NotificationKind::Alarm && is_waiting(it) && it.due_at_ms <= now_ms
+                }));
+            }
+        }
+        alarms.sort_by_key(|it| it.id);
+        Ok(alarms)
     }
 
     /// Returns a user's notifications with IDs below `before`, newest first.

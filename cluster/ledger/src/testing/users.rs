@@ -124,7 +124,7 @@ pub fn confirm_contact(user_id: u64, contact_id: u64) -> Body {
         user_id,
         contact_id,
         code_hash: hash("code"),
-        sealed: Vec::new(),
+        ..ConfirmContact::default()
     })
 }
 

@@ -205,6 +205,8 @@ rules! {
         RestorePredecessor "A restored ledger [names the cluster](../reference/backups.md#after-a-restore) that it came from";
         SecondFactorByDefault "`operator_second_factor = \"auto\"` always requires 2FA; a pool whose operators did not need it stores `\"optional\"`";
         TypedAlarms "An alarm's state is stored in a message of its own";
+        AlarmBudgets "Alarms have [their own budget](../features/notifications.md#daily-budgets) in every limit, and verification codes a small one";
+        ChannelRecovery "An undeliverable channel is announced on the others, and connecting a Telegram chat again enables it";
     }
 }
 

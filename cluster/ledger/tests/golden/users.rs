@@ -119,7 +119,7 @@ fn notifications() -> Vec<Body> {
             claim_id: 7,
             notice_ids: vec![1, 2],
             lease_ms: 60_000,
-            sms_per_day_max: 0,
+            ..ClaimNotifications::default()
         }),
         Body::RecordDeliveries(RecordDeliveries { results: vec![result] }),
         record_block([10; 32], 70, sample_share("a", 10, 100)),

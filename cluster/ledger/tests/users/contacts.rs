@@ -11,7 +11,7 @@ fn message(is_reset: bool) -> Body {
         contact_id: 1,
         is_reset,
         network_hash: hash("network"),
-        sms_per_day_max: 3,
+        sms_per_day_max: 30,
     })
 }
 

@@ -67,6 +67,7 @@ fn claim_all(ledger: &mut TestLedger, sms_per_day_max: u64) {
         notice_ids: due.iter().map(|it| it.id).collect(),
         lease_ms: MINUTE_MS,
         sms_per_day_max,
+        ntfy_sh_ids: Vec::new(),
     }));
 }
 
@@ -347,6 +348,6 @@ fn destination_sms_over_the_pool_limit_is_deferred_to_the_next_day() {
     claim_all(&mut ledger, 0);
     assert_eq!(sms(&ledger), (NotificationState::Waiting, false));
     ledger.advance(DAY_MS);
-    claim_all(&mut ledger, 1);
+    claim_all(&mut ledger, 2);
     assert_eq!(sms(&ledger), (NotificationState::Unknown, true));
 }

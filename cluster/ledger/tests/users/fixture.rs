@@ -381,6 +381,7 @@ pub fn claim(notification_id: u64, claim_id: u64) -> Body {
         notice_ids: vec![notification_id],
         lease_ms: MINUTE_MS,
         sms_per_day_max: 4,
+        ntfy_sh_ids: Vec::new(),
     })
 }
 

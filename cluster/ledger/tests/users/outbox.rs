@@ -249,6 +249,30 @@ fn full_outbox_evicts_history_first_and_rejects_no_command() {
 }
 
 #[test]
+fn alarm_has_room_when_notifications_and_reports_are_full() {
+    let since = raftpool_ledger::Rule::AlarmBudgets.version();
+    for (version, queued) in [(since - 1, 0), (since, 1)] {
+        let mut ledger = TestLedger::of_version(version);
+        ledger.apply_ok(manage_user(1, Action::SetRole(Role::Viewer.into())));
+        ledger.apply_ok(add_contact("s", 1, Channel::Email, b"first"));
+        ledger.apply_ok(confirm_contact(1, 1));
+        let fill = |ledger: &mut TestLedger, sign: i64| {
+            let mut outbox = ledger.view().outbox().unwrap();
+            outbox.notices = outbox.notices.strict_add_signed(sign * 250_000);
+            outbox.waiting = outbox.waiting.strict_add_signed(sign * 250_000);
+            outbox.reports = outbox.reports.strict_add_signed(sign * 1_000_000);
+            ledger.state.commit([(vec![0, 0, 0, 1, 0x77], Some(outbox.encode_to_vec()))].into());
+        };
+        fill(&mut ledger, 1);
+        ledger.apply_ok(worker_offline("w"));
+        ledger.apply_ok(raise(vec![finding(NotificationKind::Alarm, "node")]));
+        assert_eq!(ledger.notifications().len(), queued);
+        assert_eq!(ledger.view().exhausted_limits(200, ledger.now_ms).unwrap().len(), 2 * queued);
+        fill(&mut ledger, -1);
+    }
+}
+
+#[test]
 fn three_consecutive_rejections_or_a_gone_receiver_disable_a_contact() {
     use Delivery::{Failed, Gone, Refused, Sent};
     for results in [&[Refused, Refused, Sent, Refused, Failed, Refused, Refused][..], &[Gone]] {
@@ -259,6 +283,50 @@ fn three_consecutive_rejections_or_a_gone_receiver_disable_a_contact() {
         }
         let settings = ledger.view().notification_settings(1).unwrap();
         assert_eq!(settings.contacts[0].state(), ContactState::Bounced);
+    }
+}
+
+#[test]
+fn bounced_contact_is_announced_once_from_version_19() {
+    for (version, expected) in [(18, &[][..]), (19, &[(2, SecurityEvent::ContactBounced, 1)])] {
+        let mut ledger = TestLedger::of_version(version);
+        ledger.apply_ok(add_contact("s", 1, Channel::Webhook, b"first"));
+        ledger.apply_ok(confirm_contact(1, 1));
+        ledger.apply_ok(add_contact("s", 2, Channel::Email, b"second"));
+        // The first contact is told of the second.
+        ledger.apply_ok(confirm_contact(1, 2));
+        ledger.apply_ok(claim(1, 7));
+        ledger.apply_ok(note_delivery(1, 7, Delivery::Gone));
+        ledger.apply_ok(note_delivery(1, 7, Delivery::Gone));
+        let notifications = ledger.notifications();
+        let events = notifications.iter().filter(|it| it.id > 1).flat_map(|it| {
+            it.facts.iter().map(|event| (it.contact_id, event.security(), event.contact_id))
+        });
+        assert_eq!(Vec::from_iter(events), expected);
+    }
+}
+
+#[test]
+fn reconnecting_needs_the_code_and_can_be_repeated() {
+    let reconnect = |code: &str| {
+        Body::ConfirmContact(ConfirmContact {
+            user_id: 1,
+            contact_id: 2,
+            code_hash: hash(code),
+            existing_contact_id: 1,
+            ..ConfirmContact::default()
+        })
+    };
+    let mut ledger = TestLedger::with_contact(Channel::Telegram);
+    ledger.apply_ok(worker_offline("w"));
+    send(&mut ledger, Delivery::Gone);
+    ledger.apply_ok(add_contact("s", 2, Channel::Telegram, b"link"));
+    ledger.assert_rejected(reconnect("wrong"), ConfirmationExpired);
+    for _ in 0..2 {
+        ledger.apply_ok(reconnect("code"));
+        let contacts = ledger.view().notification_settings(1).unwrap().contacts;
+        let contacts = contacts.iter().map(|it| (it.id, it.state(), &it.sealed[..]));
+        assert_eq!(Vec::from_iter(contacts), [(1, ContactState::On, &b"first"[..])]);
     }
 }
 

@@ -70,6 +70,9 @@ pub(super) async fn execute(
     let message = Message::new(rand::random(), "test", "Test notification", &text, link.as_deref());
     let sent = transports.send(&contact, &message).await;
     sent.map_err(|failure| anyhow!("cannot send by {name}: {}", sanitize(&failure.to_string())))?;
+    if transport == Transport::Telegram {
+        transports.check_telegram().await.context("the message was sent, but the bot is faulty")?;
+    }
     println!("sent by {name}: the server accepted the message; check that it arrives");
     Ok(ExitCode::SUCCESS)
 }

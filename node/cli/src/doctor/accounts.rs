@@ -1,5 +1,6 @@
-//! Checks the key and credential files for accounts and notifications. Sends nothing.
+//! Checks the key and credentials for accounts and notifications. Sends no message.
 
+use raftpool_notify::Suspect;
 use raftpool_server::config::RawConfig;
 use raftpool_server::finding::{Finding, error_chain};
 
@@ -45,4 +46,24 @@ pub(super) fn examine(config: &RawConfig) -> Vec<Finding> {
         ),
     });
     findings
+}
+
+/// Checks that the Telegram bot can connect chats. [`examine`] reports a faulty configuration.
+pub(super) async fn examine_bot(config: &RawConfig) -> Option<Finding> {
+    const SUBJECT: &str = "notifications.telegram";
+    let name = config.accounts.as_ref().and(config.notifications.telegram.as_ref())?.bot_name();
+    Some(match config.transports().ok()?.check_telegram().await {
+        Ok(()) => Finding::fine(SUBJECT, format!("the token belongs to the bot @{name}")),
+        Err(failure) if failure.suspect == Suspect::Account => Finding::problem(
+            SUBJECT,
+            format!("cannot use the bot: {failure}"),
+            "set `bot` and `token_file` to a bot that no other program uses; see `raftpool help \
+             NoticesStuck`",
+        ),
+        Err(failure) => Finding::warning(
+            SUBJECT,
+            format!("cannot reach Telegram: {failure}"),
+            "allow outgoing HTTPS to the Bot API",
+        ),
+    })
 }

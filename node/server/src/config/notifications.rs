@@ -240,6 +240,7 @@ impl TelegramSection {
     fn read(&self) -> Result<TelegramConfig, ConfigError> {
         Ok(TelegramConfig {
             url: self.url.as_deref().unwrap_or(TELEGRAM_URL).into(),
+            bot: self.bot_name().into(),
             token: read_secret(TELEGRAM_TOKEN, &self.token_file)?,
         })
     }

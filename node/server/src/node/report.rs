@@ -241,6 +241,7 @@ impl Reporter {
             (AlarmKind::DiskFull, disk(Level::Full)),
             (AlarmKind::DryRunFailed, status.failed_dry_run),
             (AlarmKind::NotificationsFailing, channels.and_then(|it| it.failing(now_ms))),
+            (AlarmKind::NotificationLimit, channels.and_then(|it| it.exhausted())),
             (AlarmKind::CertificateExpired, expired),
             (AlarmKind::CertificateReload, reload.or_else(|| self.raft.ignored_certificate())),
             (AlarmKind::CaKey, self.raft.authority_problem()),

@@ -1,6 +1,7 @@
 //! Handles the Telegram bot's `/start` command. With the token of a start link, it verifies the
 //! chat as a contact. Without one, it replies with the chat ID, which Telegram's apps do not show.
 
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Channel, ConfirmContact};
 use raftpool_ledger::view::{Contact, ContactState};
@@ -11,6 +12,8 @@ use crate::{NotifyError, Service};
 const CONNECTED: &str =
     "Alerts are on for this chat. If you did not request them, block this bot to stop them.";
 const ALREADY_CONNECTED: &str = "This chat is already a notification channel of your account.";
+const TURNED_OFF: &str = "This chat is a notification channel of your account, but it is off. \
+                          Select Turn on in your notification settings.";
 const EXPIRED: &str =
     "This link has expired or was already used. Create a new one in your notification settings.";
 const UNAVAILABLE: &str = "The pool cannot connect this chat right now. Open the link again later.";
@@ -33,8 +36,9 @@ pub(crate) async fn respond(service: &Service, chat: &str, argument: Option<&str
     reply.to_owned()
 }
 
-/// Verifies the chat as the token's contact. Proposes a command only for a valid token, so an
-/// unauthenticated sender can neither fill the log nor exhaust the verification attempts.
+/// Verifies the chat as the token's contact, or enables the contact that it already is. Proposes a
+/// command only for a valid token, so an unauthenticated sender can neither fill the log nor exhaust
+/// the verification attempts.
 async fn connect(
     service: &Service,
     chat: &str,
@@ -42,20 +46,24 @@ async fn connect(
 ) -> Result<&'static str, NotifyError> {
     let (user_id, keys) = (token.user_id, &*service.keys);
     service.cluster.linearize().await?;
-    let reading = service.read(move |view, _| view.notification_settings(user_id));
-    let mut contacts = reading.await?.contacts;
+    let reading = service.read(move |view, _| {
+        Ok((view.notification_settings(user_id)?.contacts, view.has_rule(Rule::ChannelRecovery)?))
+    });
+    let (mut contacts, can_reconnect) = reading.await?;
     contacts.retain(|contact| contact.channel() == Channel::Telegram);
     let is_linked = |it: &&Contact| it.id == token.contact_id && token.matches(keys, &it.code_hash);
     let Some(linked) = contacts.iter().find(is_linked) else {
         return Ok(EXPIRED);
     };
     let is_verified = |contact: &Contact| contact.state() != ContactState::Unconfirmed;
-    let is_this_chat = |contact: &Contact| {
+    let is_this_chat = |contact: &&Contact| {
         let plain = keys.open(Purpose::CONTACT, &user_id.to_be_bytes(), &contact.sealed);
         is_verified(contact) && plain.is_ok_and(|plain| plain == chat.as_bytes())
     };
-    if contacts.iter().any(is_this_chat) {
-        return Ok(ALREADY_CONNECTED);
+    let existing = contacts.iter().find(is_this_chat);
+    if let Some(existing) = existing.filter(|_| is_verified(linked) || !can_reconnect) {
+        let is_on = existing.state() == ContactState::On;
+        return Ok(if is_on { ALREADY_CONNECTED } else { TURNED_OFF });
     }
     if is_verified(linked) {
         return Ok(EXPIRED);
@@ -65,6 +73,7 @@ async fn connect(
         contact_id: linked.id,
         code_hash: linked.code_hash.clone(),
         sealed: token.seal_chat(keys, chat),
+        existing_contact_id: existing.map_or(0, |existing| existing.id),
     };
     service.propose(Body::ConfirmContact(confirm)).await?;
     Ok(CONNECTED)

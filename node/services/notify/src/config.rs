@@ -58,7 +58,7 @@ pub enum MailTls {
 #[derive(Clone)]
 pub struct SmsConfig {
     pub provider: SmsProvider,
-    /// Allowed phone number prefixes, such as `+49`.
+    /// Allowed countries, as ISO 3166 codes such as `US` or as prefixes such as `+49`.
     pub countries: Vec<String>,
     /// Maximum number of messages per UTC day, across all accounts.
     pub daily_max: u32,
@@ -110,6 +110,8 @@ pub enum SmsProvider {
 pub struct TelegramConfig {
     /// Usually [`TELEGRAM_URL`].
     pub url: String,
+    /// The bot's username, without `@`.
+    pub bot: String,
     /// The bot token from BotFather.
     pub token: String,
 }

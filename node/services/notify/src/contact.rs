@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use phonenumber::metadata::DATABASE;
 use phonenumber::{Mode, PhoneNumber};
 use url::{Host, Url};
 
@@ -92,6 +93,12 @@ impl Contact {
         Url::parse(&self.to).ok()?.host_str().map(str::to_owned)
     }
 
+    /// Returns whether this is a topic on ntfy's public server.
+    pub(crate) fn is_on_ntfy_sh(&self) -> bool {
+        self.transport == Transport::Ntfy
+            && self.host().is_some_and(|host| host.trim_end_matches('.') == "ntfy.sh")
+    }
+
     /// Returns the strings to redact from server responses: the address, its components and the
     /// secret.
     pub(crate) fn secrets(&self) -> Vec<String> {
@@ -111,9 +118,12 @@ pub enum ContactError {
     /// The input is malformed. Contains the expected format.
     #[error("expected {0}")]
     InvalidFormat(&'static str),
-    /// The number is outside the supported countries. Contains the allowed prefixes.
-    #[error("this pool sends SMS only to numbers that begin with {0}")]
+    /// The number is outside the supported countries. Contains the allowed ones.
+    #[error("this pool sends SMS only to these countries: {0}")]
     UnsupportedCountry(String),
+    /// The number is not in a range that its country assigns to mobile phones.
+    #[error("this pool sends SMS only to mobile numbers")]
+    NotMobile,
     /// The URL targets a private network or a port other than 443.
     #[error("the URL must point to port 443 of a public address")]
     NotPublic,
@@ -139,7 +149,7 @@ pub(crate) fn normalize_email(input: &str) -> Result<String, ContactError> {
     is_valid.then_some(address).ok_or_else(invalid)
 }
 
-/// Normalizes a phone number to E.164.
+/// Normalizes a phone number to E.164. Each of `countries` is a prefix or an ISO 3166 code.
 pub(crate) fn normalize_phone(input: &str, countries: &[String]) -> Result<String, ContactError> {
     let input = input.replace("(0)", "");
     let international = match input.strip_prefix("00") {
@@ -149,16 +159,30 @@ pub(crate) fn normalize_phone(input: &str, countries: &[String]) -> Result<Strin
     // The library would convert letters to their keypad digits.
     let parsed = parse_phone(&international);
     let parsed = parsed.filter(|_| !international.contains(char::is_alphabetic));
+    let region = parsed.as_ref().and_then(|number| number.country().id());
     let number = parsed.map(|number| number.format().mode(Mode::E164).to_string());
     let number = number.filter(|number| (8..=16).contains(&number.len()));
     let invalid =
-        ContactError::InvalidFormat("a phone number with a country code, such as +44 7700 900123");
+        ContactError::InvalidFormat("a phone number with a country code, such as +44 7400 123456");
     let number = number.ok_or(invalid)?;
-    if countries.iter().any(|country| number.starts_with(country)) {
+    let is_in = |country: &String| {
+        number.starts_with(country) || region.is_some_and(|region| region.as_ref() == country)
+    };
+    if countries.iter().any(is_in) {
         Ok(number)
     } else {
         Err(ContactError::UnsupportedCountry(countries.join(", ")))
     }
+}
+
+/// Returns whether a normalized number can be a mobile phone's. In some countries, such as the United
+/// States, fixed lines have the same ranges.
+pub(crate) fn is_mobile(number: &str) -> bool {
+    // `number_type` drops leading zeros, which the mobile numbers of some countries have.
+    parse_phone(number).is_some_and(|number| {
+        let mobile = number.metadata(&DATABASE).and_then(|it| it.descriptors().mobile());
+        mobile.is_some_and(|mobile| mobile.is_match(&number.national().to_string()))
+    })
 }
 
 /// Parses a phone number, stripping the country's trunk prefix even if the library does not know
@@ -168,7 +192,7 @@ fn parse_phone(international: &str) -> Option<PhoneNumber> {
     if number.country().id().is_some() {
         return Some(number);
     }
-    let regions = phonenumber::metadata::DATABASE.region(&number.code().value());
+    let regions = DATABASE.region(&number.code().value());
     let main = regions.and_then(|regions| regions.first()?.parse().ok());
     phonenumber::parse(main, international).ok()
 }

@@ -32,6 +32,8 @@ const ALARM_BACKOFF_MAX_MS: u64 = 2 * MINUTE_MS;
 const ALARM_COPY_BACKOFF_MAX_MS: u64 = 15 * MINUTE_MS;
 /// Retry delay for a notification whose contact could not be decrypted.
 const NO_KEY_RETRY_MS: u64 = 600_000;
+/// How long a carrier has to report the result of an accepted SMS.
+const FOLLOW_UP_MS: u64 = 3 * MINUTE_MS;
 
 /// When to send a due notification.
 pub(crate) enum Schedule {
@@ -44,10 +46,19 @@ pub(crate) enum Schedule {
 pub(crate) struct Recipient {
     /// The user, their settings, the coin that the notification concerns, and all coins.
     context: Box<(User, NotificationSettings, Coin, Vec<Coin>)>,
-    contact: Contact,
+    pub(crate) contact: Contact,
     pool_name: Option<String>,
     /// For an alarm, the user's open alarms of all coins.
     pub(crate) open_alarms: Vec<Alarm>,
+}
+
+/// A message that its provider has accepted, and may still fail.
+pub(crate) struct Receipt {
+    pub(crate) due_at_ms: u64,
+    notification: Notification,
+    contact: Contact,
+    /// The provider's ID of the message.
+    reference: String,
 }
 
 pub(crate) fn schedule(
@@ -95,7 +106,8 @@ pub(crate) fn schedule(
         return later(now_ms + NO_KEY_RETRY_MS, reason);
     };
     let contact = Contact::from_plaintext(transport, &plain);
-    if let Err(until_ms) = service.transports.throttle.admit(&contact, now_ms) {
+    let is_alarm = notification.kind() == NotificationKind::Alarm;
+    if let Err(until_ms) = service.transports.throttle.admit(&contact, is_alarm, now_ms) {
         return later(until_ms, "provider rate limit");
     }
     Ok(Schedule::Now(Recipient {
@@ -133,22 +145,77 @@ pub(crate) fn postponed(
     result(notification, Delivery::Postponed, until_ms, reason)
 }
 
-/// Sends a claimed notification and records the result.
-pub(crate) async fn deliver(service: Arc<Service>, notification: Notification, to: Recipient) {
+/// Sends a claimed notification and records the result, unless it comes later.
+pub(crate) async fn deliver(
+    service: Arc<Service>,
+    notification: Notification,
+    to: Recipient,
+) -> Option<Receipt> {
     let transport = to.contact.transport;
-    let sent = attempt(&service, &notification, &to).await;
-    let outages = &service.metrics.outages;
-    outages.record(transport, notification.user_id, &sent, service.clock.now_ms());
+    let sent = match attempt(&service, &notification, &to).await {
+        Ok(Some(reference)) => {
+            let due_at_ms = service.clock.now_ms() + FOLLOW_UP_MS;
+            return Some(Receipt { due_at_ms, notification, contact: to.contact, reference });
+        }
+        sent => weigh(&service, &notification, transport, sent.map(drop)),
+    };
     let result = match sent {
         Ok(()) => result(&notification, Delivery::Sent, 0, ""),
         Err(failure) => {
-            tracing::info!(notice = notification.id, way = transport.name(), %failure, "notification delivery \
-                failed");
             let now_ms = service.clock.now_ms().max(notification.changed_at_ms);
             service.transports.throttle.pause(&to.contact, now_ms, failure.retry_after_s);
             failure_result(&failure, transport, &notification, now_ms)
         }
     };
+    record(&service, transport, result).await;
+    None
+}
+
+/// Requests the result of an accepted message, and records it. Without one, it counts as sent.
+pub(crate) async fn follow_up(service: &Service, receipt: Receipt) {
+    let Receipt { notification, contact, reference, .. } = &receipt;
+    let fetched = service.transports.fetch_result(contact, reference).await;
+    let result = match fetched.map(|sent| weigh(service, notification, contact.transport, sent)) {
+        None | Some(Ok(())) => result(notification, Delivery::Sent, 0, ""),
+        Some(Err(failure)) => {
+            let delivery = match failure.kind {
+                FailureKind::Rejected => Delivery::Refused,
+                FailureKind::Gone => Delivery::Gone,
+                // The message may have been billed, so it is not retried.
+                _ => Delivery::Failed,
+            };
+            result(notification, delivery, 0, &failure.detail)
+        }
+    };
+    record(service, contact.transport, result).await;
+}
+
+/// Adds a result to the evidence, and returns it with the kind that the evidence supports.
+fn weigh(
+    service: &Service,
+    notification: &Notification,
+    transport: Transport,
+    mut sent: Result<(), Failure>,
+) -> Result<(), Failure> {
+    let blame = &service.metrics.blame;
+    let contact = (notification.user_id, notification.contact_id);
+    match &mut sent {
+        Ok(()) => blame.record_success(transport, contact),
+        Err(failure) => {
+            let (notice, way) = (notification.id, transport.name());
+            tracing::info!(notice, way, %failure, "notification delivery failed");
+            failure.kind =
+                blame.record_failure(transport, contact, failure, service.clock.now_ms());
+        }
+    }
+    // A former leader would never learn that the fault has ended.
+    if service.term().is_none() {
+        blame.clear();
+    }
+    sent
+}
+
+async fn record(service: &Service, transport: Transport, result: NotificationResult) {
     service.metrics.attempts(transport, result.delivery()).inc();
     let results = vec![result];
     log_failure(
@@ -157,12 +224,12 @@ pub(crate) async fn deliver(service: Arc<Service>, notification: Notification, t
     );
 }
 
-/// Renders a notification and sends it once.
+/// Renders a notification and sends it once. Returns the reference of a result that comes later.
 pub(crate) async fn attempt(
     service: &Service,
     notification: &Notification,
     to: &Recipient,
-) -> Result<(), Failure> {
+) -> Result<Option<String>, Failure> {
     let (user, settings, coin, coins) = &*to.context;
     let message =
         texts::message(service, user, settings, coin, coins, notification, &to.open_alarms)

@@ -14,6 +14,7 @@
 //!
 //! - Findings and deliveries are recorded in the ledger; in-memory state only controls timing.
 //!   The exception is the alarm about a lost quorum, which each voter sends and records by itself.
+//! - A contact is disabled, and a transport is reported as failing, only on the evidence in `blame`.
 //! - An SMS is retried only when it is certain that it was not sent.
 //! - Outgoing connections go only to the IP address that `guard` has checked.
 
@@ -29,6 +30,7 @@ mod transports;
 
 // The leader's loops.
 mod alarms;
+mod blame;
 mod chats;
 mod delivery;
 pub mod detector;
@@ -36,7 +38,6 @@ mod links;
 mod local_time;
 mod metrics;
 mod order;
-mod outages;
 mod sender;
 mod service;
 mod texts;
@@ -49,7 +50,7 @@ pub use config::{
     TelegramConfig, VONAGE_URL,
 };
 pub use contact::{Contact, ContactError, Transport};
-pub use message::{Failure, FailureKind, Message};
+pub use message::{Failure, FailureKind, Message, Suspect};
 pub use metrics::Metrics;
 pub use sender::Sender;
 pub use service::{Host, NotifyError, Service};

@@ -1,17 +1,20 @@
 //! Selects the page that a notification links to.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use raftpool_ledger::command::NotificationKind;
+use raftpool_ledger::command::{NotificationEvent, NotificationKind, SecurityEvent};
 use raftpool_ledger::text::is_plain;
 use raftpool_ledger::view::Notification;
 
+const ALERTS: &str = "/account/notifications";
 const WORKERS: &str = "/account/workers";
 /// A worker's name is untrusted, so it must not terminate the link or look like a host name.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-');
 
 /// Returns the page's path, with a leading slash. `coin_name` is `None` for the default coin.
 pub(crate) fn page_path(notification: &Notification, coin_name: Option<&str>) -> String {
+    let is_bounce = |it: &NotificationEvent| it.security() == SecurityEvent::ContactBounced;
     let path = match notification.kind() {
+        NotificationKind::Security if notification.facts.iter().all(is_bounce) => ALERTS.into(),
         NotificationKind::NewLogIn | NotificationKind::Security => "/account/settings".into(),
         NotificationKind::BlockFound if notification.facts.iter().any(|it| it.miner.is_empty()) => {
             "/blocks".into()
@@ -20,7 +23,7 @@ pub(crate) fn page_path(notification: &Notification, coin_name: Option<&str>) ->
         | NotificationKind::WorkerBack
         | NotificationKind::LowWork
         | NotificationKind::Refusals => workers_path(notification),
-        NotificationKind::Overflow | NotificationKind::Alarm => "/account/notifications".into(),
+        NotificationKind::Overflow | NotificationKind::Alarm => ALERTS.into(),
         _ => "/account".into(),
     };
     match coin_name {
@@ -50,8 +53,6 @@ fn workers_path(notification: &Notification) -> String {
 
 #[cfg(test)]
 mod tests {
-    use raftpool_ledger::command::NotificationEvent;
-
     use super::*;
 
     fn path(workers: &[(&str, &str)]) -> String {

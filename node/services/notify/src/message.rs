@@ -86,6 +86,7 @@ impl Message {
 #[error("{detail}")]
 pub struct Failure {
     pub kind: FailureKind,
+    pub suspect: Suspect,
     /// The server's response on one line, with the contact and credentials replaced by `***`.
     pub detail: String,
     /// The retry delay requested by the server, in seconds, or 0 if there is none.
@@ -102,19 +103,38 @@ pub enum FailureKind {
     Unknown,
     /// This message will never be accepted, but the contact is not at fault.
     Failed,
-    /// The contact was rejected.
+    /// The contact was rejected, which a fault of the pool can also cause.
     Rejected,
-    /// The contact no longer exists or has opted out.
+    /// The provider states unmistakably that the contact no longer exists or has opted out.
     Gone,
+}
+
+/// Whom a response concerns.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Suspect {
+    /// Possibly only this recipient or message.
+    Recipient,
+    /// The pool's account with the provider, such as its credentials, sender or balance.
+    Account,
+    /// The provider, or the connection to it.
+    Provider,
 }
 
 impl FailureKind {
     pub(crate) fn with_detail(self, detail: impl Into<String>) -> Failure {
-        Failure { kind: self, detail: detail.into(), retry_after_s: 0 }
+        let suspect = match self {
+            Self::Transient | Self::Unknown => Suspect::Provider,
+            Self::Failed | Self::Rejected | Self::Gone => Suspect::Recipient,
+        };
+        Failure { kind: self, suspect, detail: detail.into(), retry_after_s: 0 }
     }
 }
 
 impl Failure {
+    pub(crate) fn suspecting(self, suspect: Suspect) -> Self {
+        Self { suspect, ..self }
+    }
+
     /// Redacts `secrets` and truncates the detail for the ledger and the log, because servers echo
     /// the request.
     pub(crate) fn redact(mut self, mut secrets: Vec<String>) -> Self {

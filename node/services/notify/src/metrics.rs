@@ -1,20 +1,21 @@
 //! The crate's metrics, all named `raftpool_notices_…`.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry};
 use raftpool_ledger::command::Delivery;
 
 use crate::Transport;
-use crate::outages::Outages;
+use crate::blame::Blame;
 
 #[derive(Clone)]
 pub struct Metrics {
     attempts: IntCounterVec,
-    pub(crate) outages: Arc<Outages>,
+    pub(crate) blame: Arc<Blame>,
     pub(crate) waiting: IntGauge,
     overdue_ms: Arc<AtomicU64>,
+    exhausted_limits: Arc<Mutex<Vec<String>>>,
     oldest_due_s: IntGauge,
     pub(crate) watched_workers: IntGauge,
     pub(crate) offline_workers: IntGauge,
@@ -33,8 +34,9 @@ impl Metrics {
         registry.register(Box::new(attempts.clone()))?;
         let metrics = Self {
             attempts,
-            outages: Arc::default(),
+            blame: Arc::default(),
             overdue_ms: Arc::default(),
+            exhausted_limits: Arc::default(),
             waiting: gauge(
                 "waiting",
                 "Notifications in the outbox, whether or not they are due; reported by the leader",
@@ -64,10 +66,20 @@ impl Metrics {
         Ok(metrics)
     }
 
-    /// Describes the transports on which all of this leader's deliveries are failing, with the
-    /// latest response.
+    /// Describes the transports that are failing on this leader, with the latest responses.
     pub fn failing(&self, now_ms: u64) -> Option<String> {
-        self.outages.describe(now_ms)
+        self.blame.describe(now_ms)
+    }
+
+    /// Describes the pool's limits on notifications that are exhausted, if this node is the leader.
+    pub fn exhausted(&self) -> Option<String> {
+        let limits = self.exhausted_limits.lock().unwrap_or_else(PoisonError::into_inner);
+        (!limits.is_empty())
+            .then(|| format!("the pool has reached its limit of {}", limits.join("; ")))
+    }
+
+    pub(crate) fn set_exhausted(&self, limits: Vec<String>) {
+        *self.exhausted_limits.lock().unwrap_or_else(PoisonError::into_inner) = limits;
     }
 
     /// Returns how long the oldest queued notification has been due, or 0 if none is.

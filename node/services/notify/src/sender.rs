@@ -5,6 +5,8 @@
 //! lease expires. A leader that crashes between the steps may therefore lose an SMS and duplicate
 //! other notifications.
 //!
+//! An SMS whose provider reports the result later stays claimed until that has been requested.
+//!
 //! Each transport has its own concurrency permits and a contact occupies at most one, so a slow
 //! recipient delays only itself. A notification is claimed only once it has a permit.
 
@@ -13,6 +15,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Channel, ClaimNotifications, NotificationResult, RecordDeliveries};
 use raftpool_ledger::notifications::BATCH_MAX;
@@ -20,7 +23,7 @@ use raftpool_ledger::view::{self, Notification};
 use tokio::task::{self, JoinError, JoinSet};
 use tokio::time::{Instant, timeout_at};
 
-use crate::delivery::{self, LEASE_MS, Recipient, Schedule, postponed};
+use crate::delivery::{self, LEASE_MS, Receipt, Recipient, Schedule, postponed};
 use crate::service::log_failure;
 use crate::{NotifyError, Service};
 
@@ -30,7 +33,9 @@ const QUEUE_MAX: usize = 1_000;
 /// Sends due notifications. Dropping it aborts the deliveries in flight.
 pub struct Sender {
     pub(crate) service: Arc<Service>,
-    tasks: JoinSet<()>,
+    tasks: JoinSet<Option<Receipt>>,
+    /// The daily limit of SMS bounds them.
+    receipts: Vec<Receipt>,
     permits: HashMap<task::Id, Permit>,
     claims: u64,
 }
@@ -44,7 +49,8 @@ struct Permit {
 
 impl Sender {
     pub fn new(service: Arc<Service>) -> Self {
-        Self { service, tasks: JoinSet::new(), permits: HashMap::new(), claims: 0 }
+        let (tasks, permits) = (JoinSet::new(), HashMap::new());
+        Self { service, tasks, receipts: Vec::new(), permits, claims: 0 }
     }
 
     /// Starts the deliveries that are due, waiting at most `max_wait` for free permits. Only acts on
@@ -53,12 +59,11 @@ impl Sender {
         let Some(term) = self.service.term() else {
             return Ok(());
         };
+        self.follow_up(self.service.clock.now_ms());
         let (mut queue, now_ms) = self.queue().await?;
-        let (is_truncated, deadline) = (queue.len() == QUEUE_MAX, Instant::now() + max_wait);
+        let (is_truncated, deadline) = (queue.len() >= QUEUE_MAX, Instant::now() + max_wait);
         while !queue.is_empty() {
-            while let Some(finished) = self.tasks.try_join_next_with_id() {
-                self.release_permit(finished);
-            }
+            self.release_finished();
             let next = self.take_ready(&mut queue);
             if !next.is_empty() {
                 self.start(term, next).await?;
@@ -88,15 +93,43 @@ impl Sender {
         }
     }
 
+    /// Like [`Self::drain`], but also requests each outstanding result without waiting for its time.
+    pub(crate) async fn finish(&mut self) {
+        self.follow_up(u64::MAX);
+        while let Some(finished) = self.tasks.join_next_with_id().await {
+            self.release_permit(finished);
+            self.follow_up(u64::MAX);
+        }
+    }
+
+    /// Requests the results of the accepted messages that are due at `now_ms`.
+    pub(crate) fn follow_up(&mut self, now_ms: u64) {
+        self.release_finished();
+        for receipt in self.receipts.extract_if(.., |receipt| receipt.due_at_ms <= now_ms) {
+            let service = self.service.clone();
+            self.tasks.spawn(async move {
+                delivery::follow_up(&service, receipt).await;
+                None
+            });
+        }
+    }
+
+    /// Returns the due notifications, alarms first, and updates the metrics.
     async fn queue(&self) -> Result<(Vec<Notification>, u64), NotifyError> {
-        let reading = self.service.read(|view, now_ms| {
-            Ok((view.due_notifications(now_ms, QUEUE_MAX)?, view.outbox()?, now_ms))
+        let sms_daily_max = self.service.transports.sms_daily_max();
+        let reading = self.service.read(move |view, now_ms| {
+            let due = view.due_notifications(now_ms, QUEUE_MAX)?;
+            let alarms = if due.is_empty() { Vec::new() } else { view.due_alarms(now_ms)? };
+            let exhausted = view.exhausted_limits(sms_daily_max, now_ms)?;
+            Ok((alarms, due, view.outbox()?, exhausted, now_ms))
         });
-        let (queue, outbox, now_ms) = reading.await?;
-        let due_ms = queue.first().map_or(0, |first| now_ms.saturating_sub(first.due_at_ms));
+        let (alarms, mut due, outbox, exhausted, now_ms) = reading.await?;
+        let due_ms = due.first().map_or(0, |first| now_ms.saturating_sub(first.due_at_ms));
         self.service.metrics.set_overdue_ms(due_ms);
         self.service.metrics.waiting.set(outbox.waiting as i64);
-        Ok((queue, now_ms))
+        self.service.metrics.set_exhausted(exhausted);
+        due.retain(|it| alarms.iter().all(|alarm| alarm.id != it.id));
+        Ok((alarms.into_iter().chain(due).collect(), now_ms))
     }
 
     /// Removes and returns the queued notifications that can get a permit now.
@@ -160,17 +193,17 @@ impl Sender {
         // Include the time, because a leader may restart within its term, which resets the counter.
         let claim_key = (term, self.service.clock.now_ms(), self.claims);
         let claim_id = BuildHasherDefault::<DefaultHasher>::new().hash_one(claim_key).max(1);
+        let has_budgets = self.service.read(|view, _| view.has_rule(Rule::AlarmBudgets)).await?;
+        let to_ntfy_sh = ready.iter().filter(|(_, to)| {
+            has_budgets && to.as_ref().is_some_and(|to| to.contact.is_on_ntfy_sh())
+        });
         let claim = ClaimNotifications {
             term,
             claim_id,
             notice_ids: ready.iter().map(|(id, _)| *id).collect(),
             lease_ms: LEASE_MS,
-            sms_per_day_max: self
-                .service
-                .transports
-                .sms
-                .as_ref()
-                .map_or(0, |sms| sms.daily_max.into()),
+            sms_per_day_max: self.service.transports.sms_daily_max(),
+            ntfy_sh_ids: to_ntfy_sh.map(|(id, _)| *id).collect(),
         };
         self.service.propose(Body::ClaimNotifications(claim)).await?;
         let reading = self.service.read(move |view, _| {
@@ -202,9 +235,18 @@ impl Sender {
         Ok(())
     }
 
-    fn release_permit(&mut self, finished: Result<(task::Id, ()), JoinError>) {
+    fn release_finished(&mut self) {
+        while let Some(finished) = self.tasks.try_join_next_with_id() {
+            self.release_permit(finished);
+        }
+    }
+
+    fn release_permit(&mut self, finished: Result<(task::Id, Option<Receipt>), JoinError>) {
         let id = match finished {
-            Ok((id, ())) => id,
+            Ok((id, receipt)) => {
+                self.receipts.extend(receipt);
+                id
+            }
             Err(error) => {
                 tracing::error!(%error, "notification delivery task panicked");
                 error.id()

@@ -106,9 +106,11 @@ impl Service {
                     () = service.wait_for_term_change(term) => {}
                     () = service.run_as_leader(&mut sender), if term.is_some() => {}
                 }
-                service.metrics.outages.clear();
+                sender.follow_up(u64::MAX);
+                service.metrics.blame.clear();
                 service.metrics.waiting.set(0);
                 service.metrics.set_overdue_ms(0);
+                service.metrics.set_exhausted(Vec::new());
                 service.metrics.watched_workers.set(0);
                 service.metrics.offline_workers.set(0);
             }
@@ -120,7 +122,7 @@ impl Service {
         let mut alarms = AlarmWatcher::new(service.clone());
         let alarming = run(&mut alarms, |()| Next::Every(ALARM_INTERVAL));
         stop.run_until_cancelled(async { tokio::join!(terms, watching, alarming) }).await;
-        let _ = timeout(SHUTDOWN_TIMEOUT, sender.drain()).await;
+        let _ = timeout(SHUTDOWN_TIMEOUT, sender.finish()).await;
     }
 
     /// Proposes sweeps, which turn ledger events into notifications, prune old notifications and

@@ -254,6 +254,7 @@ impl Writer<'_> {
             E::Locked => "Login was temporarily locked after failed attempts".into(),
             E::ContactAdded => format!("{contact} was added"),
             E::ContactDisabled => format!("{contact} was disabled"),
+            E::ContactBounced => format!("{contact} could not be reached, and was disabled"),
             E::ContactRemoved => format!("{contact} was removed"),
             E::OwnershipLost => format!("Another account proved ownership of {address}"),
             E::Evicted => format!("The wallet of {address} revoked the account's ownership"),
@@ -364,9 +365,16 @@ impl Writer<'_> {
 
 /// Returns whether the pool caused the event. Securing the account does not undo these.
 fn is_by_pool(fact: &NotificationEvent) -> bool {
-    use SecurityEvent::{BalanceDebited, BrandingChanged, SaleTermsChanged, SchemeSet};
-    matches!(fact.security(), BalanceDebited | BrandingChanged | SaleTermsChanged | SchemeSet)
-        || fact.provider != 0
+    use SecurityEvent as E;
+    let is_pool_event = matches!(
+        fact.security(),
+        E::BalanceDebited
+            | E::BrandingChanged
+            | E::ContactBounced
+            | E::SaleTermsChanged
+            | E::SchemeSet
+    );
+    is_pool_event || fact.provider != 0
 }
 
 fn is_sale(fact: &NotificationEvent) -> bool {

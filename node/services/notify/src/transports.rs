@@ -6,6 +6,7 @@ mod hooks;
 mod mail;
 mod sms;
 mod telegram;
+mod twilio;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -97,9 +98,23 @@ impl Transports {
         }
     }
 
-    /// Normalizes user input to the stored form of a contact. Fails if it is invalid or this pool
-    /// would not send to it.
+    /// Normalizes user input to the stored form of a new contact. Fails if it is invalid or this
+    /// pool would not send to it.
     pub fn check(&self, transport: Transport, input: &str) -> Result<String, ContactError> {
+        let to = self.normalize(transport, input)?;
+        // Toll fraud uses other numbers. One that has been verified keeps working.
+        if transport == Transport::Sms && !contact::is_mobile(&to) {
+            return Err(ContactError::NotMobile);
+        }
+        Ok(to)
+    }
+
+    /// Returns the pool's limit of SMS per day, which is 0 without a provider.
+    pub(crate) fn sms_daily_max(&self) -> u64 {
+        self.sms.as_ref().map_or(0, |sms| sms.daily_max.into())
+    }
+
+    fn normalize(&self, transport: Transport, input: &str) -> Result<String, ContactError> {
         if !self.offered().contains(&transport) {
             return Err(ContactError::NotOffered(transport));
         }
@@ -126,35 +141,60 @@ impl Transports {
     /// Makes one delivery attempt of at most 20 seconds. Succeeds only if the server confirms that
     /// it accepted the message.
     pub async fn send(&self, contact: &Contact, message: &Message) -> Result<(), Failure> {
-        self.send_within(INTERACTIVE_TIMEOUT, contact, message).await
+        self.send_within(INTERACTIVE_TIMEOUT, contact, message).await.map(drop)
     }
 
+    /// Checks that the Telegram token is the configured bot's, and that the bot has no webhook.
+    /// Sends no message, and does not disturb a running node.
+    pub async fn check_telegram(&self) -> Result<(), Failure> {
+        let not_offered = || contact_failure(ContactError::NotOffered(Transport::Telegram));
+        self.telegram.as_ref().ok_or_else(not_offered)?.check().await
+    }
+
+    /// Returns the reference for [`Self::fetch_result`] if the provider reports the result later.
     pub(crate) async fn send_within(
         &self,
         timeout: Duration,
         contact: &Contact,
         message: &Message,
-    ) -> Result<(), Failure> {
+    ) -> Result<Option<String>, Failure> {
         let sent = tokio::time::timeout(timeout, self.dispatch(contact, message)).await;
         let sent = sent.unwrap_or_else(|_| {
             Err(FailureKind::Unknown.with_detail("timed out waiting for a response"))
         });
-        sent.map_err(|failure| {
-            let mut secrets = contact.secrets();
-            // Redact only this transport's credentials. Otherwise a user who controls the response
-            // could test guesses against the others.
-            secrets.extend(match contact.transport {
-                Transport::Mail => self.mail.iter().flat_map(mail::Relay::secrets).collect(),
-                Transport::Sms => self.sms.iter().flat_map(sms::secrets).collect(),
-                _ => Vec::new(),
-            });
-            failure.redact(secrets)
-        })
+        sent.map_err(|failure| self.redact(contact, failure))
     }
 
-    async fn dispatch(&self, contact: &Contact, message: &Message) -> Result<(), Failure> {
+    /// Returns the result of an accepted SMS, or `None` if the provider does not tell it.
+    pub(crate) async fn fetch_result(
+        &self,
+        contact: &Contact,
+        reference: &str,
+    ) -> Option<Result<(), Failure>> {
+        let provider = &self.sms.as_ref()?.provider;
+        let sent = twilio::fetch_result(&self.client, provider, reference).await?;
+        Some(sent.map_err(|failure| self.redact(contact, failure)))
+    }
+
+    fn redact(&self, contact: &Contact, failure: Failure) -> Failure {
+        let mut secrets = contact.secrets();
+        // Redact only this transport's credentials. Otherwise a user who controls the response
+        // could test guesses against the others.
+        secrets.extend(match contact.transport {
+            Transport::Mail => self.mail.iter().flat_map(mail::Relay::secrets).collect(),
+            Transport::Sms => self.sms.iter().flat_map(sms::secrets).collect(),
+            _ => Vec::new(),
+        });
+        failure.redact(secrets)
+    }
+
+    async fn dispatch(
+        &self,
+        contact: &Contact,
+        message: &Message,
+    ) -> Result<Option<String>, Failure> {
         // The configuration may have changed since the contact was created.
-        let to = self.check(contact.transport, &contact.to).map_err(contact_failure)?;
+        let to = self.normalize(contact.transport, &contact.to).map_err(contact_failure)?;
         let not_offered = || contact_failure(ContactError::NotOffered(contact.transport));
         let pool = message.pool_name.as_deref().unwrap_or(&self.pool_name);
         let now_ms = self.clock.now_ms();
@@ -162,7 +202,7 @@ impl Transports {
         let request = match contact.transport {
             Transport::Mail => {
                 let relay = self.mail.as_ref().ok_or_else(not_offered)?;
-                return relay.send(&to, pool, message, now_ms).await;
+                return relay.send(&to, pool, message, now_ms).await.map(|()| None);
             }
             Transport::Sms => {
                 let provider = &self.sms.as_ref().ok_or_else(not_offered)?.provider;
@@ -171,14 +211,14 @@ impl Transports {
             Transport::Telegram => {
                 let text = format!("{}\n{}", message.headline(pool), message.text);
                 let bot = self.telegram.as_ref().ok_or_else(not_offered)?;
-                return bot.send(&to, &message.append_link(&text)).await;
+                return bot.send(&to, &message.append_link(&text)).await.map(|()| None);
             }
             Transport::Webhook => hooks::webhook(&to, secret, pool, message, now_ms),
             Transport::Discord => hooks::discord(&to, pool, message),
             Transport::Ntfy => hooks::ntfy(&to, secret, pool, message),
         }?;
         let response = call::call(&self.client, Some(&self.guard), request).await?;
-        hooks::check_response(contact.transport, &response)
+        hooks::check_response(contact.transport, &response).map(|()| None)
     }
 }
 
@@ -186,7 +226,8 @@ fn contact_failure(error: ContactError) -> Failure {
     let kind = match error {
         // The next leader may have this transport configured.
         ContactError::NotOffered(_) => FailureKind::Transient,
-        _ => FailureKind::Rejected,
+        // The contact was valid when it was added, so the pool's rules have changed.
+        _ => FailureKind::Failed,
     };
     kind.with_detail(error.to_string())
 }

@@ -132,9 +132,11 @@ impl Subject {
 
     /// Returns whether the finding concerns the pool, and moves to each new leader.
     pub fn is_reported_by_leader(self) -> bool {
-        use AlarmKind::{NotificationsFailing, PriceSource, RegionRejected};
+        use AlarmKind::{NotificationLimit, NotificationsFailing, PriceSource, RegionRejected};
         match self {
-            Self::Alarm(NotificationsFailing | PriceSource | RegionRejected)
+            Self::Alarm(
+                NotificationsFailing | NotificationLimit | PriceSource | RegionRejected,
+            )
             | Self::Alert(Alert::NoticesStuck)
             | Self::Check(Check::WalletCheck)
             | Self::Outage(Outage::Payouts) => true,

@@ -200,6 +200,9 @@ alerts! {
             Warning, Node, NoEffect, 5 min, Fault, Once, Minutes(2), [], Handwritten;
         NoticesStuck "Notifications are not being delivered":
             Warning, Node, NoEffect, 10 min, Fault, Once, Minutes(2), [], Handwritten;
+        NotificationLimitReached "A limit on notifications is exhausted":
+            Warning, Node, NoEffect, 10 min, Fault, Once, Minutes(2), [],
+            Generated("the pool has exhausted a limit on notifications");
     }
 }
 
@@ -328,6 +331,8 @@ kinds! {
         RegionRejected "region_rejected" => RegionRejected;
         /// A notification channel keeps failing.
         NotificationsFailing "notifications" => NoticesStuck;
+        /// A pool-wide limit on notifications, such as the day's SMS, is exhausted.
+        NotificationLimit "notification_limit" => NotificationLimitReached;
         /// The node or CA certificate expires within weeks and has not been renewed.
         CertificateExpiring "certificate" => CertificateExpiring;
         /// The node or CA certificate has expired.

@@ -13,6 +13,7 @@ const REMOVED: &str = "It was this one: a new password removes recently added ch
                        receives no further alerts. If it is yours, log in and add it again.";
 const NO_SECOND_FACTOR: &str = "2FA is off, so the password alone logs in. Turn it on in Settings.";
 const NO_ALERTS: &str = "Alerts are off, so no offline worker is reported. Turn them on in Alerts.";
+const BOUNCED: &str = "Once it works again, turn it on in Alerts.";
 
 impl Writer<'_> {
     /// Returns what the reader of a security notification has to restore.
@@ -22,6 +23,7 @@ impl Writer<'_> {
         let is_secured = has(SecurityEvent::Secured);
         [
             (is_last && has(SecurityEvent::ContactRemoved), REMOVED),
+            (has(SecurityEvent::ContactBounced), BOUNCED),
             (is_secured && !has_second_factor(self.user), NO_SECOND_FACTOR),
             (is_secured && !has_offline_alerts(self.settings), NO_ALERTS),
         ]

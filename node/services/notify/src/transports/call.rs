@@ -44,12 +44,11 @@ impl ProviderResponse {
             .iter()
             .find_map(|at| Some(self.json.pointer(at)?.as_f64()?.ceil() as u64));
         Failure {
-            kind,
-            detail: format!("HTTP {} {detail}", self.status.as_u16()),
             retry_after_s: in_body.or(self.retry_after_s).unwrap_or(match self.status {
                 StatusCode::TOO_MANY_REQUESTS => RETRY_AFTER_DEFAULT_S,
                 _ => 0,
             }),
+            ..kind.with_detail(format!("HTTP {} {detail}", self.status.as_u16()))
         }
     }
 }

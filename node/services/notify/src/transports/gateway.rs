@@ -5,7 +5,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 
 use super::call::{FORM, JSON, ProviderResponse, Request, parse, with_body};
-use crate::{Failure, FailureKind};
+use crate::{Failure, FailureKind, Suspect};
 
 /// What a form escapes. A space becomes `%20`, because `+` means a space only in a query.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'*').remove(b'-').remove(b'.').remove(b'_');
@@ -63,7 +63,12 @@ pub(super) fn check_response(
         (400..500, _) => FailureKind::Transient,
         _ => FailureKind::Unknown,
     };
-    Err(response.failure(kind, ""))
+    let suspect = match response.status.as_u16() {
+        401 | 402 => Suspect::Account,
+        300..=399 | 429 | 500.. => Suspect::Provider,
+        _ => Suspect::Recipient,
+    };
+    Err(response.failure(kind, "").suspecting(suspect))
 }
 
 /// Returns every form in which `value` may have been sent.

@@ -105,7 +105,8 @@ pub(super) fn check_response(
         (Transport::Discord | Transport::Ntfy, 400..500) if !response.json.is_object() => {
             FailureKind::Transient
         }
-        (_, 410) | (Transport::Discord, 401 | 404) => FailureKind::Gone,
+        (Transport::Webhook, 410) => FailureKind::Gone,
+        (Transport::Discord, 401 | 404) if is_webhook_gone(response) => FailureKind::Gone,
         (_, 500..) => FailureKind::Unknown,
         // A user's own endpoint may return any status while it is being redeployed.
         (_, 408 | 429) | (Transport::Webhook, _) => FailureKind::Transient,
@@ -113,4 +114,9 @@ pub(super) fn check_response(
     };
     let detail_pointer = if transport == Transport::Ntfy { "/error" } else { "/message" };
     Err(response.failure(kind, detail_pointer))
+}
+
+/// Discord's codes for an unknown webhook and for an invalid webhook token.
+fn is_webhook_gone(response: &ProviderResponse) -> bool {
+    matches!(response.json["code"].as_u64(), Some(10015 | 50027))
 }

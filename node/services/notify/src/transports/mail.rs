@@ -23,7 +23,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 
 use crate::config::require;
 use crate::contact::is_alphanumeric_or;
-use crate::{ConfigError, Failure, FailureKind, MailConfig, MailTls, Message};
+use crate::{ConfigError, Failure, FailureKind, MailConfig, MailTls, Message, Suspect};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Shorter than the timeout for test messages, so that the specific cause can be reported.
@@ -98,7 +98,10 @@ impl Relay {
         let mail = self.compose(&to, pool, message, now_ms)?;
         let mut relay = self.open().await?;
         let started = self.begin_transaction(&mut relay).await;
-        started.map_err(|error| failure(FailureKind::Transient, &error))?;
+        started.map_err(|error| {
+            let suspect = if error.is_permanent() { Suspect::Account } else { Suspect::Provider };
+            failure(FailureKind::Transient, &error).suspecting(suspect)
+        })?;
         let sent = send_to_recipient(&mut relay, to, &mail).await;
         let _ = tokio::time::timeout(QUIT_TIMEOUT, relay.abort()).await;
         sent
@@ -230,20 +233,34 @@ async fn send_to_recipient(
             // An invalid or disabled mailbox, domain or address. A bare 550 could also mean that
             // the relay does not serve the pool, as with Exim.
             Some((1, 1..=3 | 6 | 10) | (2, 1)) => failure(FailureKind::Rejected, &error),
-            _ => failure(FailureKind::Transient, &error),
+            // Postfix rejects a sender only at this step.
+            Some((1, 7 | 8)) => {
+                failure(FailureKind::Transient, &error).suspecting(Suspect::Account)
+            }
+            _ => deferral(&error),
         }
     })?;
     relay.command(Data).await.map_err(|error| failure(FailureKind::Transient, &error))?;
     match relay.message(mail).await {
         Ok(_) => Ok(()),
-        // Rejected for content or size. Other permanent codes are the pool's problem, such as a
-        // daily limit.
+        // Rejected for content or size. Other permanent codes may pass, such as a daily limit.
         Err(error) if matches!(enhanced_status(&error), Some((6, _) | (3, 4))) => {
             Err(failure(FailureKind::Failed, &error))
         }
-        Err(error) if error.status().is_some() => Err(failure(FailureKind::Transient, &error)),
+        Err(error) if error.status().is_some() => Err(deferral(&error)),
         Err(error) => Err(failure(FailureKind::Unknown, &error)),
     }
+}
+
+/// Classifies a failure once the recipient is known. Relays use the same codes for one recipient and
+/// for all, except to shut down (421) and to demand a login (530).
+fn deferral(error: &Error) -> Failure {
+    let suspect = match error.status().map(u16::from) {
+        None | Some(421) => Suspect::Provider,
+        Some(530) => Suspect::Account,
+        Some(_) => Suspect::Recipient,
+    };
+    failure(FailureKind::Transient, error).suspecting(suspect)
 }
 
 /// Returns the subject and detail of the permanent enhanced status code (RFC 3463) at the start of

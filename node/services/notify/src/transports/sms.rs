@@ -1,29 +1,27 @@
 //! Single-segment SMS. Providers cannot distinguish a retry from a new message, so only an explicit
 //! rejection is classified as [`FailureKind::Transient`].
 
-use base64::prelude::{BASE64_STANDARD, Engine};
+use deunicode::deunicode_with_tofu;
 use hyper::header::AUTHORIZATION;
 use raftpool_net::http::Client;
 
 use super::call::{FORM, ProviderResponse, Request, call, form, post, with_body};
-use super::gateway;
+use super::{gateway, twilio};
 use crate::config::{require, require_url};
 use crate::contact::is_number;
 use crate::message::truncate;
-use crate::{ConfigError, Failure, FailureKind, Message, SmsConfig, SmsProvider};
+use crate::{ConfigError, Failure, FailureKind, Message, SmsConfig, SmsProvider, Suspect};
 
 const SEGMENT_CHARS: usize = 160;
 /// Length of Twilio's SIDs.
 const SID_CHARS: usize = 34;
 
-/// Validates the configuration and normalizes the calling codes to the `+49` form.
+/// Validates the configuration and normalizes the countries to the forms `US` and `+49`.
 pub(super) fn validate_config(mut config: SmsConfig) -> Result<SmsConfig, ConfigError> {
-    for country in &mut config.countries {
-        *country = format!("+{}", country.replace(' ', "").trim_start_matches(['+', '0']));
-    }
-    let countries = &config.countries;
-    let are_codes = !countries.is_empty() && countries.iter().all(|code| is_number(&code[1..]));
-    require(are_codes, "the SMS countries", "one or more calling codes such as \"+49\"")?;
+    let countries: Option<Vec<_>> = config.countries.iter().map(|it| parse_country(it)).collect();
+    config.countries = countries.unwrap_or_default();
+    let expected = "one or more country codes such as \"US\" or calling codes such as \"+49\"";
+    require(!config.countries.is_empty(), "the SMS countries", expected)?;
     let (SmsProvider::Twilio { url, .. }
     | SmsProvider::Vonage { url, .. }
     | SmsProvider::Gateway { url, .. }) = &config.provider;
@@ -46,6 +44,15 @@ pub(super) fn validate_config(mut config: SmsConfig) -> Result<SmsConfig, Config
     Ok(config)
 }
 
+fn parse_country(text: &str) -> Option<String> {
+    let code = text.replace(' ', "").to_ascii_uppercase();
+    if code.parse::<phonenumber::country::Id>().is_ok() {
+        return Some(code);
+    }
+    let digits = code.trim_start_matches(['+', '0']);
+    is_number(digits).then(|| format!("+{digits}"))
+}
+
 pub(super) fn secrets(config: &SmsConfig) -> Vec<String> {
     match &config.provider {
         SmsProvider::Twilio { account_sid, token, .. } => vec![account_sid.clone(), token.clone()],
@@ -54,26 +61,27 @@ pub(super) fn secrets(config: &SmsConfig) -> Vec<String> {
     }
 }
 
+/// Returns the ID of the message if its result can be requested later.
 pub(super) async fn send(
     client: &Client,
     provider: &SmsProvider,
     to: &str,
     pool: &str,
     message: &Message,
-) -> Result<(), Failure> {
+) -> Result<Option<String>, Failure> {
     let request = request(provider, to, &segment(pool, message), &message.id)?;
     let response = call(client, None, request).await?;
     match provider {
-        SmsProvider::Twilio { .. } => check_twilio_response(&response),
-        SmsProvider::Vonage { .. } => check_vonage_response(&response),
+        SmsProvider::Twilio { .. } => twilio::check_response(&response),
+        SmsProvider::Vonage { .. } => check_vonage_response(&response).map(|()| None),
         SmsProvider::Gateway { success, .. } => {
-            gateway::check_response(&response, success.as_ref())
+            gateway::check_response(&response, success.as_ref()).map(|()| None)
         }
     }
 }
 
 /// Renders the message as one GSM-7 segment. A single character outside GSM-7 would reduce the
-/// limit to 70, and some GSM-7 characters count twice.
+/// limit to 70, so other scripts are transliterated, and some GSM-7 characters count twice.
 fn segment(pool: &str, message: &Message) -> String {
     let to_gsm7 = |character| match character {
         '\n' => ' ',
@@ -86,7 +94,7 @@ fn segment(pool: &str, message: &Message) -> String {
         _ => '?',
     };
     let full_text = format!("{}. {}", message.headline(pool), message.text);
-    let text: String = full_text.chars().map(to_gsm7).collect();
+    let text: String = deunicode_with_tofu(&full_text, "?").chars().map(to_gsm7).collect();
     match &message.link {
         Some(link)
             if text.len() + link.len() < SEGMENT_CHARS
@@ -101,12 +109,11 @@ fn segment(pool: &str, message: &Message) -> String {
 fn request(provider: &SmsProvider, to: &str, text: &str, id: &str) -> Result<Request, Failure> {
     match provider {
         SmsProvider::Twilio { url, account_sid, token, from } => {
-            let url = url.trim_end_matches('/');
-            let url = format!("{url}/2010-04-01/Accounts/{account_sid}/Messages.json");
-            let login = BASE64_STANDARD.encode(format!("{account_sid}:{token}"));
+            let url = format!("{}.json", twilio::messages_url(url, account_sid));
+            let login = twilio::authorization(account_sid, token);
             let is_service = from.starts_with("MG") && from.len() == SID_CHARS;
             let sender = if is_service { "MessagingServiceSid" } else { "From" };
-            let head = post(&url, FORM).header(AUTHORIZATION, format!("Basic {login}"));
+            let head = post(&url, FORM).header(AUTHORIZATION, login);
             with_body(head, form(&[("To", to), (sender, from), ("Body", text)]))
         }
         SmsProvider::Vonage { url, key, secret, from } => {
@@ -128,30 +135,20 @@ fn request(provider: &SmsProvider, to: &str, text: &str, id: &str) -> Result<Req
     }
 }
 
-fn check_twilio_response(response: &ProviderResponse) -> Result<(), Failure> {
-    let kind = match (response.status.as_u16(), response.json["code"].as_u64()) {
-        (200..300, _) => return Ok(()),
-        // The recipient replied STOP.
-        (400..500, Some(21610)) => FailureKind::Gone,
-        // Not a valid number, or not a mobile number.
-        (400..500, Some(21211 | 21614)) => FailureKind::Rejected,
-        // Credentials, rate limit, sender number or balance, all of which the operator can fix.
-        (400..500, _) => FailureKind::Transient,
-        _ => FailureKind::Unknown,
-    };
-    Err(response.failure(kind, "/message"))
-}
-
 /// Vonage reports rejections with HTTP 200.
 fn check_vonage_response(response: &ProviderResponse) -> Result<(), Failure> {
-    let kind = match response.json["messages"][0]["status"].as_str() {
+    let (kind, suspect) = match response.json["messages"][0]["status"].as_str() {
         Some("0") => return Ok(()),
         // The number is barred or no longer in use.
-        Some("7" | "33") => FailureKind::Rejected,
-        None if response.status.is_client_error() => FailureKind::Transient,
-        Some("5") | None => FailureKind::Unknown,
-        // Rate limit, credentials, sender or balance, all of which the operator can fix.
-        Some(_) => FailureKind::Transient,
+        Some("7" | "33") => (FailureKind::Rejected, Suspect::Recipient),
+        // The credentials, a suspension, the balance, or an account without this API.
+        Some("4" | "8" | "9" | "11") => (FailureKind::Transient, Suspect::Account),
+        // Rate limits.
+        Some("1" | "10") => (FailureKind::Transient, Suspect::Provider),
+        None if response.status.is_client_error() => (FailureKind::Transient, Suspect::Provider),
+        Some("5") | None => (FailureKind::Unknown, Suspect::Provider),
+        // For example, a sender that one country does not allow.
+        Some(_) => (FailureKind::Transient, Suspect::Recipient),
     };
-    Err(response.failure(kind, "/messages/0/error-text"))
+    Err(response.failure(kind, "/messages/0/error-text").suspecting(suspect))
 }

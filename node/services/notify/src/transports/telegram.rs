@@ -1,14 +1,16 @@
 //! The pool's Telegram bot, which sends messages and receives `/start` commands.
 
+use std::convert::Infallible;
 use std::time::Duration;
 
+use raftpool_ledger::text::sanitize;
 use raftpool_net::http::Client;
 use serde_json::{Value, json};
 
 use super::call::{JSON, call, post, with_body};
 use crate::config::{require, require_url};
 use crate::contact::is_alphanumeric_or;
-use crate::{ConfigError, Failure, FailureKind, Service, TelegramConfig, chats};
+use crate::{ConfigError, Failure, FailureKind, Service, Suspect, TelegramConfig, chats};
 
 /// Long-polling timeout for updates. Must be shorter than the response timeout.
 const POLL_S: u64 = 10;
@@ -38,7 +40,25 @@ impl Bot {
     pub(super) async fn send(&self, chat: &str, text: &str) -> Result<(), Failure> {
         let preview = json!({ "is_disabled": true });
         let body = json!({ "chat_id": chat, "text": text, "link_preview_options": preview });
-        self.call_api("sendMessage", body).await.map(drop)
+        let Err(failure) = self.call_api("sendMessage", body).await else {
+            return Ok(());
+        };
+        // Another bot gets the same rejections for chats that it does not know.
+        if matches!(failure.kind, FailureKind::Rejected | FailureKind::Gone) {
+            let checked = self.check_name().await;
+            checked.map_err(|cause| Failure { kind: FailureKind::Transient, ..cause })?;
+        }
+        Err(failure)
+    }
+
+    /// Checks the bot without polling, which would interrupt the leader.
+    pub(super) async fn check(&self) -> Result<(), Failure> {
+        self.check_name().await?;
+        let webhook = self.call_api("getWebhookInfo", json!({})).await?;
+        if webhook["url"].as_str().is_some_and(|url| !url.is_empty()) {
+            return Err(account_failure("the bot has a webhook, so no chat can be connected"));
+        }
+        Ok(())
     }
 
     /// Polls for updates forever. Telegram allows only one poller per bot, so only the leader runs
@@ -46,15 +66,30 @@ impl Bot {
     pub(crate) async fn run_updates(&self, service: &Service) {
         let mut offset = 0;
         loop {
-            match self.process_updates(service, offset).await {
-                Ok(next) => offset = next,
-                Err(failure) => {
-                    tracing::warn!(%failure, "cannot fetch the Telegram bot's incoming messages");
-                    tokio::time::sleep(PAUSE_AFTER_FAILURE).await;
-                }
-            }
+            let Err(failure) = self.poll(service, &mut offset).await;
+            tracing::warn!(%failure, "cannot fetch the Telegram bot's incoming messages");
+            service.metrics.blame.record_poll(Err(&failure), service.clock.now_ms());
+            tokio::time::sleep(PAUSE_AFTER_FAILURE).await;
+        }
+    }
+
+    /// Polls until a request fails. Polling another bot would take its program's messages.
+    async fn poll(&self, service: &Service, offset: &mut u64) -> Result<Infallible, Failure> {
+        self.check_name().await?;
+        loop {
+            *offset = self.process_updates(service, *offset).await?;
+            service.metrics.blame.record_poll(Ok(()), service.clock.now_ms());
             tokio::time::sleep(PAUSE).await;
         }
+    }
+
+    async fn check_name(&self) -> Result<(), Failure> {
+        let me = self.call_api("getMe", json!({})).await?;
+        let (actual, expected) = (me["username"].as_str().unwrap_or_default(), &self.config.bot);
+        if actual.eq_ignore_ascii_case(expected) {
+            return Ok(());
+        }
+        Err(account_failure(&format!("the token belongs to the bot @{actual}, not to @{expected}")))
     }
 
     /// Handles one batch of updates and returns the offset that acknowledges it. Offset 0 requests
@@ -85,7 +120,7 @@ impl Bot {
     }
 
     async fn call_api(&self, method: &str, mut body: Value) -> Result<Value, Failure> {
-        let TelegramConfig { url, token } = &self.config;
+        let TelegramConfig { url, token, .. } = &self.config;
         let url = format!("{}/bot{token}/{method}", url.trim_end_matches('/'));
         let request = |body: &Value| with_body(post(&url, JSON), body.to_string());
         let mut response = call(&self.client, None, request(&body)?).await?;
@@ -95,14 +130,20 @@ impl Bot {
             response = call(&self.client, None, request(&body)?).await?;
         }
         // A response without `ok` comes from an intermediary and says nothing about the chat.
-        let kind = match (response.json["ok"].as_bool(), response.status.as_u16()) {
+        let (kind, suspect) = match (response.json["ok"].as_bool(), response.status.as_u16()) {
             (Some(true), _) => return Ok(response.json["result"].clone()),
-            (Some(false), 403) => FailureKind::Gone,
-            (Some(false), 400) => FailureKind::Rejected,
-            (_, 400..500) => FailureKind::Transient,
-            _ => FailureKind::Unknown,
+            (Some(false), 403) => (FailureKind::Gone, Suspect::Recipient),
+            (Some(false), 400) => (FailureKind::Rejected, Suspect::Recipient),
+            // The token is invalid, or a webhook or another program receives the bot's messages.
+            (Some(false), 401 | 404 | 409) => (FailureKind::Transient, Suspect::Account),
+            (_, 400..500) => (FailureKind::Transient, Suspect::Provider),
+            _ => (FailureKind::Unknown, Suspect::Provider),
         };
         let secrets = token.split(':').map(str::to_owned).collect();
-        Err(response.failure(kind, "/description").redact(secrets))
+        Err(response.failure(kind, "/description").suspecting(suspect).redact(secrets))
     }
+}
+
+fn account_failure(detail: &str) -> Failure {
+    FailureKind::Transient.with_detail(sanitize(detail)).suspecting(Suspect::Account)
 }

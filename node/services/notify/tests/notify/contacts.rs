@@ -20,10 +20,10 @@ async fn contacts_are_normalized() {
         (Mail, " Miner+Pool@Example.ORG\n", "miner+pool@example.org"),
         (Mail, "A Miner <a@example.org>", "a@example.org"),
         (Mail, "mailto:a@bücher.example", "a@xn--bcher-kva.example"),
-        (Sms, "+44 (0) 7700-900.123", "+447700900123"),
-        (Sms, "+44 07700 900123", "+447700900123"),
+        (Sms, "+44 (0) 7400-123.456", "+447400123456"),
+        (Sms, "+44 07400 123456", "+447400123456"),
         (Sms, "+49 (0151) 2345\u{2011}67\u{2013}89", "+4915123456789"),
-        (Sms, "\u{202a}0044\u{a0}7700/900123\u{202c}", "+447700900123"),
+        (Sms, "\u{202a}0044\u{a0}7400/123456\u{202c}", "+447400123456"),
         (Telegram, " -100123 ", "-100123"),
         (Webhook, "HTTPS://Hook.test:443/In/#top", "https://hook.test/In/"),
         (Ntfy, "ntfy.test/rigs/", "https://ntfy.test/rigs"),
@@ -46,7 +46,7 @@ async fn invalid_contact_is_rejected_with_cause() {
         (Mail, "root@localhost", "email address"),
         (Mail, "root@[10.0.0.1]", "email address"),
         (Sms, "07700 900123", "with a country code"),
-        (Sms, "+1 202 555 0100", "begin with +44, +49"),
+        (Sms, "+1 202 555 0100", "these countries: +44, +49"),
         (Telegram, "@miner", "/start"),
         (Webhook, "http://hook.test/", "https://"),
         (Webhook, "https://a:b@hook.test/", "without a username"),
@@ -65,6 +65,37 @@ async fn invalid_contact_is_rejected_with_cause() {
     }
 }
 
+fn with_countries(countries: &[&str]) -> Config {
+    let mut config = config();
+    config.sms.as_mut().unwrap().countries = countries.iter().map(|it| (*it).into()).collect();
+    config
+}
+
+#[tokio::test]
+async fn only_a_mobile_number_can_be_added_but_a_verified_one_keeps_working() {
+    let internet = FakeInternet::start().await;
+    let transports = internet.transports(with_countries(&["+1", "+39", "+44", "+49", "+225"]));
+    // Two premium numbers, a personal number, and the fixed lines of Berlin and Milan.
+    let others = ["+499001234567", "+19002345678", "+447012345678", "+4930123456", "+390212345678"];
+    for number in others {
+        assert_eq!(transports.check(Sms, number), Err(ContactError::NotMobile), "{number}");
+        transports.send(&contact_at(Sms, number), &message()).await.unwrap();
+    }
+    for number in ["+4915123456789", "+12025550123", "+393123456789", "+2250123456789"] {
+        assert_eq!(transports.check(Sms, number).as_deref(), Ok(number));
+    }
+}
+
+#[tokio::test]
+async fn country_code_tells_the_united_states_from_jamaica() {
+    let internet = FakeInternet::start().await;
+    for (country, allowed) in [("us", [true, false]), ("JM", [false, true]), ("+1", [true, true])] {
+        let transports = internet.transports(with_countries(&[country]));
+        let numbers = ["+1 202 555 0123", "+1 876 210 1234"];
+        assert_eq!(numbers.map(|it| transports.check(Sms, it).is_ok()), allowed, "{country}");
+    }
+}
+
 #[tokio::test]
 async fn invalid_setting_is_rejected_at_startup() {
     let internet = FakeInternet::start().await;
@@ -76,7 +107,10 @@ async fn invalid_setting_is_rejected_at_startup() {
     for (config, cause) in [
         (changed(|all| all.mail.as_mut().unwrap().from += "\r\nBcc: x"), "sender"),
         (changed(|all| all.mail.as_mut().unwrap().host += ":587"), "without a port"),
-        (changed(|all| all.sms.as_mut().unwrap().countries.push("DE".into())), "calling codes"),
+        (
+            changed(|all| all.sms.as_mut().unwrap().countries.push("Germany".into())),
+            "calling codes",
+        ),
         (changed(|all| all.telegram.as_mut().unwrap().token += "/x"), "token"),
         (changed(|all| all.ca_certs_pem = Some(b"none".into())), "CA certificates"),
         (gateway("POST", "/", "to={to}&text={message}", None), "{text}"),

@@ -42,7 +42,7 @@ pub const WEBHOOK_SECRET: &str = "whsec_c2VjcmV0IG9mIHRoZSB0ZXN0cw==";
 pub static CERTIFICATE: LazyLock<CertifiedKey<KeyPair>> = LazyLock::new(|| {
     let hosts = ["twilio", "vonage", "gateway", "telegram", "discord", "ntfy", "hook", "slow"];
     let mut names = hosts.map(|host| format!("{host}.test")).to_vec();
-    names.push("127.0.0.1".into());
+    names.extend(["127.0.0.1".into(), "ntfy.sh".into()]);
     rcgen::generate_simple_self_signed(names).unwrap()
 });
 
@@ -74,6 +74,8 @@ pub enum Reply {
     Drop,
 }
 
+type Responder = Box<dyn Fn(&RecordedRequest) -> Option<Reply> + Send>;
+
 pub struct FakeInternet {
     pub server: SocketAddr,
     pub clock: Arc<TestClock>,
@@ -82,6 +84,7 @@ pub struct FakeInternet {
     pub dialled: Mutex<Vec<SocketAddr>>,
     is_down: AtomicBool,
     replies: Mutex<VecDeque<Reply>>,
+    responder: Mutex<Responder>,
     seen: watch::Sender<Vec<RecordedRequest>>,
 }
 
@@ -95,6 +98,7 @@ impl FakeInternet {
             dialled: Mutex::default(),
             is_down: AtomicBool::new(false),
             replies: Mutex::default(),
+            responder: Mutex::new(Box::new(|_| None)),
             seen: watch::Sender::default(),
         });
         tokio::spawn(internet.clone().serve(listener));
@@ -105,9 +109,17 @@ impl FakeInternet {
         Transports::with_network(self.clone(), config, self.clock.clone()).unwrap()
     }
 
-    /// Queues a reply to send instead of the next success response.
+    /// Queues a reply to send instead of the next success response, except that of `getMe`.
     pub fn reply(&self, reply: Reply) {
         self.replies.lock().push_back(reply);
+    }
+
+    /// Lets `responder` replace any response.
+    pub fn respond_with(
+        &self,
+        responder: impl Fn(&RecordedRequest) -> Option<Reply> + Send + 'static,
+    ) {
+        *self.responder.lock() = Box::new(responder);
     }
 
     /// Refuses every connection, or accepts them again.
@@ -171,7 +183,10 @@ impl FakeInternet {
         if seen.header("host") == "slow.test" {
             return std::future::pending().await;
         }
-        let reply = self.replies.lock().pop_front();
+        let mut reply = self.responder.lock()(&seen);
+        if reply.is_none() && !seen.path.ends_with("/getMe") {
+            reply = self.replies.lock().pop_front();
+        }
         let respond = match reply.unwrap_or(Reply::Json(status, success)) {
             Reply::Json(status, body) => {
                 Response::builder().status(status).body(body.to_string().into())
@@ -229,6 +244,7 @@ pub fn with_sms(provider: SmsProvider) -> Config {
         }),
         telegram: Some(TelegramConfig {
             url: "https://telegram.test".into(),
+            bot: "pool_bot".into(),
             token: BOT_TOKEN.into(),
         }),
         has_webhooks: true,

@@ -8,6 +8,8 @@ mod relay;
 mod services;
 
 mod alarms;
+mod blame;
+mod budgets;
 mod coins;
 mod contacts;
 mod leader_crashes;

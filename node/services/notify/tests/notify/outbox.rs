@@ -81,7 +81,7 @@ async fn sms_is_retried_only_if_definitely_unsent() {
 #[tokio::test]
 async fn sms_beyond_the_pools_budget_are_not_sent() {
     let mut config = config();
-    config.sms.as_mut().unwrap().daily_max = 3;
+    config.sms.as_mut().unwrap().daily_max = 4;
     let pool = Pool::new(config).await;
     (1..=5).for_each(|user| pool.account(user, &contact(Transport::Sms)));
     pool.advance_minutes(DAY_MINUTES);
@@ -153,7 +153,7 @@ async fn backlog_on_one_transport_does_not_starve_others() {
     for user in 1..last {
         // Registrations per day are limited.
         pool.advance_minutes(2);
-        pool.account(user, &contact_at(Transport::Ntfy, "https://slow.test/rigs"));
+        pool.account(user, &contact_at(Transport::Discord, "https://slow.test/api/webhooks/1/a"));
         pool.raise(user, "rig");
     }
     pool.account(last, &contact(Transport::Webhook));
@@ -237,11 +237,15 @@ mod external {
         let relay = Relay::start("starttls").await;
         let pool = Pool::new(relay.config()).await;
         pool.account(1, &contact_at(Transport::Mail, "nobody@example.org"));
-        for state in [ContactState::On, ContactState::On, ContactState::Bounced] {
+        pool.account(2, &contact(Transport::Mail));
+        // The first rejection does not count, because nothing shows yet that the relay works.
+        for state in [ContactState::On, ContactState::On, ContactState::On, ContactState::Bounced] {
             pool.advance_minutes(60);
             pool.raise(1, "rig");
             pool.send().await;
             assert_eq!(contact_state(&pool), state);
+            pool.raise(2, "rig");
+            pool.send().await;
         }
         let log = format!("{:?}", pool.cluster.proposals()).to_lowercase();
         assert!(log.contains("recipient address rejected") && !log.contains("nobody"));

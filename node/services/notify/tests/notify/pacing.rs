@@ -92,7 +92,7 @@ async fn any_number_of_stopping_workers_costs_ten_sms_and_a_summary_a_day() {
 #[tokio::test]
 async fn routine_sms_leave_a_quarter_of_the_pools_budget() {
     let mut config = config();
-    config.sms.as_mut().unwrap().daily_max = 4;
+    config.sms.as_mut().unwrap().daily_max = 5;
     let pool = Pool::new(config).await;
     (1..=5).for_each(|user| pool.account(user, &contact(Transport::Sms)));
     pool.advance_minutes(DAY_MINUTES);

@@ -62,6 +62,12 @@ const NTFY: &[Field] = &[
 pub fn respond(seen: &RecordedRequest) -> Result<(u16, Value), String> {
     let bot = |method| format!("/bot{BOT_TOKEN}/{method}");
     let success = match seen.header("host") {
+        "twilio.test" if seen.method == "GET" => {
+            let start = format!("/2010-04-01/Accounts/{TWILIO_SID}/Messages/");
+            let sid = seen.path.strip_prefix(&start).and_then(|it| it.strip_suffix(".json"));
+            let is_valid = |sid: &&str| sid.len() == 34 && !seen.header("authorization").is_empty();
+            json!({ "sid": sid.filter(is_valid).ok_or("not described")?, "status": "delivered" })
+        }
         "twilio.test" => {
             let path = format!("/2010-04-01/Accounts/{TWILIO_SID}/Messages.json");
             check(seen, &path, FORM, TWILIO)?;
@@ -76,16 +82,24 @@ pub fn respond(seen: &RecordedRequest) -> Result<(u16, Value), String> {
             check(seen, &bot("getUpdates"), JSON, GET_UPDATES)?;
             json!({ "ok": true, "result": [] })
         }
+        "telegram.test" if seen.path.ends_with("/getMe") => {
+            check(seen, &bot("getMe"), JSON, &[])?;
+            json!({ "ok": true, "result": { "username": "Pool_bot" } })
+        }
+        "telegram.test" if seen.path.ends_with("/getWebhookInfo") => {
+            check(seen, &bot("getWebhookInfo"), JSON, &[])?;
+            json!({ "ok": true, "result": { "url": "" } })
+        }
         "telegram.test" => {
             check(seen, &bot("sendMessage"), JSON, SEND_MESSAGE)?;
             json!({ "ok": true, "result": { "message_id": 1 } })
         }
         "discord.test" => {
-            let path = "/api/webhooks/123/hook-token?wait=true";
-            check(seen, path, JSON, DISCORD)?;
+            let id = seen.path.split('/').nth(3).unwrap_or_default();
+            check(seen, &format!("/api/webhooks/{id}/hook-token?wait=true"), JSON, DISCORD)?;
             json!({ "id": "1" })
         }
-        "ntfy.test" => {
+        "ntfy.test" | "ntfy.sh" => {
             check(seen, "/", JSON, NTFY)?;
             json!({ "id": "1", "event": "message" })
         }

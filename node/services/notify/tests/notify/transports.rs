@@ -186,6 +186,13 @@ async fn the_longest_message_fits_every_service() {
 }
 
 #[tokio::test]
+async fn sms_transliterates_other_scripts() {
+    let config = Config { pool_name: "Наш майнинг".into(), ..config() };
+    let sms = sent(config, Transport::Sms, &message()).await.fields();
+    assert_eq!(sms["text"], "Nash maining: A test. It works. https://pool.test/a");
+}
+
+#[tokio::test]
 async fn failure_keeps_retry_delay_and_redacts_secrets() {
     let internet = FakeInternet::start().await;
     let transports = internet.transports(twilio("Pool"));

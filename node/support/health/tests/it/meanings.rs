@@ -60,6 +60,7 @@ const KINDS: &str = "
     nonce_contested          PayoutAlarm             Warning   coin  delayed
     not_backed_up            PayoutNotBackedUp       Warning   coin  -
     not_replicating          FollowerLags            Warning   node  degraded
+    notification_limit       NotificationLimitReached Warning  node  -
     notifications            NoticesStuck            Warning   node  -
     payee_quarantined        PayoutAlarm             Warning   coin  -
     pool_fees_too_low        PayoutAlarm             Warning   coin  delayed
