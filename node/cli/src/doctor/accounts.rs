@@ -67,3 +67,52 @@ pub(super) async fn examine_bot(config: &RawConfig) -> Option<Finding> {
         ),
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use raftpool_server::config::Config;
+    use raftpool_testkit::assert_contains;
+    use serde_json::json;
+
+    use super::*;
+
+    const MINIMAL: &str = r#"
+[pool]
+network = "mainnet"
+address = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz"
+[node]
+data_directory = "data"
+[daemon]
+urls = ["http://127.0.0.1:8080"]
+[accounts]
+key_file = "accounts-key"
+[notifications.telegram]
+bot = "@pool_bot"
+"#;
+
+    #[tokio::test]
+    async fn doctor_names_another_bot_and_a_webhook() {
+        use raftpool_server::finding::Severity::{Fine, Problem};
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("token");
+        std::fs::write(&file, "1:token\n").unwrap();
+        for (username, webhook, severity, cause) in [
+            ("pool_bot", "", Fine, "@pool_bot"),
+            ("other_bot", "", Problem, "@other_bot, not to @pool_bot"),
+            ("pool_bot", "https://hook.example/", Problem, "has a webhook"),
+        ] {
+            let body = json!({ "ok": true, "result": { "username": username, "url": webhook } });
+            let api = axum::Router::new().fallback(move || std::future::ready(body.to_string()));
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let address = listener.local_addr().unwrap();
+            tokio::spawn(axum::serve(listener, api).into_future());
+            let text = format!("{MINIMAL}token_file = {file:?}\nurl = \"http://{address}\"\n");
+            let config = Config::parse(Path::new("/etc/raftpool/pool.toml"), &text, []).unwrap();
+            let finding = examine_bot(&config.raw).await.unwrap();
+            assert_eq!(finding.severity, severity, "{finding:?}");
+            assert_contains(&finding.seen, cause);
+        }
+    }
+}
