@@ -163,7 +163,7 @@ mod external {
                     assert!(got["headers"]["bcc"].is_null() && got["is_ascii"] == true);
                 }
                 Transport::Sms => {
-                    let narrow = title.replace('[', "(").replace(']', ")").replace('ä', "?");
+                    let narrow = title.replace('[', "(").replace(']', ")").replace('ä', "a");
                     assert!(text(&got["text"]).starts_with(&narrow), "{got}");
                     assert_eq!(got["to"], "447700900123");
                 }
