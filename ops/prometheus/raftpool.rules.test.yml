@@ -923,7 +923,7 @@ tests:
       - alertname: NotificationLimitReached
         eval_time: 11m
         exp_alerts:
-          - exp_labels: { instance: 'node-1:9100', severity: 'ticket' }
+          - exp_labels: { severity: 'ticket' }
             exp_annotations:
               summary: 'the pool has exhausted a limit on notifications'
               runbook: raftpool help NotificationLimitReached
