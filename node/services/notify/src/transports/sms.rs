@@ -1,7 +1,7 @@
 //! Single-segment SMS. Providers cannot distinguish a retry from a new message, so only an explicit
 //! rejection is classified as [`FailureKind::Transient`].
 
-use deunicode::deunicode_with_tofu;
+use deunicode::deunicode_char;
 use hyper::header::AUTHORIZATION;
 use raftpool_net::http::Client;
 
@@ -94,7 +94,7 @@ fn segment(pool: &str, message: &Message) -> String {
         _ => '?',
     };
     let full_text = format!("{}. {}", message.headline(pool), message.text);
-    let text: String = deunicode_with_tofu(&full_text, "?").chars().map(to_gsm7).collect();
+    let text: String = full_text.chars().flat_map(transliterate).map(to_gsm7).collect();
     match &message.link {
         Some(link)
             if text.len() + link.len() < SEGMENT_CHARS
@@ -103,6 +103,15 @@ fn segment(pool: &str, message: &Message) -> String {
             format!("{text} {link}")
         }
         _ => truncate(&text, SEGMENT_CHARS),
+    }
+}
+
+/// Spells a letter in ASCII. Adds no dot and replaces no symbol, because either could turn a worker's
+/// name back into a link.
+fn transliterate(character: char) -> Vec<char> {
+    match deunicode_char(character).filter(|_| character.is_alphabetic()) {
+        Some(spelling) => spelling.chars().filter(|it| *it != '.').collect(),
+        None => vec![character],
     }
 }
 

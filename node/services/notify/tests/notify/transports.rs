@@ -193,6 +193,13 @@ async fn sms_transliterates_other_scripts() {
 }
 
 #[tokio::test]
+async fn transliteration_creates_no_link() {
+    let message = Message::new([0; 16], "test", "a\u{ff0e}org b\u{2024}org", "c.\u{20ac}", None);
+    let sms = sent(config(), Transport::Sms, &message).await.fields();
+    assert_eq!(sms["text"], "Pool: a?org b?org. c.?");
+}
+
+#[tokio::test]
 async fn failure_keeps_retry_delay_and_redacts_secrets() {
     let internet = FakeInternet::start().await;
     let transports = internet.transports(twilio("Pool"));
