@@ -305,6 +305,19 @@ test("Alert me leads to a Telegram link with a password as the only field", asyn
   });
 });
 
+test("the dialog closes once a link has turned a disabled chat on again", async () => {
+  const chat = { id: 3, way: "telegram", to: "123", state: "off", muted_kinds: [] };
+  const { queryClient } = open("/account/notifications", {
+    ...alertsNode(true),
+    [`${API}/contacts`]: () => ({ contacts_max: 5, ways: ["telegram"], items: [chat] }),
+  });
+  fireEvent.click(await screen.findByRole("button", { name: "Add channel" }));
+  await screen.findByLabelText("Chat ID");
+  chat.state = "on";
+  await act(() => queryClient.invalidateQueries());
+  await waitFor(() => expect(screen.queryByLabelText("Chat ID")).toBeNull());
+});
+
 test("a rejected email address is corrected without a second registration", async () => {
   const { asked } = open(SETUP, {
     ...alertsNode(false),

@@ -38,11 +38,12 @@ export function ContactsPanel({ isPrompting }: { isPrompting: boolean }) {
   // A Telegram link is a channel without a destination until it is used.
   const channels = data?.items.filter(({ to }) => to !== "").length;
   const needsFirst = data !== undefined && channels === 0 && data.ways.length > 0;
-  const [known, setKnown] = useState(channels);
-  if (channels !== known) {
-    setKnown(channels);
-    // Closes the dialog once a link has connected a chat.
-    if (isAdding && known !== undefined && (channels ?? 0) > known) setAdding(false);
+  const active = data?.items.filter(({ state }) => state === "on").length;
+  const [known, setKnown] = useState(active);
+  if (active !== known) {
+    setKnown(active);
+    // Closes the dialog once a link has connected a chat, or turned one on again.
+    if (isAdding && known !== undefined && (active ?? 0) > known) setAdding(false);
   }
   const isFull = data !== undefined && data.items.length >= data.contacts_max;
   const add = data && data.ways.length > 0 && (
