@@ -279,6 +279,7 @@ impl MockNode {
         pool["last_block_found_at_ms"] = json!(five_minutes_ago());
         pool["accounts"]["liabilities_atomic"] = json!("320000000");
         pool["payouts"] = json!({
+            "open_payouts": [],
             "next_earliest_at_ms": now_ms() + 9_059_000,
             "queue": {"index": 1, "miners": 3, "amount_atomic": "150000000"},
         });
