@@ -357,7 +357,8 @@ commands! { (draft, settings, it)
         rule: Accounts; scope: Coin; access: Public, Neutral; approvals: Usual; credits: [];
     RaiseNotifications "raise_notices" => notifications::reports::raise(with_accounts(draft)?, it);
         rule: Accounts, StaffChanges if notifications::kinds::has_staff_event(it),
-            TypedAlarms if notifications::kinds::has_typed_alarm(it);
+            TypedAlarms if notifications::kinds::has_typed_alarm(it),
+            ChannelRecovery if notifications::kinds::has_bounce(it);
         scope: Coin; access: Node, Neutral; approvals: Usual; credits: [];
     ClaimNotifications "claim_notices" => notifications::delivery::claim(with_accounts(draft)?, it);
         rule: Accounts, AlarmBudgets if !it.ntfy_sh_ids.is_empty();

@@ -84,6 +84,12 @@ pub(crate) fn has_typed_alarm(command: &crate::command::RaiseNotifications) -> b
     command.findings.iter().flat_map(|finding| &finding.fact).any(|event| event.alarm.is_some())
 }
 
+/// Returns whether a command announces a disabled contact, which nodes before version 19 do not know.
+pub(crate) fn has_bounce(command: &crate::command::RaiseNotifications) -> bool {
+    let mut events = command.findings.iter().flat_map(|finding| &finding.fact);
+    events.any(|event| event.security() == SecurityEvent::ContactBounced)
+}
+
 /// Builds the payload of a security event that concerns an address.
 pub(crate) fn address_security_payload(
     event: SecurityEvent,
