@@ -17,11 +17,12 @@ pub(crate) mod settings;
 pub(crate) mod verify;
 mod view;
 
+pub use budget::{NOTIFICATIONS_MAX, REPORTS_MAX};
 pub use contacts::{CONTACTS_MAX, WRONG_CODES_MAX};
 pub use delivery::BATCH_MAX;
 pub use kinds::{CHANNELS, KINDS, is_mandatory, is_on_by_default, kind_name};
-pub use outbox::{EVENTS_PER_NOTIFICATION_MAX, NOTIFICATIONS_MAX, RETENTION_MS};
-pub use reports::{FINDINGS_MAX, REPORTS_MAX, REPORTS_PER_USER_MAX};
+pub use outbox::{EVENTS_PER_NOTIFICATION_MAX, RETENTION_MS};
+pub use reports::{FINDINGS_MAX, REPORTS_PER_USER_MAX};
 pub use rules::RULES_MAX;
 pub use settings::{CONFIRM_WITHIN_MS, all_contacts};
 pub use settings::{Switch, has_offline_alerts, switch};

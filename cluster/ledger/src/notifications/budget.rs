@@ -6,13 +6,17 @@
 use raftpool_proto::ledger::{Notification, User};
 
 use super::pacing::is_routine;
-use super::{NOTIFICATIONS_MAX, REPORTS_MAX};
 use crate::Rule;
 use crate::command::{NotificationKind, Role};
 use crate::draft::Draft;
 use crate::error::CommandError;
 use crate::quota::{self, POOL, Quota};
 use crate::reader::{LedgerView, Result as ViewResult};
+
+/// Maximum number of stored notifications. Beyond it, the oldest finished one is evicted.
+pub const NOTIFICATIONS_MAX: u64 = 200_000;
+/// Maximum number of reports across all users.
+pub const REPORTS_MAX: u64 = 1_000_000;
 
 /// The messages that ntfy.sh accepts per UTC day from one IP address, also with a free account's
 /// token.

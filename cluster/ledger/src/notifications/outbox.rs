@@ -9,7 +9,7 @@ use raftpool_proto::ledger::{
     SecuringEffect, User,
 };
 
-use super::budget::extra_records;
+use super::budget::{NOTIFICATIONS_MAX, extra_records};
 use super::kinds::security_payload;
 use super::pacing::Pacing;
 use super::settings::{all_contacts, change_settings, is_on, is_reachable};
@@ -22,8 +22,6 @@ use crate::error::CommandError;
 use crate::key::{self, Key};
 use crate::users::store::adjust_count;
 
-/// Maximum number of stored notifications. Beyond it, the oldest finished one is evicted.
-pub const NOTIFICATIONS_MAX: u64 = 200_000;
 /// Additional capacity reserved for guaranteed notifications.
 const RESERVED_MAX: u64 = 50_000;
 /// Time for which a notification is kept, regardless of its state.

@@ -5,7 +5,7 @@ use raftpool_base::time::DAY_MS;
 use raftpool_proto::ledger::{Reference, Report, User};
 
 use super::KINDS;
-use super::budget::extra_records;
+use super::budget::{REPORTS_MAX, extra_records};
 use super::outbox::{change_totals, count_dropped, notify_user};
 use super::settings::change_settings;
 use crate::check::{ADDRESS_BYTES_MAX, WORKER_BYTES_MAX};
@@ -24,9 +24,6 @@ use crate::{Outcome, Rejection, key};
 pub const FINDINGS_MAX: usize = 500;
 /// Maximum number of reports per user. Further findings are dropped.
 pub const REPORTS_PER_USER_MAX: u64 = 20_000;
-
-/// Maximum number of reports across all users.
-pub const REPORTS_MAX: u64 = 1_000_000;
 
 const KEEP_MAX_MS: u64 = 90 * DAY_MS;
 const KEY_BYTES_MAX: usize = 320;
