@@ -53,8 +53,9 @@ impl DirectSender for TestSender {
         Some("test_pool_bot".into())
     }
 
+    /// One of them is reserved for alarms.
     fn sms_daily_max(&self) -> u64 {
-        2
+        3
     }
 
     fn check(&self, transport: ContactChannel, input: &str) -> Result<String, String> {
