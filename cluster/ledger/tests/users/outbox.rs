@@ -293,7 +293,7 @@ fn bounced_contact_is_announced_once_from_version_19() {
         ledger.apply_ok(add_contact("s", 1, Channel::Webhook, b"first"));
         ledger.apply_ok(confirm_contact(1, 1));
         ledger.apply_ok(add_contact("s", 2, Channel::Email, b"second"));
-        // The first contact is told of the second.
+        // The first contact is notified about the second.
         ledger.apply_ok(confirm_contact(1, 2));
         ledger.apply_ok(claim(1, 7));
         ledger.apply_ok(note_delivery(1, 7, Delivery::Gone));

@@ -16,7 +16,7 @@ const KEY_PREFIX: &str = "alarm ";
 const NAME_BYTES_MAX: usize = 200;
 pub(super) const TEXT_BYTES_MAX: usize = 500;
 
-/// What an operator is told about one problem.
+/// The content of an alarm about one problem.
 #[derive(Clone)]
 pub(crate) struct Alarm {
     pub(super) state: AlarmState,
