@@ -46,8 +46,7 @@ build_rocksdb() {
   ROCKSDB_COMPILE=1 CARGO_PROFILE_DEV_OPT_LEVEL=2 CARGO_PROFILE_DEV_DEBUG=false \
     cargo build --quiet --manifest-path "$build/sources/Cargo.toml" --lib \
     --features lz4,zstd,bindgen-runtime --no-default-features --target-dir "$build/target"
-  archive=$(find "$build/target" -path '*librocksdb-sys-*/out/librocksdb.a' -printf '%T@ %p\n' |
-    sort -n | tail -1 | cut -d' ' -f2-)
+  archive=$(find "$build/target" -name librocksdb.a -print -quit)
   [ -n "$archive" ] || fail "cannot find librocksdb.a in $build after building RocksDB"
   mkdir -p "$rocksdb_source"
   cp "$archive" "$rocksdb_source/librocksdb.a.new"
