@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::{env, fs, io};
 
-/// The minimum version required by `dashboard/package.json`.
-const NODE_VERSION_MIN: (u32, u32) = (20, 19);
+/// The major version required by `dashboard/package.json`.
+const NODE_VERSION_MIN: u32 = 26;
 
 const REVISION_DIGITS: usize = 9;
 
@@ -117,20 +117,17 @@ fn build(sources: &Path, directory: &Path, staged: &Path) -> io::Result<()> {
 }
 
 fn check_node() -> io::Result<()> {
-    let (major, minor) = NODE_VERSION_MIN;
     let requirement = format!(
-        "the dashboard is built with Node {major}.{minor} or newer and its npm (Debian 13: `apt install \
-         nodejs npm`; others: https://nodejs.org/en/download)"
+        "the dashboard is built with Node.js {NODE_VERSION_MIN} or newer and its npm \
+         (https://nodejs.org/en/download)"
     );
     let Ok(output) = Command::new("node").arg("--version").output() else {
         return Err(io::Error::other(format!("{requirement}; there is no `node`")));
     };
     let version = String::from_utf8_lossy(&output.stdout);
     let version = version.trim();
-    let mut numbers = version.trim_start_matches('v').split('.').map(str::parse);
-    let installed = (numbers.next(), numbers.next());
-    match installed {
-        (Some(Ok(major)), Some(Ok(minor))) if (major, minor) >= NODE_VERSION_MIN => Ok(()),
+    match version.trim_start_matches('v').split('.').next().map(str::parse::<u32>) {
+        Some(Ok(major)) if major >= NODE_VERSION_MIN => Ok(()),
         _ => Err(io::Error::other(format!("{requirement}; `node` is {version}"))),
     }
 }
