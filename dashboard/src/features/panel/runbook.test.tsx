@@ -21,3 +21,21 @@ test("a runbook has a title in words, and each of its links leads somewhere", as
   fireEvent.click(screen.getByRole("button", { name: "Link faulty" }));
   await screen.findByText("Check the firewall.");
 });
+
+const RUNBOOKS = import.meta.glob<string>("../../../../ops/runbooks/*.md", {
+  query: "?raw",
+  import: "default",
+  eager: true,
+});
+
+test("no runbook shows Markdown's syntax, or loses a row of a table", async () => {
+  const markdown = Object.values(RUNBOOKS).join("\n");
+  renderPanel(<RunbookButton name="All" label="Runbook" />, {
+    "/admin/v1/runbooks/All": { markdown },
+  });
+  fireEvent.click(await screen.findByText("Runbook"));
+  await screen.findAllByText("Meaning");
+  const dialog = screen.getByRole("dialog");
+  expect(dialog.textContent.match(/.{0,30}(\*\*|`|\]\(|\|-|^\s*[-#>] ).{0,30}/gm)).toBeNull();
+  expect(dialog.querySelectorAll("tr")).toHaveLength(markdown.match(/^\| /gm)?.length ?? -1);
+});
