@@ -13,6 +13,7 @@ use std::time::Instant;
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::environment;
+use raftpool_tests::files::read;
 use raftpool_tests::hosts::in_namespace;
 use raftpool_tests::s3::S3Server;
 use raftpool_tests::upgrade::Release;
@@ -113,7 +114,7 @@ async fn go_public(operator: &mut Operator) -> Result<()> {
 
 /// Creates a certificate in Certbot's place, and installs it with the manual's hook.
 async fn run_certbot_hook(host: &Machine) -> Result<()> {
-    let certbot = blocks(HTTPS, "Certbot")?[0].lines.concat();
+    let certbot = blocks(&read(HTTPS)?, "Certbot")?[0].lines.concat();
     let hook = certbot.split('\'').nth(1).context("no hook")?;
     let create = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 \
                   -subj /CN=pool.example -addext subjectAltName=DNS:pool.example \
@@ -141,8 +142,7 @@ async fn maintain(operator: &mut Operator) -> Result<()> {
 
     let process = operator.host(2).run(MAIN_PROCESS).await?;
     operator.host(2).run("echo 'APT::Get::ReInstall true;' >/etc/apt/apt.conf.d/again").await?;
-    let heading = "Rolling upgrade with the Debian package";
-    operator.follow("docs/operations/upgrading.md", heading, 2).await?;
+    operator.upgrade(2).await?;
     ensure!(operator.host(2).run(MAIN_PROCESS).await? != process, "the node was not restarted");
     operator.wait_for_voters(&[1, 2, 4]).await?;
     for host in 1..=3 {
@@ -215,7 +215,7 @@ async fn restore_a_copy_and_purge(operator: &mut Operator) -> Result<()> {
 /// Follows a recovery runbook until payouts are resumed. An empty `backup` means the newest.
 async fn recover(host: &Machine, runbook: &str, backup: &str) -> Result<()> {
     let mut cluster_id = String::new();
-    for line in blocks(runbook, "Procedure")?.into_iter().flat_map(|block| block.lines) {
+    for line in blocks(&read(runbook)?, "Procedure")?.into_iter().flat_map(|block| block.lines) {
         let command = line
             .replace("backup restore", &format!("backup restore {backup}"))
             .replace("NODE", "1")

@@ -1,4 +1,5 @@
-//! The manual's first six pages, from empty hosts to a public pool that pays and raises alarms.
+//! The manual's first six pages, from empty hosts to a public pool that pays, raises alarms and
+//! can be upgraded.
 //!
 //! Their TOML blocks are pasted as printed: the hosts resolve the providers' names to the test.
 
@@ -6,9 +7,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_ledger::COMMAND_VERSION;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::files::repository;
 use raftpool_tests::hosts::{Hosts, in_namespace};
+use raftpool_tests::upgrade::Release;
 use raftpool_tests::{environment, wait};
 use serde_json::{Value, json};
 use tokio::process::{Child, Command};
@@ -25,22 +28,73 @@ const ALARM_DEADLINE: Duration = Duration::from_secs(600);
 
 #[test]
 fn six_pages_lead_from_empty_hosts_to_a_payout_and_an_alarm() -> Result<()> {
+    let name = "six_pages_lead_from_empty_hosts_to_a_payout_and_an_alarm";
+    run(name, None, async |operator, mail| {
+        let password = follow_the_pages(operator, mail).await?;
+        let_the_files_diverge(operator).await?;
+        for host in 1..=3 {
+            operator.reboot(host).await?;
+            operator.wait_for_voters(&[1, 2, 3]).await?;
+        }
+        operator.mine_until_paid(2, 1).await?;
+        check_hosts(operator).await?;
+
+        add_channel(operator.host(2), &password, mail).await?;
+        operator.follow("docs/operations/monitoring.md", "Receive alarms", 1).await?;
+        tokio::time::timeout(ALARM_DEADLINE, wait_for_alarm(mail)).await.context("no alarm")?
+    })
+}
+
+/// Such a pool meets none of the conditions of the changelog's required actions.
+#[test]
+fn pool_from_the_previous_pages_upgrades_with_unchanged_files() -> Result<()> {
+    let name = "pool_from_the_previous_pages_upgrades_with_unchanged_files";
+    run(name, Some(Release::Previous), async |operator, mail| {
+        let password = follow_the_pages(operator, mail).await?;
+        operator.mine_until_paid(2, 1).await?;
+
+        operator.host(1).run("raftpool backup create").await?;
+        operator.version = env!("CARGO_PKG_VERSION").to_owned();
+        for host in [3, 2, 1] {
+            operator.upgrade(host).await?;
+        }
+        operator.wait_for_voters(&[1, 2, 3]).await?;
+        let finalized = operator.host(1).until("raftpool cluster finalize").await?;
+        ensure_contains(&finalized, &format!("version {COMMAND_VERSION} is finalized"))?;
+
+        operator.mine_until_paid(3, 2).await?;
+        check_hosts(operator).await?;
+        println!("{}", operator.host(1).until("raftpool status").await?);
+        add_channel(operator.host(2), &password, mail).await
+    })
+}
+
+/// Runs the steps of the test `name` among empty hosts. The operator begins with the `previous`
+/// release, if there is one.
+fn run(
+    name: &str,
+    previous: Option<Release>,
+    steps: impl AsyncFnOnce(&mut Operator, &mut MailServer) -> Result<()>,
+) -> Result<()> {
     let runtime = tokio::runtime::Runtime::new()?;
     if let Some(reason) = runtime.block_on(missing_requirement()) {
         return environment::cannot_run(reason);
     }
+    let program = previous.map(Release::program).transpose()?;
     // The hosts' network has no route to a mirror.
     runtime.block_on(debian_root())?;
-    let own = "full::deployments::debian::first_day::six_pages_lead_from_empty_hosts_to_a_payout_and_an_alarm";
-    in_namespace(own, 3, |hosts| async move {
+    in_namespace(&format!("full::deployments::debian::first_day::{name}"), 3, |hosts| async move {
         let directory = tempfile::tempdir()?;
-        build_packages(directory.path(), None).await?;
+        build_packages(directory.path(), program.as_deref()).await?;
         let mut mail = MailServer::start().await?;
         let _providers = start_providers(&hosts, directory.path(), &mail).await?;
         let mut operator = Operator::start(hosts, directory.path()).await?;
         operator.site_ca = "/packages/acme-root.crt";
+        if let Some(release) = previous {
+            operator.version = release.version().to_owned();
+        }
         provide_xelis(&operator, directory.path())?;
-        let result = follow_the_pages(&mut operator, &mut mail).await;
+        let result = steps(&mut operator, &mut mail).await;
         if result.is_err() {
             operator.print_journals().await;
         }
@@ -48,7 +102,8 @@ fn six_pages_lead_from_empty_hosts_to_a_payout_and_an_alarm() -> Result<()> {
     })
 }
 
-async fn follow_the_pages(operator: &mut Operator, mail: &mut MailServer) -> Result<()> {
+/// Sets up a public pool of three nodes, and returns the operator's password.
+async fn follow_the_pages(operator: &mut Operator, mail: &mut MailServer) -> Result<String> {
     provision(operator, 1).await?;
     start_too_early(operator.host(1)).await?;
     for page in [SINGLE_NODE, "docs/operations/backups.md", "docs/setup/public.md"] {
@@ -66,21 +121,7 @@ async fn follow_the_pages(operator: &mut Operator, mail: &mut MailServer) -> Res
     operator.follow_page("docs/setup/three-nodes.md", 1).await?;
     operator.wait_for_voters(&[1, 2, 3]).await?;
     operator.host(1).run("raftpool pool set payout_interval 1s --yes --reason test").await?;
-    let_the_files_diverge(operator).await?;
-
-    for host in 1..=3 {
-        operator.reboot(host).await?;
-        operator.wait_for_voters(&[1, 2, 3]).await?;
-    }
-    operator.mine_until_paid(2, 1).await?;
-    for host in 1..=3 {
-        operator.site(host, "/api/v1/pool").await?;
-        check_host(operator.host(host)).await?;
-    }
-
-    add_channel(operator.host(2), &password, mail).await?;
-    operator.follow("docs/operations/monitoring.md", "Receive alarms", 1).await?;
-    tokio::time::timeout(ALARM_DEADLINE, wait_for_alarm(mail)).await.context("no alarm")?
+    Ok(password)
 }
 
 async fn start_providers(hosts: &Hosts, shared: &Path, mail: &MailServer) -> Result<Child> {
@@ -137,11 +178,16 @@ async fn let_the_files_diverge(operator: &Operator) -> Result<()> {
     ensure_contains(&report, "the mail channel is missing on nodes 2, 3")
 }
 
-async fn check_host(host: &Machine) -> Result<()> {
-    host.run("systemctl is-active xelis-daemon; systemctl is-active xelis-wallet").await?;
-    host.run("curl --fail --silent --output /dev/null http://localhost:8002").await?;
-    host.until("raftpool backup list | grep 'remote, complete'").await?;
-    diagnose(host).await
+async fn check_hosts(operator: &Operator) -> Result<()> {
+    for number in 1..=3 {
+        operator.site(number, "/api/v1/pool").await?;
+        let host = operator.host(number);
+        host.run("systemctl is-active xelis-daemon; systemctl is-active xelis-wallet").await?;
+        host.run("curl --fail --silent --output /dev/null http://localhost:8002").await?;
+        host.until("raftpool backup list | grep 'remote, complete'").await?;
+        diagnose(host).await?;
+    }
+    Ok(())
 }
 
 /// Logs in over HTTPS, verifies the operator's email address, and sends a test to it.

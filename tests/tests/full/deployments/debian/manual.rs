@@ -1,7 +1,6 @@
 //! Extracts commands and configuration from the manual.
 
 use anyhow::{Context, Result, ensure};
-use raftpool_tests::files::read;
 
 /// A fenced code block.
 pub struct Block {
@@ -11,8 +10,7 @@ pub struct Block {
 }
 
 /// Returns the code blocks between a heading and the next one, except those that show output.
-pub fn blocks(page: &str, heading: &str) -> Result<Vec<Block>> {
-    let text = read(page)?;
+pub fn blocks(text: &str, heading: &str) -> Result<Vec<Block>> {
     let (_, rest) = text.split_once(&format!("# {heading}\n")).context("no such heading")?;
     blocks_in(rest.split("\n#").next().unwrap_or_default()).context(heading.to_owned())
 }

@@ -32,7 +32,7 @@ pub struct Operator {
     /// The manual's placeholders and examples with their values here, in the order of replacement.
     values: Vec<(&'static str, String)>,
     pub network: SimulatedNetwork,
-    /// The version of the package to install.
+    /// The version of the package to install, and of the manual to follow.
     pub version: String,
     /// Number of the manual's commands that have been run.
     pub commands: usize,
@@ -101,6 +101,13 @@ impl Operator {
         self.follow("docs/setup/install.md", "Install the package", host).await
     }
 
+    /// Drains a node of a cluster, and installs the package again.
+    pub async fn upgrade(&mut self, host: u64) -> Result<()> {
+        self.host(host).until("raftpool cluster check").await?;
+        let heading = "Rolling upgrade with the Debian package";
+        self.follow("docs/operations/upgrading.md", heading, host).await
+    }
+
     pub async fn reboot(&mut self, host: u64) -> Result<()> {
         self.machines.remove(&host).context("no such host")?.shut_down().await?;
         self.boot(host).await
@@ -115,7 +122,7 @@ impl Operator {
     /// Runs the commands under a heading, and adds its keys to the configuration. A block that names
     /// no particular node applies to `any_host`.
     pub async fn follow(&mut self, page: &str, heading: &str, any_host: u64) -> Result<()> {
-        for block in blocks(page, heading)? {
+        for block in blocks(&self.read_page(page)?, heading)? {
             if block.info == "toml" {
                 self.configure(any_host, &self.fill_in(&block)).await?;
             } else {
@@ -127,7 +134,7 @@ impl Operator {
 
     /// Runs all commands of a page, and pastes its configuration exactly as printed.
     pub async fn follow_page(&mut self, page: &str, any_host: u64) -> Result<()> {
-        for block in blocks_in(&read(page)?)? {
+        for block in blocks_in(&self.read_page(page)?)? {
             if block.info == "toml" {
                 self.paste(any_host, &block).await?;
             } else {
@@ -208,6 +215,14 @@ impl Operator {
         }
     }
 
+    fn read_page(&self, page: &str) -> Result<String> {
+        if self.version == env!("CARGO_PKG_VERSION") {
+            return read(page);
+        }
+        // `build_packages` has checked out the previous release.
+        std::fs::read_to_string(self.directory.join("sources").join(page)).context(page.to_owned())
+    }
+
     fn fill_in(&self, block: &Block) -> String {
         let mut text = block.lines.join("\n").replace("VERSION", &format!("{}-1", self.version));
         for (placeholder, value) in &self.values {
@@ -239,10 +254,6 @@ impl Operator {
         if command.contains("INVITATION") {
             let invitation = self.invitations.pop_front().context("no invitation")?;
             command = command.replace("INVITATION", &invitation);
-        }
-        // The previous release has no default configuration file.
-        if command.ends_with(" doctor") && self.version != env!("CARGO_PKG_VERSION") {
-            command = format!("{command} {CONFIG}");
         }
         // Warnings about this machine, such as a slow disk, are no reason to stop.
         if command.contains("raftpool doctor") {
