@@ -46,9 +46,9 @@ units() {
 credentials() {
   local found wanted
   found=$(awk -F'"' '/^#?\[/ { section = $0 } /^#?[a-z_]+_file = / && !/ca_file/ { print section, $2 }' "$1" | tr -d '#')
-  wanted=$(printf '[%s] /etc/raftpool/secrets/%s\n' wallet wallet-password accounts accounts.key \
-    notifications.mail mail-password notifications.sms.twilio twilio-token notifications.sms.vonage vonage-secret \
-    notifications.sms.gateway gateway-secret notifications.telegram telegram-token \
+  wanted=$(printf '[%s] /etc/raftpool/secrets/%s\n' wallet wallet-password api.tls.acme acme-hmac-key \
+    accounts accounts.key notifications.mail mail-password notifications.sms.twilio twilio-token \
+    notifications.sms.vonage vonage-secret notifications.sms.gateway gateway-secret notifications.telegram telegram-token \
     backup.remote backup-secret-key archive.remote archive-secret-key gateways.paypal paypal-secret \
     gateways.stripe stripe-key coins.monero.wallet monero-wallet-password coins.monero.options monero-daemon-password)
   [ "$found" = "$wanted" ] || fail "the installed example has these secrets: $found"

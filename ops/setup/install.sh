@@ -84,7 +84,7 @@ protect_configuration() {
 sample_configuration() {
   "$binary" config example |
     sed -E -e 's|^data_directory = .*|data_directory = "/var/lib/raftpool/data"|' \
-      -e 's!^#(password|daemon_password|key|token|secret|secret_key)_file = "!&/etc/raftpool/secrets/!'
+      -e '/^#ca_file /! s|^#[a-z_]+_file = "|&/etc/raftpool/secrets/|'
 }
 
 temporary=$(mktemp -d)
