@@ -22,7 +22,7 @@ impl Profile {
     }
 
     fn daily_limit_atomic(&self) -> u64 {
-        (3 * self.blocks_per_day + LUCKY_REWARDS) * REWARD_ATOMIC
+        (4 * self.blocks_per_day + LUCKY_REWARDS) * REWARD_ATOMIC
     }
 
     /// A withdrawal that is paid in three daily parts.
