@@ -169,9 +169,12 @@ impl Seller<'_> {
             let due_minor = value_minor(sale.amount_atomic, sale.price_minor);
             ensure!(sale.gross_minor() == due_minor, "{due_minor} cents were due for {sale:?}");
             let minimum_atomic = self.minimum_atomic(sale.reserved_at_ms);
-            // After the price has risen, the approved money buys fewer coins.
+            // After the price has risen, the approved money buys fewer coins. After it has fallen, the
+            // approved coins are rounded down to a cent.
             let is_approved = |it: &Approval| {
-                it.address == sale.address && it.sale_id < sale.id && it.gross_minor == due_minor
+                let covered_minor =
+                    it.gross_minor.min(value_minor(it.amount_atomic, sale.price_minor));
+                it.address == sale.address && it.sale_id < sale.id && covered_minor == due_minor
             };
             let is_enough =
                 sale.amount_atomic >= minimum_atomic || self.approvals.iter().any(is_approved);
