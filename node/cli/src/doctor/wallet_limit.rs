@@ -13,7 +13,7 @@ use raftpool_store::OfflineLedger;
 /// Number of recent payouts from which an average day is estimated.
 const PAYOUTS_MAX: usize = 100;
 /// The suggested limit covers this many average days, to allow for luck and for a backlog.
-const DAYS_COVERED: u128 = 3;
+const DAYS_COVERED: u128 = 4;
 /// It is at least this part of the reserve, because a new pool has no average day.
 const RESERVE_PARTS: u128 = 10;
 
@@ -162,14 +162,14 @@ mod tests {
     }
 
     #[test]
-    fn suggested_limit_covers_three_days_or_a_tenth_of_the_reserve() {
+    fn suggested_limit_covers_four_days_or_a_tenth_of_the_reserve() {
         let suggested = |funds: Funds| funds.suggested_atomic(NOW_MS) / XEL;
         assert_eq!(suggested(funds(500 * XEL, &[], true)), 50);
         let two_days = [(NOW_MS - DAY_MS, 41 * XEL), (NOW_MS - 2 * DAY_MS, 41 * XEL)];
-        assert_eq!(suggested(funds(500 * XEL, &two_days, true)), 130);
+        assert_eq!(suggested(funds(500 * XEL, &two_days, true)), 170);
         let six_hours = [(NOW_MS - DAY_MS / 4, 20 * XEL)];
-        assert_eq!(suggested(funds(500 * XEL, &six_hours, true)), 60);
-        assert_eq!(suggested(funds(500 * XEL, &six_hours, false)), 240);
+        assert_eq!(suggested(funds(500 * XEL, &six_hours, true)), 80);
+        assert_eq!(suggested(funds(500 * XEL, &six_hours, false)), 320);
     }
 
     #[test]
