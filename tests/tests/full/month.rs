@@ -114,7 +114,8 @@ impl Month {
             if hour % (DAYS_PER_VERDICT * 24) == 0 || hour == days * 24 {
                 println!("day {} has ended after {:.0?}", hour / 24, started.elapsed());
                 self.check_records().await?;
-                self.inboxes.check_miners(hour / 24)?;
+                let holds = |miner: usize| self.verdict.holds(&self.miners[miner].address);
+                self.inboxes.check_miners(hour / 24, holds)?;
             }
             self.work(hour, &mut plan).await.with_context(|| format!("after hour {hour}"))?;
         }

@@ -162,14 +162,21 @@ impl Inboxes {
     }
 
     /// Checks that routine mails are few, and reach no daily limit.
-    pub fn check_miners(&self, days: u64) -> Result<()> {
-        for to in (0..WITH_ALERTS).map(mailbox) {
+    pub fn check_miners(&self, days: u64, holds: impl Fn(usize) -> usize) -> Result<()> {
+        for miner in 0..WITH_ALERTS {
+            let to = mailbox(miner);
             let own = self.mails.iter().filter(|mail| mail.to == to);
             let count = |words| own.clone().filter(|it| it.subject.contains(words)).count() as u64;
             let (payouts, stops) = (count(" paid"), count("Offline"));
             println!("{to} has {payouts} mails about payouts, and {stops} about single rigs");
             ensure!(payouts <= days + 1, "{to} has {payouts} mails about payouts in {days} days");
-            ensure!(count("Payout failed") == 0, "{to} has heard of a failed payout");
+            // A hold stops the sale that is open at the time, and the seller must learn why.
+            let (stopped, failed): (Vec<_>, Vec<_>) = own
+                .clone()
+                .filter(|it| it.subject.contains("Payout failed"))
+                .partition(|it| it.body.contains("Reason: the address is on hold"));
+            ensure!(failed.is_empty(), "{to} has heard of a failed payout: {failed:#?}");
+            ensure!(stopped.len() <= holds(miner), "{to} has more mails than holds: {stopped:#?}");
             ensure!(count("limit exceeded") == 0, "{to} has reached a daily limit");
         }
         Ok(())

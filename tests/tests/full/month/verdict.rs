@@ -71,6 +71,11 @@ impl Verdict {
         Self { changes, ..Self::default() }
     }
 
+    /// Returns how often the operator has put an address on hold.
+    pub fn holds(&self, address: &str) -> usize {
+        self.changes[address].iter().filter(|(_, change)| matches!(change, Change::Hold)).count()
+    }
+
     /// Judges all days so far, and reports every address that fails.
     pub async fn check(
         &mut self,
