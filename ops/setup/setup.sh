@@ -126,3 +126,4 @@ ops/setup/system-packages.sh build
 . ops/setup/env.sh
 provide_rocksdb
 configure_cargo
+ops/setup/claim-build-output.sh

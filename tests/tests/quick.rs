@@ -3,6 +3,7 @@
 #[cfg(target_env = "gnu")]
 mod allocator;
 mod architecture;
+mod clones;
 pub(crate) mod documents;
 mod proxy;
 pub(crate) mod released;
