@@ -8,11 +8,12 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use raftpool_store::Damage;
 use raftpool_testkit::{Random, copy_all};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, HEALING_DEADLINE};
 use raftpool_tests::command::ensure_contains;
+use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::scenario::credited_by_worker;
@@ -161,8 +162,10 @@ impl Run {
     }
 
     async fn submit(&mut self, node: &NodeProcess) -> Result<()> {
+        // A damaged node may never serve again, so `connect_miner` would wait in vain.
+        let stratum = node.stratum().context("the node does not serve miners")?;
         // At a rising difficulty, so many shares without a block would raise an alert.
-        let mut miner = node.connect_miner(MINERS[0], "rig", "d=1000").await?;
+        let mut miner = ScriptedMiner::connect(stratum, MINERS[0], "rig", "d=1000").await?;
         for count in 1..=SHARES_PER_CONNECTION {
             self.receipts.submitted += 1;
             miner.submit_and_wait(1).await?;
