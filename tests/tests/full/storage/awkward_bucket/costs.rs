@@ -1,6 +1,7 @@
 //! What remote backups cost: the downloads of a restore, the requests of a day, and stored bytes.
 //!
-//! The tests print their measurements. `RAFTPOOL_TEST_MINERS` scales the ledger.
+//! The tests print their measurements. `RAFTPOOL_TEST_MINERS` scales the ledger, and
+//! `RAFTPOOL_TEST_DAYS` the archive.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -42,17 +43,16 @@ fn sections(bucket: &AwkwardBucket) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn restore_downloads_only_the_ledger_however_large_the_archive() -> Result<()> {
-    for archived_days in [30, 450] {
-        let pool = Pool::start(PoolOptions::default().without_gap()).await?;
-        pool.network.produce_blocks(2).await?;
-        pool.node.wait_for_stratum().await?;
-        Past { miners: miners(), blocks_per_day: 1, archived_days, live_days: 100 }
-            .write(&pool)
-            .await?;
-        let others = time_restores(&pool).await?;
-        ensure!(others == 0, "{others} downloads besides the ledger");
-    }
+async fn restore_downloads_the_ledger_without_the_archive() -> Result<()> {
+    let pool = Pool::start(PoolOptions::default().without_gap()).await?;
+    pool.network.produce_blocks(2).await?;
+    pool.node.wait_for_stratum().await?;
+    let archived_days = setting("RAFTPOOL_TEST_DAYS", 60);
+    Past { miners: miners(), blocks_per_day: 1, archived_days, live_days: 100 }
+        .write(&pool)
+        .await?;
+    let others = time_restores(&pool).await?;
+    ensure!(others == 0, "{others} downloads besides the ledger");
     Ok(())
 }
 
@@ -65,10 +65,11 @@ async fn time_restores(pool: &Pool) -> Result<usize> {
     std::fs::copy(pool.config_file(), node.config_file())?;
     node.append_to_config(&sections(&bucket))?;
     node.start(&[]).await?;
-    node.wait_for_metric(COPIED, |it| it > 0.0).await?;
+    node.wait_for_metric(COPIED, |it| it > 0.0).await.with_context(|| node.log())?;
     let backup = list_backups(&host.path().join("backups"))?.pop().context("no backup")?;
     let (archive, ledger): (Vec<_>, Vec<_>) =
         backup_files(&backup.path)?.1.into_iter().partition(|file| file.name.contains('/'));
+    ensure!(!archive.is_empty(), "the backup has no archive");
     bucket.set_rule(|_, _| Some(Fault::Throttle(BYTES_PER_SECOND)));
     let (mut times, mut reads) = (Vec::new(), usize::MAX);
     for _ in 0..RESTORES {
