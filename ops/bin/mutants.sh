@@ -35,7 +35,7 @@ done >target/mutants-list.json
 
 # The tests of `make test`, except those that inspect the source files, which the mutants lengthen.
 filter="($(ops/bin/test-suite.sh quick --print-filter))
-  - (binary(system) & test(/^quick::(architecture|documents)::/))"
+  - (binary(system) & test(/^quick::(architecture|documents)::/)) - (binary_id(raftpool-api::it) & test(/^layers::/))"
 export RAFTPOOL_TEST_PERCENT=${RAFTPOOL_TEST_PERCENT:-10}
 cargo build --quiet --locked --workspace --bin raftpool-mutants
 exec "$CARGO_TARGET_DIR/debug/raftpool-mutants" \

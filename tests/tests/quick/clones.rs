@@ -19,7 +19,7 @@ fn older_clone_runs_its_own_code_after_another_was_built() -> Result<()> {
     }
     for name in ["first", "second", "first"] {
         let output = Command::new("sh")
-            .args(["-c", "\"$0\" && cargo run --offline --quiet"])
+            .args(["-c", "bash \"$0\" && cargo run --offline --quiet"])
             .arg(repository().join("ops/setup/claim-build-output.sh"))
             .current_dir(root.path().join(name))
             .env("CARGO_TARGET_DIR", root.path().join("target"))
