@@ -238,3 +238,17 @@ fn a_search_in_steps_of_any_size_finds_public_names_and_confirms_no_guess() {
         assert!(find("tr0ub").is_empty());
     }
 }
+
+#[test]
+fn longer_ban_keeps_a_name_as_hidden_or_public_as_it_was() {
+    let mut ledger = ledger_at(COMMAND_VERSION);
+    let (miner, worker, reason) = ("y".into(), SECRET.into(), "invalid shares".into());
+    let until_ms = ledger.now_ms + 60_000;
+    let ban = BanWorker { miner, worker, reason, until_ms, is_password_name: true };
+    ledger.apply_ok(Body::BanWorker(ban));
+    let hidden = format!("***4~{}", ledger.index);
+    ledger.apply_ok(ban_worker("y", &hidden, "by an operator", until_ms + 1));
+    ledger.apply_ok(ban_worker("y", "rig1", "invalid shares", until_ms + 1));
+    let bans = read(&ledger, |view| view.bans(None, 9, until_ms));
+    assert_eq!(Vec::from_iter(bans.iter().map(|ban| &ban.worker)), [&hidden, "rig1"]);
+}

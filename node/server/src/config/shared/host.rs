@@ -144,6 +144,13 @@ mod tests {
     use super::*;
 
     #[test]
+    fn file_is_named_after_its_key() {
+        let host = HostConfig::empty(Path::new("/srv/pool/node.toml"));
+        let name = host.file_name_for("coins.monero.wallet.password_file");
+        assert_eq!(name, "coins-monero-wallet-password");
+    }
+
+    #[test]
     fn inviting_node_chooses_paths_only_beside_the_configuration() {
         let host = HostConfig::empty(Path::new("/srv/pool/node.toml"));
         for path in ["key", "./tls/key.pem", "/srv/pool/tls/key.pem"] {

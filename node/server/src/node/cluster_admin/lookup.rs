@@ -167,3 +167,24 @@ fn ban_row(LocalBan { who, reason, until_ms }: LocalBan) -> LocalBanRow {
         LocalBanTarget::Ip(ip) => LocalBanRow { ip: ip.to_string(), ..row },
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_node_adds_a_limited_number_of_rows() {
+        let rows = || (0..=ROWS_MAX).map(|number| (format!("miner{number}"), "192.0.2.1".into()));
+        let rejection = |(miner, ip)| RejectionRow { miner, ip, ..RejectionRow::default() };
+        let ban = |(miner, _)| LocalBanRow { miner, ..LocalBanRow::default() };
+        let response = LookupResponse {
+            sources: rows().map(|(miner, ip)| MinerSource { miner, ip }).collect(),
+            rejections: rows().map(rejection).collect(),
+            bans: rows().map(ban).collect(),
+        };
+        let mut all = Lookup::default();
+        add_response(&mut all, 4, response);
+        assert_eq!([all.sources.len(), all.rejections.len(), all.bans.len()], [ROWS_MAX; 3]);
+        assert_eq!((all.rejections[0].node_id, all.bans[0].0), (4, 4));
+    }
+}

@@ -212,6 +212,7 @@ async fn ledger_and_connected_workers_are_merged_across_pages() -> anyhow::Resul
     assert_eq!(first["items"][1]["name"], "cellar");
     assert!(first["items"][1]["last_share_at_ms"].is_null(), "{first}");
     assert_eq!(first["next_after"], "cellar");
+    assert_eq!(first["summary"]["workers"], 3);
     assert_eq!(first["unavailable_node_ids"], json!([3]));
     let last = admin.socket.get(&format!("{path}&after=cellar")).await?;
     assert_eq!(last["items"][0]["name"], "garage");

@@ -6,6 +6,7 @@ mod limits;
 mod privacy;
 
 use anyhow::{Result, ensure};
+use raftpool_base::time::DAY_MS;
 use serde_json::{Value, json};
 
 use crate::support::{ALICE, BOB, NOW_MS, TestPool};
@@ -249,5 +250,15 @@ async fn front_ends_get_every_number_that_they_chart_or_format() -> Result<()> {
     let miner = get(&pool, &format!("{POOL}/miners/{BOB}")).await?;
     assert!(miner["pendingShares"].as_f64() > Some(0.0), "{miner}");
     assert_eq!(get(&pool, &format!("{POOL}/miners/xet:nobody")).await?["pendingShares"], 0);
+    Ok(())
+}
+
+#[tokio::test]
+async fn past_day_does_not_count_the_miners_of_its_first_hour() -> Result<()> {
+    let pool = TestPool::filled().await?;
+    pool.clock.advance(DAY_MS - NOW_MS % DAY_MS + 120_000);
+    pool.credit(BOB, "rig", 900_000)?;
+    let stats = &get(&pool, &format!("{POOL}/performance?r=Month&i=Day")).await?["stats"];
+    assert_eq!(column(stats, "connectedMiners"), json!([null, 1]));
     Ok(())
 }

@@ -230,3 +230,14 @@ async fn invalid_requests_are_rejected_with_cause_and_not_proposed() -> Result<(
     assert_eq!(pool.cluster.proposal_count(), proposals);
     Ok(())
 }
+
+#[tokio::test]
+async fn taken_name_or_prefix_is_reported_at_its_field() -> Result<()> {
+    let (_pool, farm) = farm().await?;
+    create_group(&farm, "North", &["rack"]).await?;
+    for (name, prefix, field) in [("North", "shed", "name"), ("South", "RACK", "prefixes")] {
+        let group = json!({ "name": name, "prefixes": [{ "text": prefix }] });
+        assert_eq!(farm.post(GROUPS, group).await?.expect(409)?["parameter"], field);
+    }
+    Ok(())
+}

@@ -9,8 +9,9 @@ use raftpool_ledger::command::{
 use raftpool_ledger::view::NotificationState::{Dropped, Sent, Waiting};
 use raftpool_ledger::{Cluster, Outcome, Rule, compose, testing};
 use raftpool_notify::{Contact, Transport};
+use serde_json::json;
 
-use crate::internet::{config, contact, contact_at};
+use crate::internet::{Reply, config, contact, contact_at};
 use crate::pool::{DAY_MINUTES, Pool, address, session};
 use crate::watcher::grant_operator_role;
 
@@ -146,6 +147,18 @@ async fn codes_and_miners_leave_part_of_ntfy_shs_250_messages_to_alarms() {
         pool.advance_minutes(DAY_MINUTES / 2);
         pool.send().await;
         assert_eq!(pool.newest(21).state(), Sent);
+    }
+}
+
+#[tokio::test]
+async fn message_to_ntfy_sh_is_retried_on_the_day_of_its_failure() {
+    let pool = pool(SINCE, 200, 2, &contact_at(Transport::Ntfy, "https://ntfy.sh/rigs")).await;
+    pool.raise(2, "rig");
+    pool.internet.reply(Reply::Json(503, json!({})));
+    for state in [Waiting, Sent] {
+        pool.send().await;
+        assert_eq!(pool.delivery_outcome(2), (1, state));
+        pool.advance_minutes(60);
     }
 }
 

@@ -60,3 +60,15 @@ fn removing_every_daemon_too_early_is_reported() {
     let [finding] = &status.findings[..] else { panic!("{:?}", status.findings) };
     assert!(finding.is(Alert::PayoutAlarm) && finding.summary.contains("1 maturing block"));
 }
+
+#[test]
+fn any_one_node_with_a_daemon_can_finish_the_coin() {
+    for keeper in 0..3 {
+        let mut status = closed(&NodeHealth::default(), Some("1 maturing block"));
+        status.findings.clear();
+        status.nodes[keeper].vitals = Some(with_daemon(NodeHealth::default()));
+        History::default().evaluate(&mut status, &LedgerReport::default(), NOW_MS);
+        let findings = &status.findings;
+        assert!(!findings.iter().any(|it| it.is(Alert::PayoutAlarm)), "{findings:?}");
+    }
+}

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::fixture::{PanelFixture, column};
 use super::permissions::{prepare_changes, prepare_payout};
 use crate::coins::add_monero;
+use crate::gateways::offer_gateways;
 use crate::socket::by_otto;
 use crate::support::{ALICE, BOB, NOW_MS, TestPool};
 
@@ -138,6 +139,17 @@ async fn the_second_operator_sees_what_the_first_did() -> Result<()> {
     fixture.post("cashier", "/payouts/resume", json!({}), "ok").await?;
     resumption.confirm("overtaken").await?;
     resumption.reopen().await?.assert_says("already been resumed by cashier");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_paused_gateway_names_the_operator_who_paused_it() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    offer_gateways(&fixture.pool)?;
+    let paypal = json!({"provider": "paypal"});
+    fixture.post("support", "/gateways/pause", paypal.clone(), "ok").await?;
+    let pause = Dialog::open(&fixture, "owner", "/gateways/pause", paypal).await?;
+    pause.assert_says("PayPal has already been paused by support: “a try”");
     Ok(())
 }
 

@@ -100,3 +100,29 @@ fn risk(reserve: Option<Reserve>) -> String {
 fn lacks_rewards(reserve: Reserve) -> bool {
     reserve.expected_income_atomic == 0 && reserve.blocks == 0
 }
+
+#[cfg(test)]
+mod tests {
+    use raftpool_ledger::coin::CoinParams;
+
+    use super::*;
+
+    #[test]
+    fn pool_without_a_block_knows_its_risk_only_if_ruin_is_certain() {
+        let new = Reserve {
+            held_atomic: 1,
+            required_atomic: Some(0),
+            ruin_per_million: 0,
+            level: ReserveLevel::Safe,
+            changed_at_ms: 0,
+            expected_income_atomic: 0,
+            blocks: 0,
+        };
+        assert_eq!(risk(Some(new)), "unknown");
+        assert_eq!(risk(Some(Reserve { ruin_per_million: 1_000_000, ..new })), "100.0000%");
+        assert_eq!(
+            required(CoinParams::DEFAULT.currency, Some(new)),
+            "an amount that depends on the first block reward"
+        );
+    }
+}

@@ -42,3 +42,12 @@ async fn recurring_alarm_is_as_severe_as_its_worst_episode() {
         }
     }
 }
+
+#[tokio::test]
+async fn lasting_alarm_is_sent_again_once_its_problem_is_milder() {
+    let mut fixture = Fixture::new().await;
+    let critical = fixture.run(600, |it| fail_daemon(it, true)).await;
+    assert!(critical.last().is_some_and(|it| it.starts_with("CRITICAL")), "{critical:?}");
+    let milder = fixture.run(600, |it| fail_daemon(it, false)).await;
+    assert_eq!(milder, ["Warning: A daemon is not working (node 2)"]);
+}
