@@ -1,7 +1,6 @@
 //! What remote backups cost: the downloads of a restore, the requests of a day, and stored bytes.
 //!
-//! The tests print their measurements. `RAFTPOOL_TEST_MINERS` scales the ledger, and
-//! `RAFTPOOL_TEST_DAYS` the archive.
+//! The tests print their measurements. `RAFTPOOL_TEST_MINERS` scales the ledger.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -43,16 +42,17 @@ fn sections(bucket: &AwkwardBucket) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn restore_downloads_the_ledger_without_the_archive() -> Result<()> {
-    let pool = Pool::start(PoolOptions::default().without_gap()).await?;
-    pool.network.produce_blocks(2).await?;
-    pool.node.wait_for_stratum().await?;
-    let archived_days = setting("RAFTPOOL_TEST_DAYS", 60);
-    Past { miners: miners(), blocks_per_day: 1, archived_days, live_days: 100 }
-        .write(&pool)
-        .await?;
-    let others = time_restores(&pool).await?;
-    ensure!(others == 0, "{others} downloads besides the ledger");
+async fn restore_downloads_only_the_ledger_however_large_the_archive() -> Result<()> {
+    for archived_days in [30, 450] {
+        let pool = Pool::start(PoolOptions::default().without_gap()).await?;
+        pool.network.produce_blocks(2).await?;
+        pool.node.wait_for_stratum().await?;
+        Past { miners: miners(), blocks_per_day: 1, archived_days, live_days: 100 }
+            .write(&pool)
+            .await?;
+        let others = time_restores(&pool).await?;
+        ensure!(others == 0, "{others} downloads besides the ledger");
+    }
     Ok(())
 }
 
