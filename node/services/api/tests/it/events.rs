@@ -19,7 +19,7 @@ const DEADLINE: Duration = Duration::from_secs(20);
 /// A parsed server-sent event.
 #[derive(Debug)]
 pub struct Event {
-    name: String,
+    pub name: String,
     pub data: Value,
     /// Size on the wire, including the framing of an HTTP chunk.
     bytes: usize,

@@ -2,7 +2,6 @@
 //! the OpenAPI document, so new ones are covered automatically.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::command::command::Body;
@@ -13,11 +12,11 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::view::LedgerView;
 use serde_json::{Value, json};
 
+use crate::events::Client;
 use crate::incentives::{SUNDAY, advance_days, rules, set_rules};
 use crate::owners::{change, create_session};
 use crate::support::{ALICE, BOB, TestPool, decimal};
 
-const DEADLINE: Duration = Duration::from_secs(60);
 const CAROL: &str = "xet:carol";
 
 /// Public endpoints that are not in the OpenAPI document.
@@ -142,22 +141,20 @@ async fn pages(pool: &TestPool, path: &str, operation: &Value) -> Result<(bool, 
     }
 }
 
-/// Returns the event stream's full history and the current state of its topics.
+/// Returns the event stream's full history and the state of each topic, once. The server's next tick
+/// can repeat a state at any moment.
 async fn events(pool: &TestPool) -> Result<String> {
     let topics = format!("pool,blocks,payouts,nodes,miner:{BOB}");
-    let path = format!("/api/v1/events?topics={topics}&last_event_id=1");
-    let mut response = pool.get(&path).await?.error_for_status()?;
-    let mut bytes = Vec::new();
-    loop {
-        let chunk = tokio::time::timeout(DEADLINE, response.chunk()).await??;
-        bytes.extend_from_slice(&chunk.context("the stream ended")?);
-        let text = String::from_utf8_lossy(&bytes);
-        let has = |name: &str| text.contains(&format!("event: {name}\n"));
-        let names = ["pool", "blocks", "payouts", "nodes", "miner"];
-        if names.into_iter().all(has) && text.ends_with("\n\n") {
-            return Ok(text.into_owned());
-        }
+    let mut client = Client::open(pool, &topics, Some("1")).await?;
+    let mut events = client.until("miner").await?;
+    // A new server may not have polled the nodes yet.
+    if !events.iter().any(|event| event.name == "nodes") {
+        events.extend(client.until("nodes").await?.pop());
     }
+    for name in ["pool", "blocks", "payouts"] {
+        ensure!(events.iter().any(|event| event.name == name), "no {name} in {events:?}");
+    }
+    Ok(events.iter().map(|event| event.data.to_string()).collect())
 }
 
 /// Returns the endpoints that reveal `secret` to a client that knows only Bob's address.
