@@ -11,11 +11,15 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
+use super::HOST;
 use crate::node::addresses_in;
 use crate::tls;
 
 /// The detail of the problem with which [`CaFault::Limits`] responds.
 pub const LIMIT_REASON: &str = "too many certificates already issued";
+
+/// How Pebble's request for a new order begins.
+const NEW_ORDER: &str = "POST /order-plz ";
 
 #[derive(Debug, Clone, Copy)]
 pub enum CaFault {
@@ -23,6 +27,8 @@ pub enum CaFault {
     IsDown,
     /// Responds to every request with status 429.
     Limits { retry_after_s: u64 },
+    /// Responds to new orders with status 429, and passes on all other requests.
+    LimitsOrders { retry_after_s: u64 },
 }
 
 pub(super) struct Proxies {
@@ -30,6 +36,8 @@ pub(super) struct Proxies {
     pub(super) front: SocketAddr,
     /// Receives the CA's validation requests.
     pub(super) validation_port: u16,
+    /// The certificate of the CA's server.
+    root: PathBuf,
     state: Mutex<State>,
 }
 
@@ -46,9 +54,11 @@ impl Proxies {
     pub(super) async fn start(ca: SocketAddr, directory: &Path) -> Result<Arc<Self>> {
         let front = TcpListener::bind("127.0.0.1:0").await?;
         let validation = TcpListener::bind("127.0.0.1:0").await?;
+        let [root, _] = tls::paths(directory);
         let proxies = Arc::new(Self {
             front: front.local_addr()?,
             validation_port: validation.local_addr()?.port(),
+            root,
             state: Mutex::default(),
         });
         let (this, acceptor) = (proxies.clone(), tls::acceptor(directory)?);
@@ -91,20 +101,28 @@ impl Proxies {
             return Ok(());
         };
         self.lock().failed_requests += 1;
-        if let CaFault::Limits { retry_after_s } = fault {
-            let mut stream = acceptor.accept(stream).await?;
-            read_head(&mut stream).await?;
-            let kind = "urn:ietf:params:acme:error:rateLimited";
-            let body = json!({"type": kind, "detail": LIMIT_REASON}).to_string();
-            let response = format!(
-                "HTTP/1.1 429 Too Many Requests\r\nretry-after: {retry_after_s}\r\n\
-                 content-type: application/problem+json\r\ncontent-length: {}\r\n\r\n{body}",
-                body.len()
-            );
-            stream.write_all(response.as_bytes()).await?;
-            // Closing with unread input would discard the response.
-            stream.read_to_end(&mut Vec::new()).await?;
+        let (CaFault::Limits { retry_after_s } | CaFault::LimitsOrders { retry_after_s }) = fault
+        else {
+            return Ok(());
+        };
+        let mut stream = acceptor.accept(stream).await?;
+        let head = read_head(&mut stream).await?;
+        if matches!(fault, CaFault::LimitsOrders { .. }) && !head.starts_with(NEW_ORDER) {
+            let mut ca = tls::verify(TcpStream::connect(ca).await?, &self.root, HOST).await?;
+            ca.write_all(head.as_bytes()).await?;
+            copy_bidirectional(&mut stream, &mut ca).await?;
+            return Ok(());
         }
+        let kind = "urn:ietf:params:acme:error:rateLimited";
+        let body = json!({"type": kind, "detail": LIMIT_REASON}).to_string();
+        let response = format!(
+            "HTTP/1.1 429 Too Many Requests\r\nretry-after: {retry_after_s}\r\n\
+             content-type: application/problem+json\r\ncontent-length: {}\r\n\r\n{body}",
+            body.len()
+        );
+        stream.write_all(response.as_bytes()).await?;
+        // Closing with unread input would discard the response.
+        stream.read_to_end(&mut Vec::new()).await?;
         Ok(())
     }
 

@@ -46,6 +46,19 @@ async fn leaked_certificate_and_account_are_retired_and_no_node_brings_them_back
     ensure_contains(&advice, "`raftpool certificate renew --new-account --revoke`")
 }
 
+/// A new account would evade the CA's limit, and count towards its limit of accounts.
+#[tokio::test(flavor = "multi_thread")]
+async fn rejected_order_keeps_the_account() -> Result<()> {
+    let fixture = Fixture::cluster(AcmeOptions::default(), &[NAME]).await?;
+    let leader = &fixture.nodes[fixture.leader().await?];
+    let account_file = data_directory(leader).join("api-account.json");
+    let account = std::fs::read(&account_file)?;
+    fixture.ca.set_fault(Some(CaFault::LimitsOrders { retry_after_s: 3_600 }));
+    ensure_contains(&leader.cli_error(RENEW, &[])?, LIMIT_REASON)?;
+    ensure!(std::fs::read(account_file)? == account, "the account was replaced");
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn rate_limit_is_explained_and_outlasts_restarts_and_a_change_of_leader() -> Result<()> {
     let fixture = Fixture::cluster(AcmeOptions::default(), &[NAME]).await?;
