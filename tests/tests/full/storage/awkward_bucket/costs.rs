@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use raftpool_base::time::{DAY_MS, HOUR_MS};
@@ -18,14 +18,17 @@ use raftpool_testkit::{copy_all, setting};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::history::{History, NEW_YEAR, Past, on_fatal};
 use raftpool_tests::node::NodeProcess;
-use raftpool_tests::processes::{Pool, PoolOptions, executable};
+use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions, executable};
 use raftpool_tests::s3::{AwkwardBucket, Fault, Operation};
+use raftpool_tests::wait;
 
 use super::submit_share;
 
 /// 100 Mbit/s.
 const BYTES_PER_SECOND: u32 = 12_500_000;
 const RESTORES: usize = 3;
+/// How long after the last upload a node may find that the archive is complete.
+const LISTING_PAUSE_MAX: Duration = Duration::from_secs(60);
 const COPIED: &str = "raftpool_backup_copied_timestamp_seconds";
 /// The days of history that a ledger holds by default, so that one more is 0.7 % of it.
 const LEDGER_DAYS: u64 = 151;
@@ -65,7 +68,7 @@ async fn time_restores(pool: &Pool) -> Result<usize> {
     std::fs::copy(pool.config_file(), node.config_file())?;
     node.append_to_config(&sections(&bucket))?;
     node.start(&[]).await?;
-    node.wait_for_metric(COPIED, |it| it > 0.0).await.with_context(|| node.log())?;
+    wait_for_first_copy(&node, &bucket).await.with_context(|| node.log())?;
     let backup = list_backups(&host.path().join("backups"))?.pop().context("no backup")?;
     let (archive, ledger): (Vec<_>, Vec<_>) =
         backup_files(&backup.path)?.1.into_iter().partition(|file| file.name.contains('/'));
@@ -97,6 +100,22 @@ async fn time_restores(pool: &Pool) -> Result<usize> {
         [&archive, &ledger].map(|files| files.iter().map(|it| it.size_bytes).sum::<u64>());
     println!("ledger {ledger_bytes} bytes, archive {archive_bytes} bytes, {times:.2?}");
     Ok(reads.saturating_sub(ledger.len()))
+}
+
+/// Waits for as long as the upload advances, because its length depends on the archive.
+async fn wait_for_first_copy(node: &NodeProcess, bucket: &AwkwardBucket) -> Result<()> {
+    let uploads = || bucket.requests(Operation::Write).len();
+    loop {
+        let before = uploads();
+        let progress = wait::until("the upload advances", LISTING_PAUSE_MAX + DEADLINE, || async {
+            let is_copied = node.metric(COPIED).await? > 0.0;
+            Ok((is_copied || uploads() > before).then_some(is_copied))
+        });
+        if progress.await? {
+            return Ok(());
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
