@@ -38,5 +38,6 @@ filter="($(ops/bin/test-suite.sh quick --print-filter))
   - (binary(system) & test(/^quick::(architecture|documents)::/)) - (binary_id(raftpool-api::it) & test(/^layers::/))"
 export RAFTPOOL_TEST_PERCENT=${RAFTPOOL_TEST_PERCENT:-10}
 cargo build --quiet --locked --workspace --bin raftpool-mutants
+export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-1}
 exec "$CARGO_TARGET_DIR/debug/raftpool-mutants" \
   target/mutants-list.json --filterset="$filter" "$@"
