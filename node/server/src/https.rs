@@ -1,5 +1,5 @@
 //! TLS for the API: reloads the certificate when its files change, and reports problems with it.
-//! The files come from the operator or from ACME ([`acme`]).
+//! The files come from the operator or from ACME (`acme`).
 
 mod acme;
 
