@@ -55,6 +55,18 @@ struct Rig {
     connection: Option<ScriptedMiner>,
 }
 
+struct Job {
+    work: String,
+    timestamp_ms: u64,
+}
+
+impl Job {
+    fn of(connection: &ScriptedMiner) -> Result<Self> {
+        let [_, timestamp, work, _] = connection.job.as_ref().context("no job")?;
+        Ok(Self { work: work.clone(), timestamp_ms: u64::from_str_radix(timestamp, 16)? })
+    }
+}
+
 pub fn create(profile: &Profile) -> Result<Vec<Miner>> {
     let hourly_work = NETWORK_DIFFICULTY * profile.blocks_per_day / 24;
     let total: u64 = profile.weights.iter().sum();
@@ -237,13 +249,20 @@ impl Rig {
         wait::until_ok("the rig connects", connect).await
     }
 
-    /// Solves a job whose work is not among the `solved`, and adds it to them.
-    async fn find_block(&mut self, pool: &ClusterPool, solved: &mut Vec<String>) -> Result<Hash> {
+    /// Solves a job that can follow the `solved` ones, and adds it to them.
+    ///
+    /// These blocks are milliseconds apart. A busy node can then send a job that is older than its
+    /// parent, and replaces it once its daemon has responded.
+    async fn find_block(&mut self, pool: &ClusterPool, solved: &mut Vec<Job>) -> Result<Hash> {
         let connection = self.connection.as_mut().context("the rig is off")?;
-        while connection.job.as_ref().is_some_and(|[_, _, work, _]| solved.contains(work)) {
+        loop {
+            let job = Job::of(connection)?;
+            if solved.iter().all(|it| it.work != job.work && it.timestamp_ms <= job.timestamp_ms) {
+                solved.push(job);
+                break;
+            }
             connection.read_one(DEADLINE).await?;
         }
-        solved.extend(connection.job.clone().map(|[_, _, work, _]| work));
         let hash = connection.submit_mock(true).await?;
         connection.read_responses().await?;
         let text = hash.to_string();
