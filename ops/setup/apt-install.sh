@@ -12,6 +12,10 @@ restore() {
   [ ! -e "$policy.before-raftpool" ] || mv "$policy.before-raftpool" "$policy"
 }
 
+# Two runs at once would delete the machine's own policy.
+exec 9<"${policy%/*}"
+flock 9
+
 # A run that was killed has left its own policy.
 if grep -qs raftpool "$policy"; then restore; fi
 [ ! -e "$policy" ] || mv "$policy" "$policy.before-raftpool"
