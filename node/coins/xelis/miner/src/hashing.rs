@@ -47,7 +47,7 @@ impl HashingThread {
                 nonce = nonce.wrapping_add(1);
                 if let Some(duty_cycle) = self.throttle {
                     sleep_debt += throttle_delay(started.elapsed(), duty_cycle);
-                    sleep_debt = self.sleep_off(generation, sleep_debt);
+                    sleep_debt = self.sleep_off(sleep_debt);
                 }
             }
         }
@@ -69,12 +69,12 @@ impl HashingThread {
     }
 
     /// Sleeps for the accumulated throttle delay and returns the remainder.
-    fn sleep_off(&self, generation: u64, owed: Duration) -> Duration {
+    fn sleep_off(&self, owed: Duration) -> Duration {
         if owed < SLEEP_MIN {
             return owed;
         }
         let started = Instant::now();
-        self.board.sleep(generation, owed);
+        self.board.sleep(owed);
         owed.saturating_sub(started.elapsed())
     }
 }
@@ -108,9 +108,8 @@ mod tests {
         assert_eq!(throttle_delay(worked, 0.25), 3 * worked);
     }
 
-    #[test]
-    fn throttled_thread_sleeps_most_of_the_time() {
-        const HASHES: u64 = 30;
+    /// Returns a thread with this duty cycle, and the job that is on its board.
+    fn throttled(duty_cycle: f32) -> (HashingThread, Arc<Job>) {
         let difficulty = Difficulty::from_u128(u128::MAX).unwrap();
         let job = Arc::new(Job {
             connection: 1,
@@ -120,17 +119,38 @@ mod tests {
             difficulty,
             target: difficulty.target(),
         });
-        let board = Arc::new(JobBoard::default());
-        let counters = Arc::new(Counters::new());
-        let (shares, _receiver) = mpsc::channel(1);
         let thread = HashingThread {
-            board: Arc::clone(&board),
-            counters: Arc::clone(&counters),
-            shares,
+            board: Arc::default(),
+            counters: Arc::new(Counters::new()),
+            shares: mpsc::channel(1).0,
             first_nonce: 0,
-            throttle: Some(0.1),
+            throttle: Some(duty_cycle),
         };
-        board.publish(Some(job));
+        thread.board.publish(Some(Arc::clone(&job)));
+        (thread, job)
+    }
+
+    /// A hash for each job would have to be paid for with a long pause later.
+    #[test]
+    fn new_jobs_do_not_wake_a_throttled_thread() {
+        let (thread, job) = throttled(0.001);
+        let (board, counters) = (Arc::clone(&thread.board), Arc::clone(&thread.counters));
+        let thread = thread.spawn(0).unwrap();
+        for _ in 0..100 {
+            thread::sleep(Duration::from_millis(5));
+            board.publish(Some(Arc::clone(&job)));
+        }
+        board.stop();
+        thread.join().unwrap();
+        let hashes = counters.stats(Instant::now()).hashes;
+        assert!(hashes < 10, "{hashes} hashes");
+    }
+
+    #[test]
+    fn throttled_thread_sleeps_most_of_the_time() {
+        const HASHES: u64 = 30;
+        let (thread, _) = throttled(0.1);
+        let (board, counters) = (Arc::clone(&thread.board), Arc::clone(&thread.counters));
         let started = Instant::now();
         let thread = thread::spawn(move || {
             thread.run();

@@ -74,11 +74,11 @@ impl JobBoard {
         }
     }
 
-    /// Sleeps for `duration`, or until the generation changes.
-    pub(crate) fn sleep(&self, generation: u64, duration: Duration) {
+    /// Sleeps for `duration`, or until the board is stopped.
+    pub(crate) fn sleep(&self, duration: Duration) {
         let mut job = self.job.lock();
-        let is_same = |_: &mut _| self.generation() == generation;
+        let is_running = |_: &mut _| !self.is_stopped.load(Ordering::Acquire);
         // The result can be ignored, because the caller rechecks the generation.
-        self.changed.wait_while_for(&mut job, is_same, duration);
+        self.changed.wait_while_for(&mut job, is_running, duration);
     }
 }
