@@ -61,8 +61,10 @@ export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
   // For every process that the tests start.
   process.env.RAFTPOOL_TEST_CLOCK_FILE = clock;
   const options = ["--plain", ...more];
-  // The tests create their own accounts and incentives.
-  if (!isPlainDemo) options.push(`--load=${MINER_LOAD_PERCENT}`, "--no-sample-data");
+  if (!isPlainDemo) {
+    // The tests create their own accounts and incentives, and decide when blocks are found.
+    options.push(`--load=${MINER_LOAD_PERCENT}`, "--no-sample-data", "--keep-difficulty");
+  }
   const child = spawn(program, ["demo", "--directory", directory, ...options], {
     env: { ...process.env, ...DIFFICULTIES, ...env },
     stdio: ["ignore", "pipe", "pipe"],
@@ -162,7 +164,7 @@ function produceBlocks({ control }) {
   return post(`${control}/control/produce_blocks`, { count: 2 });
 }
 
-/** Runs `steps` while the pool finds a block every few seconds instead of every twenty. */
+/** Runs `steps` while the pool finds a block every few seconds, which it otherwise rarely does. */
 async function withEasyBlocks(network, steps) {
   const { control, daemon } = network;
   const setDifficulty = async (difficulty) => {

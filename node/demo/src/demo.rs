@@ -120,6 +120,9 @@ pub(crate) struct DemoRunArgs {
     /// CPU usage of the miners, in percent of three cores
     #[arg(long, value_name = "PERCENT", default_value_t = 40, value_parser = clap::value_parser!(u8).range(1..=100))]
     load: u8,
+    /// Do not adapt the network's difficulty, because the browser tests set it
+    #[arg(long, hide = true)]
+    keep_difficulty: bool,
     /// Exit after this many payouts of each coin have been confirmed in this run
     #[arg(long, value_name = "COUNT")]
     until_payouts: Option<u64>,

@@ -46,7 +46,7 @@ pub(super) struct DemoPool {
     network: Process,
     /// URL of the network's control interface.
     control: String,
-    /// `None` for a pool with history.
+    /// `None` for a pool with history, or with `--keep-difficulty`.
     retarget: Option<Retarget>,
     nodes: BTreeMap<u64, DemoNode>,
     miners: Vec<Process>,
@@ -79,7 +79,7 @@ impl DemoPool {
         layout.create_certificates()?;
         let (ports, difficulty) = prepare(args, &layout).await?;
         let has_history = difficulty.is_some();
-        let retarget = (!has_history).then(Retarget::default);
+        let retarget = (!has_history && !args.keep_difficulty).then(Retarget::default);
         let balancer = layout.start_balancers(&ports).await?;
         let mailbox = Mailbox::start().await.context("cannot listen for email")?;
         let emails = mailbox.subscribe();
