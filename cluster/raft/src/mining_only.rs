@@ -35,10 +35,11 @@ const IMMATURE_ATOMIC_MAX: u128 = if cfg!(test) { 1 << 41 } else { 1 << 61 };
 
 impl RaftNode {
     /// Returns whether a member, which may be this node, is mining-only. A restriction counts as soon
-    /// as this node has stored it.
+    /// as this node has stored it, and a new node knows its own role from its certificate.
     pub fn is_mining_only(&self, node_id: u64) -> bool {
         self.refresh_members();
-        self.registry.is_mining_only(node_id)
+        let own = self.certificates.as_ref().filter(|_| node_id == self.identity().node_id);
+        self.registry.is_mining_only(node_id) || own.is_some_and(|it| it.is_for_mining())
     }
 
     /// Returns the IDs of the other members that are not mining-only, in ascending order.

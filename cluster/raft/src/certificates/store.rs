@@ -24,6 +24,7 @@ use super::tls::tls_configs;
 use super::trust::Trust;
 use super::{CertificateAuthority, NODE_CERTIFICATE, RENEWED, authority};
 use crate::Identity;
+use crate::mining_only::is_certified_for_mining;
 use crate::monitor::every;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -224,6 +225,10 @@ impl CertificateStore {
     /// Returns the node certificate's additional names, which are for use by other programs.
     pub fn dns_names(&self) -> Vec<String> {
         self.current.load().dns_names.clone()
+    }
+
+    pub(crate) fn is_for_mining(&self) -> bool {
+        is_certified_for_mining(&self.current.load().dns_names)
     }
 
     /// Returns the earliest expiry of the trusted CAs, in milliseconds since the Unix epoch.

@@ -190,6 +190,10 @@ async fn node_that_does_not_know_a_mining_only_node_denies_it_by_its_certificate
     let seed = ordinary.status(&(ANY_NODE, cluster.address(8))).await;
     assert_contains(seed.unwrap_err(), "node 8 is mining-only");
     assert_eq!(ordinary.status(&(ANY_NODE, cluster.address(1))).await, Ok(1));
+
+    // It knows its own role before it has received the membership.
+    assert_eq!([2, 8].map(|id| cluster.nodes[&id].is_mining_only(id)), [false, true]);
+    assert!(!cluster.nodes[&8].is_mining_only(1));
     cluster.shutdown().await;
 }
 
