@@ -27,8 +27,11 @@ slow='
   raftpool-cli every_command_works_without_config_
   raftpool-xelis-devnet random_histories_
   raftpool-ledger::it ^statistics:: ^incentives::simulated:: ^properties::random_scenarios_cover_
+  raftpool-monero-payout _pays_800_an_hour_
   raftpool-payout::it for_every_crash_and_fault
   raftpool-raft::it ^distance:: polling_status_
+  raftpool-store::it _pass_the_openraft_suite ^damage::damage_to_any_file_outside_the_log_
+  raftpool-stratum crowd_settles_at_half_
   raftpool-xelis-pow::it ^agreement::'
 # No other test of these two programs is quick.
 quick_pools='
