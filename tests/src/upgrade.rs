@@ -44,13 +44,15 @@ pub enum Release {
     Eighth,
     /// 0.9.0, the ninth commit in `tests/earlier-releases`.
     Ninth,
-    /// 0.10.0, the commit in `tests/previous-release`.
+    /// 0.10.0, the tenth commit in `tests/earlier-releases`.
+    Tenth,
+    /// 0.11.0, the commit in `tests/previous-release`.
     Previous,
 }
 
 impl Release {
     /// Every release, oldest first.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::First,
         Self::Second,
         Self::Third,
@@ -60,6 +62,7 @@ impl Release {
         Self::Seventh,
         Self::Eighth,
         Self::Ninth,
+        Self::Tenth,
         Self::Previous,
     ];
 
@@ -75,7 +78,8 @@ impl Release {
             Self::Seventh => "0.7.0",
             Self::Eighth => "0.8.0",
             Self::Ninth => "0.9.0",
-            Self::Previous => "0.10.0",
+            Self::Tenth => "0.10.0",
+            Self::Previous => "0.11.0",
         }
     }
 
@@ -91,7 +95,8 @@ impl Release {
             Self::Seventh => 15,
             Self::Eighth => 16,
             Self::Ninth => 17,
-            Self::Previous => 18,
+            Self::Tenth => 18,
+            Self::Previous => 19,
         }
     }
 

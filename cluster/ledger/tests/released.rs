@@ -61,4 +61,5 @@ releases! {
     logs_of_0_8_0_reproduce_their_digests "0.8.0";
     logs_of_0_9_0_reproduce_their_digests "0.9.0";
     logs_of_0_10_0_reproduce_their_digests "0.10.0";
+    logs_of_0_11_0_reproduce_their_digests "0.11.0";
 }

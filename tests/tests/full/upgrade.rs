@@ -2,7 +2,6 @@
 //! finalization. Earlier releases are tested from their recordings, in `quick::released`.
 
 mod cli;
-mod defaults;
 mod floor;
 mod region;
 mod repair;

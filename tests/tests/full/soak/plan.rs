@@ -121,7 +121,7 @@ fn draw_steps(seed: u64, minutes: u64) -> Vec<Step> {
     let mut random = StdRng::seed_from_u64(seed);
     let mut operations = OPERATIONS.map(|(_, operation)| operation);
     let mut faults = FAULTS.map(|(_, fault)| fault);
-    // A mining-only node and a rotation need the command version that the upgrade finalizes.
+    // The other steps may need the command version that the upgrade finalizes.
     let mut steps = vec![Step::Upgrade, Step::Join];
     for _ in 0..(minutes / 20).max(1) {
         operations.shuffle(&mut random);

@@ -62,7 +62,7 @@ async fn a_payout_a_sale_and_a_hold_of_the_previous_release_are_undone() -> Resu
     }
     run(view, &format!("payout hold {held}")).await?;
     run(view, "payout resume").await?;
-    until(view, "payout", |status| status["open_payout"]["awaits_approval"] == true).await?;
+    until(view, "payout", |status| status["open_payouts"][0]["awaits_approval"] == true).await?;
     until(view, "gateway", |status| status["open_sales"][0]["awaits_approval"] == true).await?;
     run(view, "gateway approve 1").await?;
     until(view, "gateway", |status| status["open_sales"] == json!([])).await?;

@@ -150,6 +150,7 @@ fn released_configurations_are_accepted() -> Result<()> {
         ] {
             std::fs::write(directory.path().join(secret), format!("1:{secret}\n"))?;
         }
+        std::fs::write(directory.path().join("acme-key"), "c2VjcmV0\n")?;
         let key = rcgen::generate_simple_self_signed(["pool.example".to_owned()])?;
         std::fs::write(directory.path().join("authority.pem"), key.cert.pem())?;
         create_key_file(directory.path())?;

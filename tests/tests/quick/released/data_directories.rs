@@ -47,7 +47,7 @@ enum Contents {
 }
 
 /// The previous release must be last.
-const RECORDED: [Recording; 10] = [
+const RECORDED: [Recording; 11] = [
     Recording {
         name: "version-3",
         store_format: 3,
@@ -106,6 +106,12 @@ const RECORDED: [Recording; 10] = [
         name: "release-0.10.0",
         store_format: 3,
         finalized_version: 18,
+        contents: Contents::Coins,
+    },
+    Recording {
+        name: "release-0.11.0",
+        store_format: 3,
+        finalized_version: 19,
         contents: Contents::Coins,
     },
 ];

@@ -143,5 +143,6 @@ releases! {
     directory_of_0_7_0_recovers_mines_and_pays Seventh;
     directory_of_0_8_0_recovers_mines_and_pays Eighth;
     directory_of_0_9_0_recovers_mines_and_pays Ninth;
-    directory_of_0_10_0_recovers_mines_and_pays Previous;
+    directory_of_0_10_0_recovers_mines_and_pays Tenth;
+    directory_of_0_11_0_recovers_mines_and_pays Previous;
 }

@@ -62,7 +62,7 @@ async fn restore(node: &NodeProcess, directory: &Path) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn recorded_bucket_alone_restores_both_coins_and_their_archives() -> Result<()> {
-    for release in [Release::Previous, Release::Ninth] {
+    for release in [Release::Tenth, Release::Ninth] {
         let name = name_of(release);
         if is_updating() && !recording_path(&name, "bucket.tar.gz").exists() {
             record(release).await?;
