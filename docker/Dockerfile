@@ -1,5 +1,5 @@
 # The raftpool image. Build it from the repository root, with the whole repository as context:
-#   docker build --file docker/Dockerfile --build-arg RAFTPOOL_REVISION="$(git rev-parse HEAD)" --tag raftpool:0.11.0 .
+#   docker build --file docker/Dockerfile --build-arg RAFTPOOL_REVISION="$(git rev-parse HEAD)" --tag raftpool:0.12.0 .
 
 FROM node:26-trixie-slim AS node
 

@@ -205,7 +205,7 @@ spec:
                 matchLabels: { app.kubernetes.io/name: raftpool }
       containers:
         - name: raftpool
-          image: &image raftpool:0.11.0
+          image: &image raftpool:0.12.0
           args: [run, /etc/raftpool/raftpool.toml]
           env: &environment
             - name: POD_INDEX
