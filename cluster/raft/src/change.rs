@@ -351,7 +351,8 @@ impl RaftNode {
                 peer.0, status.command_format
             ));
         }
-        outdated_reason(peer.0, status.command_version).map_or(Ok(()), rejected)?;
+        outdated_reason(peer.0, status.command_version, self.config.peer_version_min)
+            .map_or(Ok(()), rejected)?;
         self.check_joining_version(&status)?;
         Ok(status)
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy, StepDownPolicy};
-use raftpool_ledger::{COMMAND_VERSION, Clock, FIRST_COMMAND_VERSION};
+use raftpool_ledger::{COMMAND_VERSION, COMMAND_VERSION_MIN, Clock, FIRST_COMMAND_VERSION};
 use raftpool_store::{BUFFER_BYTES_MAX, Fault, FreeBytes, Identity, OnFatal};
 
 use crate::error::RaftNodeError;
@@ -64,6 +64,9 @@ pub struct RaftNodeConfig {
     /// The newest command version that this node advertises. Tests lower it to simulate an older
     /// binary.
     pub command_version: u32,
+    /// The node rejects a peer that advertises a lower command version. Tests lower it to admit an
+    /// older binary, because a release may have the same version as the one before it.
+    pub peer_version_min: u32,
     /// The node proposes no command until this version is finalized.
     pub version_floor: u32,
     /// How long all members must have supported a newer command version before the leader finalizes
@@ -105,6 +108,7 @@ impl RaftNodeConfig {
             buffer_bytes: BUFFER_BYTES_MAX,
             backup_directory: None,
             command_version: COMMAND_VERSION,
+            peer_version_min: COMMAND_VERSION_MIN,
             version_floor: FIRST_COMMAND_VERSION,
             finalize_after: None,
             clock: None,

@@ -427,13 +427,14 @@ impl PeerSetup {
             None => peers.address.clone(),
         };
         let registry = Arc::new(MemberRegistry::default());
-        let channels = Channels::new(
+        let mut channels = Channels::new(
             config.identity,
             config.instance,
             certificates.clone(),
             registry.clone(),
             dialer,
         );
+        channels.peer_version_min = config.peer_version_min;
         Ok(Self { channels: Arc::new(channels), registry, certificates, listener, address })
     }
 }

@@ -10,7 +10,6 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use raftpool_ledger::COMMAND_VERSION_MIN;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
@@ -82,7 +81,7 @@ impl Contact {
             peers.until_reachable(self.node_id).await;
             let address = self.registry.dial_address(self.node_id, "");
             let status = self.channels.query_status((self.node_id, &address)).await;
-            if status.is_ok_and(|status| status.command_version >= COMMAND_VERSION_MIN) {
+            if status.is_ok_and(|status| status.command_version >= self.channels.peer_version_min) {
                 return;
             }
             sleep(PING_INTERVAL).await;

@@ -243,7 +243,7 @@ impl Channels {
         let message = peer::StatusRequest {};
         let call = self.call(peer, Purpose::Forward, STATUS_TIMEOUT, message, PeerClient::status);
         let status = call.await?;
-        self.peers.record_version(peer.0, &status);
+        self.peers.record_version(peer.0, &status, self.peer_version_min);
         Ok(if self.is_mining_only(peer.0) { own_status(peer.0, status) } else { status })
     }
 }

@@ -9,16 +9,28 @@ use crate::common::*;
 use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::command::FinalizeVersion;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::{COMMAND_VERSION, COMMAND_VERSION_MIN, Cluster, FIRST_COMMAND_VERSION};
+use raftpool_ledger::{
+    COMMAND_VERSION, COMMAND_VERSION_MIN, Cluster, FIRST_COMMAND_VERSION, RELEASE_MIN,
+};
 use raftpool_raft::{ChangeError, RaftNode, RaftNodeConfig, RaftNodeError};
 use raftpool_testkit::{assert_contains, eventually_async};
 
-const THREE_IS_OLD: &str = "node 3 supports command versions up to 18";
+const OLD_VERSION: u32 = COMMAND_VERSION - 1;
 
-/// Makes nodes 3 and 4 run the previous release.
+fn is_old(node_id: u64) -> String {
+    format!("node {node_id} supports command versions up to {OLD_VERSION}")
+}
+
+/// The floor is the latest version until a release gains its first rule.
+fn admit_old_nodes(config: &mut RaftNodeConfig) {
+    config.peer_version_min = OLD_VERSION;
+}
+
+/// Makes nodes 3 and 4 lack the latest version.
 fn late_nodes_are_old(config: &mut RaftNodeConfig) {
+    admit_old_nodes(config);
     if config.identity.node_id >= 3 {
-        config.command_version = COMMAND_VERSION_MIN;
+        config.command_version = OLD_VERSION;
     }
 }
 
@@ -56,7 +68,7 @@ fn finalized(node: &RaftNode) -> u32 {
 async fn version_is_finalized_only_when_every_member_supports_it() {
     let mut nodes = Nodes::form_with(&[1, 2, 3], late_nodes_are_old).await;
     for node in nodes.all() {
-        assert_rejected(finalize(node).await, THREE_IS_OLD);
+        assert_rejected(finalize(node).await, &is_old(3));
     }
     let one = nodes.get(1);
     let unknown = one.finalize(COMMAND_VERSION + 1, "otto", "-").await;
@@ -84,12 +96,11 @@ async fn version_is_finalized_only_when_every_member_supports_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn old_learner_blocks_finalization_and_old_binary_cannot_rejoin() {
-    let mut nodes = Nodes::form(&[1]).await;
+    let mut nodes = Nodes::form_with(&[1], late_nodes_are_old).await;
     let one = nodes.get(1);
-    nodes.adjust = late_nodes_are_old;
     nodes.start(3).await;
     nodes.add(&one, 3).await;
-    assert_rejected(finalize(&one).await, THREE_IS_OLD);
+    assert_rejected(finalize(&one).await, &is_old(3));
     // Let the learner catch up, or it would have to be added again.
     nodes.assert_converged().await;
     nodes.stop(3).await;
@@ -100,7 +111,7 @@ async fn old_learner_blocks_finalization_and_old_binary_cannot_rejoin() {
     nodes.adjust = late_nodes_are_old;
     nodes.start(4).await;
     let added = one.add_learner(4, &nodes.address(4)).await;
-    assert_rejected(added, "node 4 supports command versions up to 18");
+    assert_rejected(added, &is_old(4));
     nodes.stop(4).await;
     eventually_async("the learner has it", async || finalized(&nodes.get(3)) == COMMAND_VERSION)
         .await;
@@ -132,7 +143,10 @@ async fn node_older_than_the_previous_release_is_rejected_until_it_is_upgraded()
     let committed = propose_with_retry(&one, &batch(1)).await;
 
     let response = three.call_peer(1, Vec::new().into(), Duration::from_secs(5)).await;
-    assert_contains(response.unwrap_err(), "node 3 runs a release older than 0.10.0");
+    assert_contains(
+        response.unwrap_err(),
+        &format!("node 3 runs a release older than {RELEASE_MIN}"),
+    );
     credit(&three, 2).await.unwrap_err();
     assert!(three.status().applied_index < Some(committed.index));
     let added = one.add_learner(4, &nodes.address(4)).await;

@@ -10,6 +10,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
+use raftpool_ledger::COMMAND_VERSION_MIN;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
@@ -125,6 +126,8 @@ pub(crate) struct Channels {
     /// Keeps a slow reconnection from replacing the channels of a later one.
     reconnecting: tokio::sync::Mutex<()>,
     pub(crate) peers: Arc<Peers>,
+    /// The lowest command version that a peer may advertise.
+    pub(crate) peer_version_min: u32,
 }
 
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -183,6 +186,7 @@ impl Channels {
             entries: Mutex::default(),
             reconnecting: tokio::sync::Mutex::default(),
             peers: Arc::default(),
+            peer_version_min: COMMAND_VERSION_MIN,
         }
     }
 
