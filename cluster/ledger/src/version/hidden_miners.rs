@@ -16,7 +16,7 @@ use crate::record::each;
 use crate::state::Direction;
 use crate::{Rule, key};
 
-/// The reason with which a node stores the unchanged settings if its file asks for public lists.
+/// The reason with which 0.11.0 stores the unchanged settings if its file asks for public lists.
 /// The ledger recognizes the choice by it, so it cannot change.
 pub const PUBLIC_MINERS_REASON: &str = "miners_hidden = false was configured";
 

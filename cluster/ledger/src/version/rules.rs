@@ -252,8 +252,9 @@ mod tests {
         }
         let page = std::fs::read_to_string(PAGE).unwrap();
         let (before, rest) = page.split_once(HEADER).unwrap();
-        let (_, after) = rest.split_once("\n\n").unwrap();
-        let current = format!("{before}{HEADER}{rows}\n{after}");
+        let after = rest.split_inclusive('\n').skip_while(|line| line.starts_with('|'));
+        let after = String::from_iter(after);
+        let current = format!("{before}{HEADER}{rows}{after}");
         if raftpool_testkit::is_updating() {
             std::fs::write(PAGE, current).unwrap();
         } else {

@@ -11,10 +11,10 @@ pub const COMMAND_VERSION: u32 = Rule::ALL[Rule::ALL.len() - 1].version();
 
 /// The command version of [`RELEASE_MIN`]. A node works with no peer below it, and serves no ledger
 /// below it.
-pub const COMMAND_VERSION_MIN: u32 = 18;
+pub const COMMAND_VERSION_MIN: u32 = 19;
 
 /// The oldest release that can run in one cluster with this one.
-pub const RELEASE_MIN: &str = "0.10.0";
+pub const RELEASE_MIN: &str = "0.11.0";
 
 /// The version of a ledger that has finalized none.
 pub const FIRST_COMMAND_VERSION: u32 = Rule::Initial.version();

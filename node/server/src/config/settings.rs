@@ -93,11 +93,6 @@ impl CoinConfig {
         Ok(different.map(|key| self.key(&format!("settings.{key}"))).collect())
     }
 
-    /// Returns whether the operator has written `miners_hidden = false`.
-    pub(crate) fn asks_for_public_miners(&self) -> bool {
-        self.is_written("miners_hidden") && !self.sections.settings.miners_hidden
-    }
-
     fn is_written(&self, key: &str) -> bool {
         self.written_settings.iter().any(|written| written == key)
     }

@@ -16,12 +16,10 @@ use prometheus::proto::MetricFamily;
 use raftpool_api::dto::enums::DrainPhase;
 use raftpool_base::backoff::Backoff;
 use raftpool_leader::node_command;
-use raftpool_ledger::cluster::{ProposeError, read};
+use raftpool_ledger::cluster::ProposeError;
 use raftpool_ledger::coin::{CoinCluster, CoinParams};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{AddCoin, ChangeSettings, Settings};
-use raftpool_ledger::version::PUBLIC_MINERS_REASON;
-use raftpool_ledger::view::LedgerView;
+use raftpool_ledger::command::{AddCoin, Settings};
 use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::BackedUp;
 use raftpool_raft::RaftNode;
@@ -86,7 +84,6 @@ impl Launcher {
     pub(super) async fn start_default(&self, coin: &NodeCoin) -> anyhow::Result<Settings> {
         let added = coin.find_in_ledger()?;
         let (params, settings) = added.context("the ledger has no default coin")?;
-        keep_miners_public(&*coin.cluster, coin.config.as_ref(), &settings).await;
         let config = match usable_config(coin, &settings) {
             Ok(config) => config.context("the default coin has no configuration")?,
             Err(error) => {
@@ -118,7 +115,6 @@ impl Launcher {
                 }
             }
         };
-        keep_miners_public(&*coin.cluster, coin.config.as_ref(), &settings).await;
         // A retry must not open the listeners after a move.
         tokio::select! {
             () = self.start_added(&coin, params, &settings) => {}
@@ -322,33 +318,6 @@ fn usable_config<'a>(
     Ok(coin.config.as_ref())
 }
 
-/// Records an explicit `miners_hidden = false` in the ledger, if finalization would otherwise hide
-/// the miners. A failure only leaves that safer default in place.
-async fn keep_miners_public(
-    cluster: &dyn Cluster,
-    config: Option<&CoinConfig>,
-    settings: &Settings,
-) {
-    let is_needed = || read(cluster, |state| LedgerView::new(state).will_hide_miners());
-    if !config.is_some_and(CoinConfig::asks_for_public_miners) || !is_needed().unwrap_or(false) {
-        return;
-    }
-    let body = Body::ChangeSettings(ChangeSettings {
-        settings: Some(settings.clone()),
-        replaces: Some(Box::new(settings.clone())),
-        reason: PUBLIC_MINERS_REASON.into(),
-    });
-    let proposed = cluster.propose(node_command(cluster, now_ms(), body)).await;
-    let outcome = proposed.map(|committed| committed.outcome);
-    if !matches!(outcome, Ok(Outcome::Done)) {
-        tracing::warn!(
-            ?outcome,
-            "cannot record miners_hidden = false; restart this node before the upgrade is \
-             finalized, or the miners will be hidden"
-        );
-    }
-}
-
 /// Returns the coin's settings once their network or address differs from that of `started`.
 async fn until_moved(coin: &NodeCoin, started: &Settings) -> Settings {
     loop {
@@ -372,52 +341,5 @@ impl Collector for NestedRegistry {
 
     fn collect(&self) -> Vec<MetricFamily> {
         self.0.gather()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::path::Path;
-
-    use raftpool_ledger::testing::{
-        MemoryCluster, SAMPLE_COIN, add_coin, change_settings, finalize_at, sample_coin,
-        sample_coin_settings, sample_settings,
-    };
-    use raftpool_ledger::{COMMAND_VERSION, Rule, compose};
-    use raftpool_monero_chain::regtest;
-
-    use super::*;
-
-    #[tokio::test]
-    async fn a_file_that_asks_for_public_miners_keeps_them_public_at_finalization() {
-        for (line, is_hidden, records) in
-            [("", true, 0), ("settings.miners_hidden = false", false, 1)]
-        {
-            let text = format!(
-                "node.data_directory = \"data\"\ndaemon.urls = \"127.0.0.1:2\"\n{line}\n\
-                 [pool]\ncoin = \"monero\"\nnetwork = \"regtest\"\naddress = \"{}\"",
-                regtest::address(1)
-            );
-            let config = Config::parse(Path::new("/pool.toml"), &text, []).unwrap();
-            let pool = Arc::new(MemoryCluster::new());
-            let apply = |body| {
-                let committed = pool.propose_now(compose("test", 1, body)).unwrap();
-                assert_eq!(committed.outcome, Outcome::Done);
-            };
-            apply(finalize_at(Rule::HiddenMiners.version() - 1, 1));
-            apply(change_settings(sample_settings()));
-            apply(add_coin(sample_coin(), sample_coin_settings()));
-            apply(finalize_at(Rule::HiddenByDefault.version() - 1, 1));
-
-            let monero = CoinCluster::wrap(pool.clone(), SAMPLE_COIN);
-            let (config, before) = (config.coin(None).unwrap(), pool.proposal_count());
-            for _ in 0..2 {
-                keep_miners_public(&*monero, Some(&config), &sample_coin_settings()).await;
-            }
-            assert_eq!(pool.proposal_count() - before, records);
-            apply(finalize_at(COMMAND_VERSION, 1));
-            let hidden = read(&*monero, |state| LedgerView::new(state).are_miners_hidden());
-            assert_eq!(hidden.unwrap(), is_hidden);
-        }
     }
 }

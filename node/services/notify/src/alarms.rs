@@ -28,7 +28,6 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use raftpool_health::recurrence::QUIET_MS;
 use raftpool_health::{Assessment, HealthFinding};
-use raftpool_ledger::Rule;
 use raftpool_ledger::coin::{Coin, CoinId};
 use raftpool_ledger::command::{AlarmState, Finding};
 use raftpool_ledger::view::{self, LedgerView, Report};
@@ -126,12 +125,12 @@ impl CoinAlarms {
         let Some(term) = self.service.term() else {
             return Ok(());
         };
-        let findings = operators
+        let findings: Vec<_> = operators
             .iter()
             .flat_map(|it| changes(it, &assessment, &self.timers, now_ms))
             .collect();
         // The next poll repeats whatever was not stored.
-        timeout(STEP_TIMEOUT, store(&self.service, term, findings)).await.unwrap_or(Ok(()))
+        timeout(STEP_TIMEOUT, self.service.raise(term, &findings)).await.unwrap_or(Ok(()))
     }
 }
 
@@ -188,16 +187,4 @@ fn operators(view: &LedgerView<'_>, now_ms: u64) -> view::Result<Vec<Operator>> 
         });
     }
     Ok(operators)
-}
-
-/// Proposes changes to the reports, in a form that every node can apply.
-async fn store(
-    service: &Service,
-    term: u64,
-    mut findings: Vec<Finding>,
-) -> Result<(), NotifyError> {
-    if !findings.is_empty() && !service.read(|view, _| view.has_rule(Rule::TypedAlarms)).await? {
-        findings.iter_mut().flat_map(|it| &mut it.fact).for_each(migrate::downgrade);
-    }
-    service.raise(term, &findings).await
 }

@@ -1,7 +1,6 @@
 //! Handles the Telegram bot's `/start` command. With the token of a start link, it verifies the
 //! chat as a contact. Without one, it replies with the chat ID, which Telegram's apps do not show.
 
-use raftpool_ledger::Rule;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Channel, ConfirmContact};
 use raftpool_ledger::view::{Contact, ContactState};
@@ -46,10 +45,8 @@ async fn connect(
 ) -> Result<&'static str, NotifyError> {
     let (user_id, keys) = (token.user_id, &*service.keys);
     service.cluster.linearize().await?;
-    let reading = service.read(move |view, _| {
-        Ok((view.notification_settings(user_id)?.contacts, view.has_rule(Rule::ChannelRecovery)?))
-    });
-    let (mut contacts, can_reconnect) = reading.await?;
+    let reading = service.read(move |view, _| view.notification_settings(user_id));
+    let mut contacts = reading.await?.contacts;
     contacts.retain(|contact| contact.channel() == Channel::Telegram);
     let is_linked = |it: &&Contact| it.id == token.contact_id && token.matches(keys, &it.code_hash);
     let Some(linked) = contacts.iter().find(is_linked) else {
@@ -61,7 +58,7 @@ async fn connect(
         is_verified(contact) && plain.is_ok_and(|plain| plain == chat.as_bytes())
     };
     let existing = contacts.iter().find(is_this_chat);
-    if let Some(existing) = existing.filter(|_| is_verified(linked) || !can_reconnect) {
+    if let Some(existing) = existing.filter(|_| is_verified(linked)) {
         let is_on = existing.state() == ContactState::On;
         return Ok(if is_on { ALREADY_CONNECTED } else { TURNED_OFF });
     }

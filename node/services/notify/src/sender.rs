@@ -15,7 +15,6 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_ledger::Rule;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Channel, ClaimNotifications, NotificationResult, RecordDeliveries};
 use raftpool_ledger::notifications::BATCH_MAX;
@@ -193,10 +192,8 @@ impl Sender {
         // Include the time, because a leader may restart within its term, which resets the counter.
         let claim_key = (term, self.service.clock.now_ms(), self.claims);
         let claim_id = BuildHasherDefault::<DefaultHasher>::new().hash_one(claim_key).max(1);
-        let has_budgets = self.service.read(|view, _| view.has_rule(Rule::AlarmBudgets)).await?;
-        let to_ntfy_sh = ready.iter().filter(|(_, to)| {
-            has_budgets && to.as_ref().is_some_and(|to| to.contact.is_on_ntfy_sh())
-        });
+        let to_ntfy_sh =
+            ready.iter().filter(|(_, to)| to.as_ref().is_some_and(|to| to.contact.is_on_ntfy_sh()));
         let claim = ClaimNotifications {
             term,
             claim_id,

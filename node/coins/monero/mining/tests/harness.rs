@@ -8,10 +8,11 @@ use raftpool_ledger::coin::CoinCluster;
 use raftpool_ledger::command::Share;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{
-    MemoryCluster, add_coin, change_settings, finalize_at, sample_coin_settings, sample_settings,
+    MemoryCluster, add_coin, change_settings, finalize_version, sample_coin_settings,
+    sample_settings,
 };
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{COMMAND_VERSION, Cluster, Outcome, cluster, compose};
+use raftpool_ledger::{Cluster, Outcome, cluster, compose};
 use raftpool_monero_chain::{Address, Daemon, DaemonSet, Network, coin};
 use raftpool_monero_mining::miner::{Miner, MinerError};
 use raftpool_monero_mining::{Feed, Hasher, MoneroDeps, start};
@@ -85,18 +86,10 @@ impl Pool {
 
     /// Starts the pool and waits for its first job.
     pub async fn start_with(change: impl FnOnce(&mut StratumConfig, &mut MoneroDeps)) -> Self {
-        Self::start_at(COMMAND_VERSION, change).await
-    }
-
-    /// Like [`Self::start_with`], with a ledger that has finalized `version`.
-    pub async fn start_at(
-        version: u32,
-        change: impl FnOnce(&mut StratumConfig, &mut MoneroDeps),
-    ) -> Self {
         let memory = Arc::new(MemoryCluster::new());
         let monero = add_coin(coin().to_definition(), sample_coin_settings());
         let settings = change_settings(sample_settings());
-        for body in [settings, finalize_at(version, 1), monero] {
+        for body in [settings, finalize_version(1), monero] {
             let committed = memory.propose_now(compose("test", NOW_MS, body));
             assert_eq!(committed.unwrap().outcome, Outcome::Done);
         }

@@ -1,8 +1,7 @@
 //! The mining server does not repeat a password that names a worker (guarantee P20).
 
-use raftpool_ledger::testing::finalize_version;
+use raftpool_ledger::cluster;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Rule, cluster, compose};
 use raftpool_testkit::eventually;
 use raftpool_xelis_testkit::mistakes::{Setups, Software};
 use serde_json::{Value, json};
@@ -42,21 +41,18 @@ fn sessions(pool: &Pool) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn connected_rig_is_credited_before_finalization_and_hidden_after_it() {
-    let pool = Pool::start_at(Rule::PasswordNames.version() - 1, |_, _| {}).await;
+async fn rig_is_credited_under_its_shortened_name() {
+    let pool = Pool::start().await;
     let mut secret = Rig::log_in(&pool, "", SECRET).await;
     secret.mine(1).await;
     let mut named = Rig::log_in(&pool, ".rig1", "x").await;
     named.mine(1).await;
-    assert_eq!([SECRET, "rig1"].map(|name| pool.credited(name)), [1, 1]);
-
-    pool.memory.propose_now(compose("test", 1, finalize_version(1))).unwrap();
     secret.mine(2).await;
     named.mine(2).await;
     let mut new = Rig::log_in(&pool, "", "rig2").await;
     assert_eq!(sessions(&pool), ["***4~1", "rig1", "***2"]);
     new.mine(1).await;
-    let expected = ["***4~1", "rig1", "***2~3"];
+    let expected = ["***4~1", "rig1", "***2~2"];
     assert_eq!(sessions(&pool), expected);
     assert_eq!(expected.map(|name| pool.credited(name)), [2, 2, 1]);
 }

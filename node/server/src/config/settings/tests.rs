@@ -178,12 +178,3 @@ fn a_written_default_resets_recipients_change_together_and_rebates_one_by_one() 
     let applied = config(&defaults).settings_replacing(&current).unwrap();
     assert_eq!((applied.payout_daily_limit_atomic, applied.fee_recipients_bps.len()), (0, 0));
 }
-
-#[test]
-fn only_a_written_false_asks_for_public_miners() {
-    let files: [&[&str]; 3] = [&[], &["miners_hidden = true"], &["miners_hidden = false"]];
-    for pool in [Pool::Xelis, Pool::AddedMonero] {
-        let asks = files.map(|lines| pool.config(lines, false).asks_for_public_miners());
-        assert_eq!(asks, [false, false, true]);
-    }
-}

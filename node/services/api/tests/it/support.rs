@@ -134,13 +134,8 @@ impl TestPool {
 
     /// Starts a populated pool with accounts enabled.
     pub async fn with_accounts() -> anyhow::Result<Self> {
-        Self::with_accounts_after(finalize_version(1)).await
-    }
-
-    /// Like [`Self::with_accounts`], at the command version that `finalization` names.
-    pub async fn with_accounts_after(finalization: Body) -> anyhow::Result<Self> {
         let first = Self::filled().await?;
-        first.propose(finalization)?;
+        first.propose(finalize_version(1))?;
         // Some tests read thousands of workers in an unoptimized build.
         let long_timeout = |config: &mut ApiConfig| config.request_timeout_ms = 60_000;
         let pool = first.add_node(keys(), long_timeout, |cluster| cluster).await?;

@@ -1,4 +1,4 @@
-//! Converts the event of an alarm from and to its form before `Rule::TypedAlarms`, which keeps the
+//! Converts the event of an alarm that was stored before command version 19, which keeps the
 //! severity in `observed`, the stage in `expected` and the longest episode in `effective_at_ms`.
 
 use std::mem::take;
@@ -26,12 +26,34 @@ pub(crate) fn upgrade(event: &mut NotificationEvent) {
     event.alarm = Some(AlarmDetails { state: state.into(), severity, stage, longest_ms });
 }
 
-/// Gives an event the form that every node knows until the upgrade is finalized.
-pub(super) fn downgrade(event: &mut NotificationEvent) {
-    let Some(alarm) = event.alarm.take() else { return };
-    event.observed = alarm.severity() as u64;
-    event.expected = if alarm.state() == NodeRemoved { REMOVED } else { alarm.stage };
-    if matches!(alarm.state(), Recurring | Subsided) {
-        event.effective_at_ms = alarm.longest_ms.max(1);
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_event_keeps_its_state_severity_stage_and_longest_episode() {
+        for (stage, longest_ms, is_resolved, state) in [
+            (0, 0, false, Lasting),
+            (3, 0, true, Resolved),
+            (0, 90_000, false, Recurring),
+            (0, 90_000, true, Subsided),
+            (REMOVED, 0, true, NodeRemoved),
+        ] {
+            let kind = NotificationKind::Alarm.into();
+            let plain = NotificationEvent { kind, is_resolved, ..NotificationEvent::default() };
+            let mut event = NotificationEvent {
+                observed: 2,
+                expected: stage,
+                effective_at_ms: longest_ms,
+                ..plain.clone()
+            };
+            let alarm = Some(AlarmDetails { state: state.into(), severity: 2, stage, longest_ms });
+            let expected = NotificationEvent { alarm, ..plain };
+            // An event in the current form stays as it is.
+            for _ in 0..2 {
+                upgrade(&mut event);
+                assert_eq!(event, expected);
+            }
+        }
     }
 }

@@ -7,7 +7,6 @@ mod property;
 mod quorum;
 mod recurring;
 mod subjects;
-mod upgrade;
 
 use raftpool_alarms::AlarmKind;
 use raftpool_base::time::HOUR_MS;

@@ -3,8 +3,8 @@
 
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{AddContact, Channel};
+use raftpool_ledger::testing;
 use raftpool_ledger::view::{ContactState, NotificationState};
-use raftpool_ledger::{COMMAND_VERSION, testing};
 use raftpool_notify::{Suspect, Transport};
 use raftpool_secrets::{Purpose, StartToken};
 use raftpool_testkit::eventually;
@@ -59,33 +59,30 @@ async fn start_link_verifies_only_first_chat_with_valid_token() {
 
 #[tokio::test]
 async fn chat_that_blocked_the_bot_gets_alerts_after_connecting_again() {
-    use ContactState::{Bounced, On, Unconfirmed};
-    for (version, reply, expected, alerts) in [
-        (COMMAND_VERSION, "Alerts are on", &[(1, On)][..], 1),
-        (18, "Select Turn on", &[(1, Bounced), (9, Unconfirmed)], 0),
-    ] {
-        let pool = Pool::at_version(config(), version).await;
-        pool.account(1, &contact(Transport::Telegram));
-        pool.internet.reply(Reply::Json(403, json!({ "ok": false })));
-        pool.raise(1, "rig");
-        pool.send().await;
-        pool.internet.take();
-        let text = format!("/start {}", create_link(&pool).text());
-        let start = json!({ "message": { "chat": { "id": -1_001_234 }, "text": text } });
-        pool.internet.reply(Reply::Json(200, json!({ "ok": true, "result": [start] })));
-        let stop = CancellationToken::new();
-        let running = tokio::spawn(pool.service().run(stop.clone()));
-        pool.internet.wait_for(|seen| seen.path.ends_with("/sendMessage")).await;
-        stop.cancel();
-        running.await.unwrap();
-        let contacts = pool.read(|view| view.notification_settings(1)).contacts;
-        assert_eq!(Vec::from_iter(contacts.iter().map(|it| (it.id, it.state()))), expected);
-        assert!(pool.internet.take().iter().any(|seen| seen.body.contains(reply)));
-        pool.raise(1, "rig");
-        pool.send().await;
-        let seen = pool.internet.take();
-        assert_eq!(seen.iter().filter(|seen| seen.body.contains("Offline")).count(), alerts);
-    }
+    let pool = Pool::new(config()).await;
+    pool.account(1, &contact(Transport::Telegram));
+    pool.internet.reply(Reply::Json(403, json!({ "ok": false })));
+    pool.raise(1, "rig");
+    pool.send().await;
+    pool.internet.take();
+    let text = format!("/start {}", create_link(&pool).text());
+    let start = json!({ "message": { "chat": { "id": -1_001_234 }, "text": text } });
+    pool.internet.reply(Reply::Json(200, json!({ "ok": true, "result": [start] })));
+    let stop = CancellationToken::new();
+    let running = tokio::spawn(pool.service().run(stop.clone()));
+    pool.internet.wait_for(|seen| seen.path.ends_with("/sendMessage")).await;
+    stop.cancel();
+    running.await.unwrap();
+    let contacts = pool.read(|view| view.notification_settings(1)).contacts;
+    assert_eq!(
+        Vec::from_iter(contacts.iter().map(|it| (it.id, it.state()))),
+        [(1, ContactState::On)]
+    );
+    assert!(pool.internet.take().iter().any(|seen| seen.body.contains("Alerts are on")));
+    pool.raise(1, "rig");
+    pool.send().await;
+    let seen = pool.internet.take();
+    assert_eq!(seen.iter().filter(|seen| seen.body.contains("Offline")).count(), 1);
 }
 
 #[tokio::test]

@@ -9,11 +9,10 @@ use std::time::Duration;
 
 use raftpool_base::backoff::Backoff;
 use raftpool_leader::propose_until_known;
-use raftpool_ledger::cluster::{self, Clock, Cluster, ProposeError};
+use raftpool_ledger::cluster::{Clock, Cluster, ProposeError};
 use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Outcome, Rule, compose};
+use raftpool_ledger::{Outcome, compose};
 use tokio::time::Instant;
 
 const BACKOFF_FIRST: Duration = Duration::from_millis(20);
@@ -39,31 +38,8 @@ pub(crate) struct Proposer {
 }
 
 impl Proposer {
-    pub(crate) fn command(&self, mut body: Body) -> Command {
-        self.omit_early_name_sources(&mut body);
+    pub(crate) fn command(&self, body: Body) -> Command {
         compose(format!("node {}", self.node_id), self.clock.now_ms(), body)
-    }
-
-    /// The cluster rejects the source of a worker's name until the upgrade is finalized.
-    fn omit_early_name_sources(&self, body: &mut Body) {
-        let is_early = || {
-            let read = cluster::read(&*self.cluster, |state| {
-                LedgerView::new(state).has_rule(Rule::PasswordNames)
-            });
-            !read.unwrap_or(false)
-        };
-        let shares = match body {
-            Body::CreditShares(batch) => batch.shares.as_mut_slice(),
-            Body::RecordBlock(block) => block.share.as_mut_slice(),
-            Body::BanWorker(ban) => {
-                ban.is_password_name = ban.is_password_name && !is_early();
-                return;
-            }
-            _ => return,
-        };
-        if shares.iter().any(|share| share.name_source != 0) && is_early() {
-            shares.iter_mut().for_each(|share| share.name_source = 0);
-        }
     }
 
     /// Retries until there is an outcome or `deadline` has passed. Without a deadline, it fails

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Rejection, Rule, StateError};
+use raftpool_ledger::{Rejection, StateError};
 use sha2::{Digest, Sha256};
 
 use super::types::Preview;
@@ -106,7 +106,6 @@ impl Confirmation {
             digest.update(Sha256::digest(part));
         }
         let preview = Preview { binding: hex::encode(digest.finalize()), ..preview };
-        let is_checked_by_ledger = view.has_rule(Rule::BoundPreviews)?;
-        Ok(Ok((preview, basis.filter(|_| is_checked_by_ledger))))
+        Ok(Ok((preview, basis)))
     }
 }

@@ -9,6 +9,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use raftpool_ledger::UserRejection;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::reset_password::By;
 use raftpool_ledger::command::{Channel, CountMessage, ResetPassword, SecureAndRemove};
@@ -17,7 +18,6 @@ use raftpool_ledger::users::{
     RecentFactors, accepts_reset, check_wallet, factors_changed_at_ms, restore_factors,
 };
 use raftpool_ledger::view::{Contact, User};
-use raftpool_ledger::{Rule, UserRejection};
 use raftpool_secrets::{Purpose, password};
 
 use super::recovery_types::ResetProof;
@@ -214,9 +214,9 @@ async fn prepare(
     let wants_revert = input.reverts_factors;
     let read = service.lookup(move |view, now_ms| {
         let factors = RecentFactors::of_reset(view, wants_revert)?;
-        Ok((view.user(user_id)?, factors, view.has_rule(Rule::CurrentFactorReset)?, now_ms))
+        Ok((view.user(user_id)?, factors, now_ms))
     });
-    let (present, factors, has_choice, now_ms) = read.await?;
+    let (present, factors, now_ms) = read.await?;
     let mut user = present.unwrap_or(user);
     let changed_at_ms = factors_changed_at_ms(&user, now_ms);
     if factors == RecentFactors::Revert {
@@ -227,7 +227,7 @@ async fn prepare(
         has_passkey: !user.passkeys.is_empty(),
         has_recovery_code: !user.recovery_code_hashes.is_empty(),
         are_previous: factors == RecentFactors::Revert && changed_at_ms.is_some(),
-        changed_at_ms: changed_at_ms.filter(|_| has_choice),
+        changed_at_ms,
     };
     let proof = match proof::second_factor(request, &user, input.code, input.passkey, None).await {
         Err(problem) if problem.is(problem::SECOND_FACTOR_REQUIRED) => {
@@ -242,7 +242,7 @@ async fn prepare(
             sealed_password,
             proof,
             by: Some(by),
-            reverts_factors: wants_revert && has_choice,
+            reverts_factors: wants_revert,
         })
     };
     Ok((command, factors))

@@ -9,8 +9,6 @@ use raftpool_ledger::command::{
     AbandonPayout, ApprovePayout, HoldAddress, PausePayouts, RejectPayout, ReleasePayout,
     RequestPayout,
 };
-use raftpool_ledger::settings::REASON_BYTES_MAX;
-use raftpool_ledger::{Rejection, Rule, view};
 
 use super::PayoutInspector;
 use super::admin_types::{
@@ -257,41 +255,8 @@ pub(crate) async fn hold(
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;
     let change = if request.is_held { ChangeKind::AddressHeld } else { ChangeKind::AddressNotHeld };
-    let mut command = HoldAddress { miner, is_held: request.is_held, reason: request.reason };
-    let _lock = admin.lock_changes().await?;
-    if command.is_held {
-        keep_earlier_hold(&admin, &author, &mut command).await?;
-    }
-    admin.propose(&author, change, Body::HoldAddress(command)).await
-}
-
-/// Until [`Rule::SingleHold`], the ledger forgets one of two holds. A second one is therefore
-/// rejected here, unless it may have to replace Support's, whose reason it then includes.
-async fn keep_earlier_hold(
-    admin: &Admin,
-    author: &Author,
-    command: &mut HoldAddress,
-) -> AdminResult<()> {
-    if admin.reader.read(None, |view| view.has_rule(Rule::SingleHold)).await?.value {
-        return Ok(());
-    }
-    admin.catch_up().await?;
-    let miner = command.miner.clone();
-    let earlier =
-        admin.reader.read(None, move |view| view.miner_settings(&miner)).await?.value.hold;
-    let Some(view::Hold { author: by, reason, is_by_support, .. }) = earlier else {
-        return Ok(());
-    };
-    if by == author.name && reason == command.reason {
-        return Ok(());
-    }
-    if !is_by_support {
-        let rejection = Rejection::AlreadyHeld { author: by, reason };
-        return Err(Problem::rejected(problem::REFUSED, &rejection));
-    }
-    command.reason = format!("{}; also held by {by}: {reason}", command.reason);
-    command.reason.truncate(command.reason.floor_char_boundary(REASON_BYTES_MAX));
-    Ok(())
+    let command = HoldAddress { miner, is_held: request.is_held, reason: request.reason };
+    admin.lock_and_propose(&author, change, Body::HoldAddress(command)).await
 }
 
 pub(crate) async fn pay_miner(

@@ -3,8 +3,6 @@
 use std::time::{Duration, Instant};
 
 use raftpool_base::time::{DAY_MS, MINUTE_MS};
-use raftpool_ledger::Rule;
-use raftpool_ledger::testing::finalize_at;
 
 use super::*;
 use crate::notifications::add_confirmed;
@@ -191,21 +189,6 @@ async fn reset_needs_the_current_app_unless_the_user_did_not_set_it_up() -> Resu
             pool.browser().post(&path("session"), login).await?.expect(status)?;
         }
     }
-    Ok(())
-}
-
-#[tokio::test]
-async fn reset_offers_no_choice_of_factors_before_an_upgrade_is_finalized() -> Result<()> {
-    let older = finalize_at(Rule::CurrentFactorReset.version() - 1, 1);
-    let pool = TestPool::with_accounts_after(older).await?;
-    let browser = pool.register(NAME).await?;
-    Phone::set_up(&pool, &browser).await?;
-    browser.own(NAME, ALICE).await?;
-    Phone::set_up(&pool, &browser).await?;
-    let body = by_wallet(&pool, NAME, ALICE).await?;
-    let factors = reset(&pool, &body).await?.expect(401)?["factors"].take();
-    assert_eq!(factors["are_previous"], true);
-    assert_eq!(factors["changed_at_ms"], Value::Null);
     Ok(())
 }
 

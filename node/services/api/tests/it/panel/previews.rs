@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result};
 use raftpool_api::LocalBans;
 use raftpool_api::node::types::NodeBan;
-use raftpool_ledger::Rule;
-use raftpool_ledger::testing::{finalize_at, sample_coin, set_paused};
+use raftpool_ledger::testing::{sample_coin, set_paused};
 use serde_json::{Value, json};
 
 use super::fixture::{PanelFixture, column};
@@ -14,7 +13,7 @@ use super::permissions::{prepare_changes, prepare_payout};
 use crate::coins::add_monero;
 use crate::gateways::offer_gateways;
 use crate::socket::by_otto;
-use crate::support::{ALICE, BOB, NOW_MS, TestPool};
+use crate::support::{ALICE, BOB, NOW_MS};
 
 const COIN: u64 = 100_000_000;
 
@@ -165,18 +164,6 @@ async fn a_second_cancellation_does_not_claim_to_return_anything() -> Result<()>
     let cancel = cancel.reopen().await?;
     cancel.assert_says("It was cancelled by cashier");
     assert_eq!(cancel.preview["effects"], json!(["Nothing changes."]));
-    Ok(())
-}
-
-#[tokio::test]
-async fn the_node_checks_a_binding_before_an_upgrade_is_finalized() -> Result<()> {
-    let older = finalize_at(Rule::BoundPreviews.version() - 1, 1);
-    let pool = TestPool::with_accounts_after(older).await?;
-    let fixture = PanelFixture::over(pool, |_| {}, None).await?;
-    let pause = Dialog::open(&fixture, "support", "/payouts/pause", json!({})).await?;
-    fixture.pool.propose(set_paused(true, "first"))?;
-    pause.confirm("overtaken").await?;
-    pause.reopen().await?.confirm("ok").await?;
     Ok(())
 }
 

@@ -1,15 +1,12 @@
 //! What the panel says about a reversal, rejection or hold, before and after it (guarantee P12).
 
 use anyhow::Result;
-use raftpool_ledger::Rule;
-use raftpool_ledger::command::{CredentialKind, Role};
-use raftpool_ledger::testing::{as_operator, create_user, finalize_at, hold_address, log_in};
 use serde_json::{Value, json};
 
 use super::fixture::{PanelFixture, column};
 use crate::gateways::{CAROL, attempt_sale_once, offer_gateways, seller};
-use crate::socket::{AdminSocket, by_otto};
-use crate::support::{ALICE, BOB, TestPool};
+use crate::socket::by_otto;
+use crate::support::{ALICE, BOB};
 
 const NEWCOMER: &str = "xet:newcomer";
 
@@ -92,27 +89,6 @@ async fn support_removes_only_the_holds_of_support() -> Result<()> {
     fixture.post("cashier", "/holds", hold(BOB, false), "ok").await?;
     assert_eq!(column(&fixture.read("/holds").await?["items"], "is_by_support"), [true]);
     fixture.post("support", "/holds", hold(BOB, false), "ok").await?;
-    Ok(())
-}
-
-#[tokio::test]
-async fn no_hold_is_forgotten_before_an_upgrade_is_finalized() -> Result<()> {
-    let pool = TestPool::filled().await?;
-    pool.propose(finalize_at(Rule::SingleHold.version() - 1, 1))?;
-    // The fixture's commands have the author "test".
-    pool.propose(create_user(1, "test", Role::Support))?;
-    pool.propose(log_in(1, CredentialKind::PanelSession, "session"))?;
-    pool.propose(as_operator("session", hold_address(BOB, true)))?;
-    let socket = AdminSocket::over(&pool.cluster).await?;
-    let hold = async |address, reason| {
-        let body = json!({"author": "otto", "reason": reason, "address": address, "is_held": true});
-        socket.post("/admin/v1/holds", &body).await.is_ok()
-    };
-    assert!(hold(ALICE, "paperwork").await && hold(ALICE, "paperwork").await);
-    assert!(!hold(ALICE, "theft").await && hold(BOB, "theft").await);
-    let holds = socket.get("/admin/v1/holds").await?["items"].take();
-    assert_eq!(column(&holds, "reason"), ["paperwork", "theft; also held by test: test"]);
-    assert_eq!(column(&holds, "is_by_support"), [false, false]);
     Ok(())
 }
 

@@ -4,9 +4,9 @@ use raftpool_alarms::AlarmKind;
 use raftpool_health::{
     ClusterNode, ClusterStatus, Daemon, Fault, History, LedgerReport, NodeHealth, evaluate,
 };
+use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
-use raftpool_ledger::{COMMAND_VERSION, Cluster};
 use raftpool_notify::{AlarmWatcher, Transport, recurring_problems};
 use serde_json::{Value, json};
 
@@ -29,11 +29,7 @@ pub struct Fixture {
 
 impl Fixture {
     pub async fn new() -> Self {
-        Self::at_version(COMMAND_VERSION).await
-    }
-
-    pub async fn at_version(version: u32) -> Self {
-        let pool = Pool::at_version(config(), version).await;
+        let pool = Pool::new(config()).await;
         pool.account(1, &contact(Transport::Webhook));
         grant_operator_role(&pool);
         let watcher = AlarmWatcher::new(pool.service().into());

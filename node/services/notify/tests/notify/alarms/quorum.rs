@@ -100,7 +100,7 @@ async fn restarted_voter_does_not_repeat_an_end_that_was_reported_but_reports_th
 }
 
 #[tokio::test]
-async fn loss_that_the_previous_release_recorded_is_not_sent_again_and_is_resolved() {
+async fn loss_that_an_earlier_release_recorded_is_not_sent_again_and_is_resolved() {
     let mut fixture = Fixture::new().await;
     fixture.pool.host.store_notified([(0, 0), (1, 1)].into()).await;
     fixture.restart();
