@@ -311,8 +311,6 @@ impl AdminClient {
     /// Sends a request and returns the response with its body unread. An error status becomes an
     /// error.
     async fn send(&self, request: RequestBuilder) -> Result<Response, AdminClientError> {
-        // Without this header, a node of 0.10.0 omits ten of the settings.
-        let request = request.header("x-raftpool-settings", "all");
         let response = request.send().await.map_err(|error| self.classify_error(error))?;
         if response.status().is_success() {
             return Ok(response);

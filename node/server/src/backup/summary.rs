@@ -22,7 +22,8 @@ pub struct RestoreSummary {
     pub time_ms: u64,
     /// Ledger time of the state that was restored.
     pub kept_until_ms: u64,
-    /// Release 0.10.0 cannot read an index without it.
+    /// Release 0.11.0 cannot read an index without it.
+    #[serde(default)]
     pub reason: String,
     /// ID of the cluster that the ledger came from, in hexadecimal. Absent up to release 0.10.0.
     #[serde(default)]

@@ -50,7 +50,7 @@ pub struct ClusterStatus {
     /// can commit.
     #[serde(default)]
     pub closure: Option<Closing>,
-    /// The findings that affect `health`, as lines. Only the command line of 0.10.0 reads them.
+    /// The findings that affect `health`, as lines. Scripts read them from `cluster status`.
     #[serde(default)]
     pub problems: Vec<String>,
     /// All findings that need an operator's attention, most severe first. `health` is derived from

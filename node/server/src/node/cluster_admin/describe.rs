@@ -150,11 +150,6 @@ fn add_report(node: &mut ClusterNode, report: NodeReport) {
     node.public = report.public.map(public_info);
     node.notification_channels = report.notification_channels.map(|channels| channels.names);
     node.vitals = serde_json::from_str(&report.vitals_json).ok();
-    let faults = node.vitals.iter_mut().flat_map(|vitals| &mut vitals.faults);
-    // A node of 0.10.0 sends this alarm under another name.
-    for fault in faults.filter(|fault| fault.kind == "address") {
-        fault.kind = AlarmKind::CutOff.as_str().into();
-    }
     if !report.serving {
         node.errors.push(report.waiting_reason);
     }

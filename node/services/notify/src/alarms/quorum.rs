@@ -14,10 +14,10 @@ use raftpool_ledger::command::AlarmState::{Lasting, Recurring, Resolved, Subside
 use raftpool_ledger::command::{Finding, NotificationEvent, NotificationKind};
 use raftpool_ledger::view::Notification;
 
+use super::Operator;
 use super::alarm::Alarm;
 use super::life::{Evidence, transition};
 use super::timers::{OUTAGE_OVER_MS, Timers};
-use super::{Operator, store};
 use crate::delivery::{Schedule, attempt, schedule};
 use crate::{FailureKind, NotifyError, Service};
 
@@ -188,7 +188,7 @@ impl QuorumAlarm {
             findings.extend(operator.remember_resolution(&alarm.finding, quiet_ms));
         }
         // Only this node may know of the outage, so it proposes even as a follower.
-        store(&self.service, self.service.cluster.leadership().term, findings).await?;
+        self.service.raise(self.service.cluster.leadership().term, &findings).await?;
         self.close().await;
         Ok(())
     }

@@ -43,13 +43,6 @@ impl Status {
         leader: Option<ClusterNode>,
     ) -> Result<Self, StateError> {
         let open = view.open_payouts()?;
-        let (open_payout, approvals, approvals_needed) = match open.first() {
-            Some(payout) => {
-                let oldest = OpenPayout::new(payout.clone());
-                (Some(oldest.payout), oldest.approvals, oldest.approvals_needed)
-            }
-            None => (None, Vec::new(), 0),
-        };
         let changes = view.audits(None, CHANGES_SHOWN)?;
         Ok(Self {
             source,
@@ -58,10 +51,7 @@ impl Status {
             payout_step: leader.as_ref().and_then(|node| node.payout_status.clone()),
             leader_errors: leader.map(|node| node.errors).unwrap_or_default(),
             stray_blocks: StrayCounts::read(view)?,
-            approvals,
-            approvals_needed,
             nonce,
-            open_payout,
             open_payouts: open
                 .into_iter()
                 .map(|payout| OpenPayout::read(view, payout))

@@ -27,14 +27,6 @@ pub struct Status {
     pub leader_errors: Vec<String>,
     /// All open (not yet final) payouts, oldest first.
     pub open_payouts: Vec<OpenPayout>,
-    /// The first of `open_payouts`. Only the command line of 0.10.0 reads it.
-    pub open_payout: Option<PayoutDetail>,
-    /// The approvals of `open_payout`. Only the command line of 0.10.0 reads them.
-    #[serde(default)]
-    pub approvals: Vec<Approval>,
-    /// The approvals that `open_payout` requires. Only the command line of 0.10.0 reads it.
-    #[serde(default)]
-    pub approvals_needed: u32,
     /// Counts of stray blocks: blocks that pay the pool but are not in the ledger.
     pub stray_blocks: StrayCounts,
     /// On-chain state of an open payout's nonce, as observed by this node while it is the leader;

@@ -26,9 +26,6 @@ async fn two_approvals_require_two_distinct_operators() -> Result<()> {
     assert_eq!(open["approvals_needed"], 2);
     assert_eq!(column(&open["approvals"], "author"), ["cashier"]);
     assert_eq!(open["awaits_approval"], true);
-    // The command line of 0.10.0 reads these instead.
-    assert_eq!((&status["open_payout"]["id"], &status["approvals_needed"]), (&json!(3), &json!(2)));
-    assert_eq!(status["approvals"], open["approvals"]);
 
     approve("owner").await?;
     let open = fixture.read("/status").await?["open_payouts"][0].take();
