@@ -83,7 +83,6 @@ export function requestResetEmail(name: string) {
 
 export type Effects = Awaited<ReturnType<typeof previewReset>>;
 
-/** Left out unless it is set, because the previous release rejects the field. */
 type FactorChoice = { reverts_factors?: true };
 
 export function previewReset(body: ResetProof & SecondFactor & FactorChoice) {

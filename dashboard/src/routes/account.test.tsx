@@ -197,7 +197,7 @@ test("an ended session is cleared with all its data", async () => {
 });
 
 test("the login form keeps its input during a refetch", async () => {
-  const { queryClient } = open("/account/security", { [`GET ${API}`]: LOGGED_OUT });
+  const { queryClient } = open("/account/settings", { [`GET ${API}`]: LOGGED_OUT });
   const field = await screen.findByLabelText(login.name);
   await act(() => queryClient.invalidateQueries());
   expect(screen.getByLabelText(login.name)).toBe(field);

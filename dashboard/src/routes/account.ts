@@ -1,6 +1,6 @@
 // The account routes. Link secrets are in the fragment, which no server or proxy logs.
 
-import { createRoute, redirect } from "@tanstack/react-router";
+import { createRoute } from "@tanstack/react-router";
 import { preloadedPage } from "@/app/lazy-page";
 import { checkAddress } from "@/lib/address";
 import { RANGES } from "@/lib/range";
@@ -77,17 +77,6 @@ const settings = createRoute({
   component: preloadedPage(() => import("@/features/account/settings-page")),
 });
 
-/** A URL that the previous release's notifications link to. */
-function moved<Path extends string>(path: Path, to: string) {
-  return createRoute({
-    getParentRoute: () => offered,
-    path,
-    beforeLoad: ({ location: { search, hash } }) => {
-      throw redirect({ to, search, hash, replace: true } as never);
-    },
-  });
-}
-
 const sharedOverview = createRoute({
   getParentRoute: () => shared,
   path: "/",
@@ -143,8 +132,6 @@ const unsubscribe = createRoute({
 export const accountRoutes = offered.addChildren([
   own.addChildren([overview, workers, payouts, notifications, settings]),
   shared.addChildren([sharedOverview, sharedWorkers]),
-  moved("groups", "/account/workers"),
-  moved("security", "/account/settings"),
   register,
   alerts,
   verify,

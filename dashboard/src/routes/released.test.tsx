@@ -11,7 +11,7 @@ import { type MockResponses, problem, serve } from "@/testing/render";
 const API = "/api/v1/account";
 const MINER = `/miner/${OWNED}`;
 
-const UNCHANGED = [
+const URLS = [
   "/",
   "/?range=week",
   `/start?address=${OWNED}`,
@@ -33,6 +33,7 @@ const UNCHANGED = [
   "/terms",
   "/account",
   "/account/workers",
+  "/account/workers?group=7&range=week",
   "/account/payouts",
   "/account/payouts?sale=7",
   "/account/payouts?view=fees",
@@ -46,12 +47,6 @@ const UNCHANGED = [
   "/account/unsubscribe#secret",
   "/account/shared#rpl_secret",
   "/account/shared/workers#rpl_secret",
-];
-
-const MOVED = [
-  ["/account/groups", "/account/workers"],
-  ["/account/groups?group=7&range=week", "/account/workers?group=7&range=week"],
-  ["/account/security", "/account/settings"],
 ];
 
 function open(url: string, basepath: string, responses: MockResponses = {}) {
@@ -73,22 +68,21 @@ function open(url: string, basepath: string, responses: MockResponses = {}) {
 }
 
 describe.each(["", "/coins/dozen"])("with the prefix '%s', before login", (prefix) => {
-  test.each([...UNCHANGED.map((url) => [url, url]), ...MOVED])("%s opens %s", async (url, now) => {
+  test.each(URLS)("%s opens", async (url) => {
     const history = open(url, prefix);
     await waitFor(() => expect(document.querySelector("main :is(h1, h2)")).toBeTruthy());
-    await waitFor(() => expect(decodeURIComponent(history.location.href)).toBe(prefix + now));
+    await waitFor(() => expect(decodeURIComponent(history.location.href)).toBe(prefix + url));
     expect(screen.queryByText(/^(Page not found|Something went wrong)$/)).toBeNull();
-    // Back must not lead into the redirect again.
     expect(history.length).toBe(1);
   });
 });
 
 test.each([
   ["/account", "Overview"],
-  ["/account/groups", "Workers"],
+  ["/account/workers", "Workers"],
   ["/account/payouts", "Payouts"],
   ["/account/notifications", "Alerts"],
-  ["/account/security", "Settings"],
+  ["/account/settings", "Settings"],
 ])("an email's link to %s opens the tab %s after the login", async (url, name) => {
   open(url, "", {
     [`${API}/`]: 404,

@@ -54,9 +54,9 @@ export function Holds() {
 
 type Hold = Schemas["Hold"] | null | undefined;
 
-/** The holds that remain when this one is removed. A node of 0.10.0 omits them. */
+/** The holds that remain when this one is removed. */
 export function QueuedHolds({ hold }: { hold: Hold }) {
-  return hold?.queued?.map(({ author, reason }) => (
+  return hold?.queued.map(({ author, reason }) => (
     <span key={author + reason} className="block">
       {undo.alsoHeld(author, reason)}
     </span>

@@ -56,12 +56,6 @@ test("the owner sees the whole name beside the listed one", async () => {
   expect(labels.getByText("Tr0ub4dor-2024").closest("td")?.textContent).toContain("rig1");
 });
 
-test("labels open on a node of the previous release, which lists no hidden names", async () => {
-  shown(settingsOf({ hidden_names: undefined as never }));
-  const { labels } = await edit("");
-  labels.getByText("rig2");
-});
-
 test("Escape leaves a label as it was", async () => {
   const { changes } = shown();
   const { labels, field } = await edit("never mind");

@@ -13,8 +13,7 @@ export function LabelsSection({ address, settings }: { address: string; settings
   const { labels } = messages;
   const query = useInfiniteQuery(workersQuery(address));
   const labelOf = new Map(settings.labels.map(({ worker, label }) => [worker, label]));
-  // A node of 0.10.0 omits the list.
-  const wholeNames = new Map(settings.hidden_names?.map((it) => [it.worker, it.whole_name]));
+  const wholeNames = new Map(settings.hidden_names.map((it) => [it.worker, it.whole_name]));
   return (
     <Section title={labels.title} text={labels.text} wide>
       <Loaded query={query} skeleton={<RowsSkeleton rows={3} cells={2} />}>
