@@ -26,7 +26,6 @@ impl Fixture {
     async fn start(files: &UpgradeBinaries) -> Result<Self> {
         let pool = ClusterPool::start(ClusterOptions {
             program: Some(files.old.clone()),
-            renews_certificates: false,
             // An election must end well within the 10 s for which a share waits.
             election_timeout_ms: 1_500,
             heartbeat_ms: 400,
@@ -39,6 +38,8 @@ impl Fixture {
         let id = region.id.to_string();
         pool.retry_command(&["add"], &[&id, &region.address().to_string()]).await?;
         pool.retry_command(&["restrict"], &[&id, "--reason=rented"]).await?;
+        // The restriction rotates the CA, which must not overlap the events.
+        pool.wait_healthy(HEALING_DEADLINE).await?;
         for voter in 1..=3 {
             pool.links.set_both(
                 voter,
