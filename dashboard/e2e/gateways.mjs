@@ -32,10 +32,9 @@ export function gatewayTests(fixture) {
     ));
 }
 
-/** Replaces the pool with one that offers PayPal, and returns the wallet of a miner. */
+/** Starts a pool that offers PayPal, and returns the wallet of a miner. */
 export async function startWithPayPal(fixture) {
-  await fixture.replacePool(["--gateway"]);
-  await until("all nodes", () => fixture.pool.areReady([1, 2, 3]));
+  await fixture.startPool(["--gateway"]);
   const wallet = await startWallet(fixture.pool, "seller");
   await offerPayPal(fixture, wallet).catch((error) => {
     wallet.stop();

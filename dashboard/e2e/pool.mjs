@@ -29,7 +29,10 @@ export async function until(what, probe) {
   for (;;) {
     const found = await probe();
     if (found) return found;
-    if (Date.now() > end) throw new Error(`waited ${DEADLINE_MS} ms for ${what}`);
+    if (Date.now() > end) {
+      // Playwright's timeouts have the same name.
+      throw new DOMException(`waited ${DEADLINE_MS} ms for ${what}`, "TimeoutError");
+    }
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
 }
@@ -86,9 +89,20 @@ export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
   const network = () => JSON.parse(readFileSync(join(directory, "network.json"), "utf8"));
   const operatorFile = join(directory, "operator.json");
   const isServing = (id) => (addresses(id)?.stratum.length ?? 0) > 0;
+  const ended = new Promise((resolve) => child.once("exit", resolve));
+  const stop = async () => {
+    child.kill("SIGINT");
+    const timer = setTimeout(() => child.kill("SIGKILL"), DEADLINE_MS);
+    await ended;
+    clearTimeout(timer);
+    rmSync(directory, { recursive: true, force: true, maxRetries: 10 });
+  };
   await until("the demo to serve", () => {
     if (child.exitCode !== null) throw new Error(`the demo ended: ${output}`);
     return [1, 2, 3].every(isServing) && existsSync(operatorFile);
+  }).catch(async (error) => {
+    await stop();
+    throw error;
   });
   const kill = (id) => run(["demo", "kill", String(id), "--directory", directory]);
   return {
@@ -148,14 +162,7 @@ export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
         child.kill("SIGCONT");
       }
     },
-    stop: async () => {
-      child.kill("SIGINT");
-      const ended = new Promise((resolve) => child.once("exit", resolve));
-      const timer = setTimeout(() => child.kill("SIGKILL"), DEADLINE_MS);
-      if (child.exitCode === null) await ended;
-      clearTimeout(timer);
-      rmSync(directory, { recursive: true, force: true });
-    },
+    stop,
   };
 }
 

@@ -1,97 +1,99 @@
-// The dashboard in a browser, against a real three-node pool. All parts share one pool and run in
-// order; those that kill a node come late, and the one that moves the pool's clock later still.
-// `npm run browser -- accounts panel` runs only these; `main` and `remaining` name the two suites.
+// The site in a browser, against real pools of three nodes. The arguments name flows or groups of
+// flows.ts, as in `npm run browser -- accounts panel`; `--list` prints the groups.
 
 import { rmSync } from "node:fs";
-import { after, before, describe } from "node:test";
-import { accessTests } from "./access.mjs";
-import { accountTests, loginTests } from "./accounts.mjs";
-import { alertTests } from "./alerts.mjs";
+import { after, afterEach, before, beforeEach, describe } from "node:test";
 import { startBalancer } from "./balancer.mjs";
-import { banTests } from "./bans.mjs";
-import { brandingTests } from "./branding.mjs";
 import { launch, shots } from "./browser.mjs";
-import { confirmationTests } from "./confirmations.mjs";
-import { failoverTests } from "./failover.mjs";
-import { fiatTests } from "./fiat.mjs";
-import { financeTests } from "./finance.mjs";
-import { firstShareTests } from "./first-share.mjs";
-import { gatewayTests } from "./gateways.mjs";
-import { incentiveTests } from "./incentives.mjs";
-import { invitationTests } from "./invitations.mjs";
-import { languageTests } from "./languages.mjs";
+import { GROUPS } from "./flows.ts";
 import { startMailbox } from "./mailbox.mjs";
-import { minerTests } from "./miner.mjs";
-import { otherBrowserTests } from "./other-browsers.mjs";
-import { outageTests } from "./outage.mjs";
-import { overviewTests } from "./overview.mjs";
-import { ownershipTests } from "./ownership.mjs";
-import { pageTests } from "./pages.mjs";
-import { panelTests } from "./panel.mjs";
 import { json, startPool, until } from "./pool.mjs";
-import { publicTests } from "./public.mjs";
-import { recoveryTests } from "./recovery.mjs";
-import { statementTests } from "./statement.mjs";
-import { supportTests } from "./support.mjs";
-import { translationTests } from "./translated.mjs";
-import { undoTests } from "./undo.mjs";
 
-const PARTS = {
-  "other-browsers": otherBrowserTests,
-  pages: pageTests,
-  statement: statementTests,
-  public: publicTests,
-  "first-share": firstShareTests,
-  overview: overviewTests,
-  ownership: ownershipTests,
-  fiat: fiatTests,
-  translated: translationTests,
-  languages: languageTests,
-  branding: brandingTests,
-  login: loginTests,
-  failover: failoverTests,
-  outage: outageTests,
-  accounts: accountTests,
-  invitations: invitationTests,
-  bans: banTests,
-  finance: financeTests,
-  panel: panelTests,
-  incentives: incentiveTests,
-  // After the clock has moved to a new day: a network registers only ten accounts a day.
-  alerts: alertTests,
-  // These move the clock as well.
-  miner: minerTests,
-  recovery: recoveryTests,
-  // Last, because these replace the pool with one that has a payment provider, or both coins.
-  gateways: gatewayTests,
-  access: accessTests,
-  support: supportTests,
-  undo: undoTests,
-  confirmations: confirmationTests,
-};
-/** `make test-ci` runs these, and `make test-full` adds every other part. */
-const MAIN = ["pages", "public", "login", "failover"];
-/** The part that needs WebKit and Firefox runs only if it is named. */
-const IN_CHROMIUM = Object.keys(PARTS).filter((name) => name !== "other-browsers");
-const SUITES = new Map([
-  ["main", MAIN],
-  ["remaining", IN_CHROMIUM.filter((name) => !MAIN.includes(name))],
-]);
-const wanted = process.argv.slice(2).flatMap((name) => SUITES.get(name) ?? name);
-const unknown = wanted.find((name) => !Object.hasOwn(PARTS, name));
+/** The demo's miners: Alice has two workers, and Bob has one. */
+const MINERS = [
+  "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca",
+  "xet:gpw20kcesg7dfpxwvwtrmj7ygumysq92xv3wl4fpr7327yhcaywqqjdh97c",
+];
+const WORKERS = 3;
+
+const wanted = process.argv.slice(2);
+if (wanted[0] === "--list") {
+  console.log(Object.keys(GROUPS).join("\n"));
+  process.exit(0);
+}
+const names = new Set(
+  Object.entries(GROUPS).flatMap(([name, { flows }]) => [name, ...Object.keys(flows)]),
+);
+const unknown = wanted.find((name) => !names.has(name));
 if (unknown) {
-  const names = [...SUITES.keys(), ...Object.keys(PARTS)].join(", ");
-  console.error(`invalid part "${unknown}": expected one of ${names}`);
+  console.error(`invalid flow "${unknown}": expected one of ${[...names].join(", ")}`);
   process.exit(2);
 }
 
-const fixture = { browser: null, pool: null, balancer: null, mailbox: null, replacePool };
+const fixture = { browser: null, pool: null, balancer: null, mailbox: null, startPool: start };
+const failed = [];
 let apis = [];
 
-/** Replaces the current pool with a new one that has these demo options. */
-async function replacePool(options) {
-  await fixture.pool?.stop();
-  fixture.pool = null;
+describe("dashboard", { concurrency: false }, () => {
+  before(async () => {
+    if (wanted.length === 0) rmSync(shots, { recursive: true, force: true });
+    fixture.balancer = await startBalancer(() => apis);
+    fixture.mailbox = await startMailbox();
+    fixture.browser = await launch();
+  });
+  after(async () => {
+    await fixture.browser?.close();
+    fixture.balancer?.stop();
+    fixture.mailbox?.stop();
+  });
+  for (const [groupName, { flows, startsPool, isOptional }] of Object.entries(GROUPS)) {
+    const isWhole = wanted.length === 0 ? !isOptional : wanted.includes(groupName);
+    const selected = Object.keys(flows).filter((name) => isWhole || wanted.includes(name));
+    for (const name of selected) {
+      const isLast = name === selected.at(-1);
+      describe(name, () => declareFlow(name, flows[name], { startsPool, isLast }));
+    }
+  }
+});
+
+process.on("exit", () => {
+  if (failed.length > 0) console.error(`failed flows: ${failed.join(", ")}`);
+});
+
+/** A timeout ends its flow, and the flow after any failure gets a new pool. */
+function declareFlow(name, tests, { startsPool, isLast }) {
+  // It stays empty if the flow's preparation fails.
+  const outcomes = [];
+  let timedOut = null;
+  before(async () => {
+    if (startsPool) return;
+    // The demo restarts any node that the previous flow killed.
+    if (fixture.pool) return allNodes();
+    await start();
+    await payOnce(fixture.pool);
+  });
+  beforeEach(() => {
+    if (timedOut) throw new Error(`not run, because "${timedOut}" timed out`);
+  });
+  afterEach((test) => {
+    outcomes.push(test.passed);
+    if (test.error?.cause?.name === "TimeoutError") timedOut = test.name;
+  });
+  tests(fixture);
+  after(async () => {
+    const hasPassed = outcomes.length > 0 && outcomes.every(Boolean);
+    if (!hasPassed) failed.push(name);
+    if (hasPassed && !isLast) return;
+    const { pool } = fixture;
+    fixture.pool = null;
+    await pool?.stop();
+  });
+}
+
+const allNodes = () => until("all nodes", () => fixture.pool.areReady([1, 2, 3]));
+
+/** Starts the fixture's pool with these demo options, and waits until its nodes are ready. */
+async function start(options) {
   const env = {
     ...fixture.mailbox.env,
     RAFTPOOL__ACCOUNTS__URL: fixture.balancer.url,
@@ -103,38 +105,18 @@ async function replacePool(options) {
   };
   fixture.pool = await startPool(env, options);
   apis = [1, 2, 3].map(fixture.pool.api);
+  await allNodes();
 }
 
-/** Gives the pages a settled block, fees and a confirmed payout to show. */
+/** Gives the pages every worker, a settled block, fees and a confirmed payout to show. */
 async function payOnce(pool) {
-  const payouts = async () => (await json(`${pool.api(1)}/api/v1/payouts`))?.items ?? [];
+  const items = async (path) => (await json(`${pool.api(1)}/api/v1${path}`))?.items ?? [];
   await pool.findBlock();
   await pool.untilStable("a first payout", async () =>
-    (await payouts()).some(({ status }) => status === "confirmed"),
+    (await items("/payouts")).some(({ status }) => status === "confirmed"),
   );
+  await until("a share of every worker", async () => {
+    const workers = await Promise.all(MINERS.map((it) => items(`/miners/${it}/workers`)));
+    return workers.flat().filter(({ shares }) => shares > 0).length >= WORKERS;
+  });
 }
-
-describe("dashboard", { concurrency: false }, () => {
-  before(async () => {
-    if (wanted.length === 0) rmSync(shots, { recursive: true, force: true });
-    fixture.balancer = await startBalancer(() => apis);
-    fixture.mailbox = await startMailbox();
-    await fixture.replacePool();
-    fixture.browser = await launch();
-    await payOnce(fixture.pool);
-  });
-  after(async () => {
-    await fixture.browser?.close();
-    await fixture.pool?.stop();
-    fixture.balancer?.stop();
-    fixture.mailbox?.stop();
-  });
-  for (const [name, tests] of Object.entries(PARTS)) {
-    if (!(wanted.length > 0 ? wanted : IN_CHROMIUM).includes(name)) continue;
-    describe(name, () => {
-      // The demo restarts any node that the previous part killed.
-      before(() => until("all nodes", () => fixture.pool.areReady([1, 2, 3])));
-      tests(fixture);
-    });
-  }
-});

@@ -5,7 +5,6 @@ import { readFileSync } from "node:fs";
 import { before, test } from "node:test";
 import { inspectPage, isUncovered } from "./inspect.mjs";
 import { change, confirm, enter, open, region, row, search, send, tab, unfold } from "./panel.mjs";
-import { until } from "./pool.mjs";
 import {
   bannedTicket,
   hire,
@@ -21,8 +20,7 @@ const MINERS = "Miners · XELIS";
 export function supportTests(fixture) {
   const week = {};
   before(async () => {
-    await fixture.replacePool(["--coins=xelis,monero"]);
-    await until("all nodes", () => fixture.pool.areReady([1, 2, 3]));
+    await fixture.startPool(["--coins=xelis,monero"]);
     for (const [name, role] of Object.entries({ sam: "support", cleo: "cashier", vic: "viewer" })) {
       week[role] = await hire(fixture, name, role);
     }
