@@ -12,9 +12,12 @@ const candidates = PROGRAMS.flatMap((name) => directories.map((it) => join(it, n
 const executablePath = process.env.RAFTPOOL_CHROMIUM ?? candidates.find(existsSync);
 export const shots = join(dirname(fileURLToPath(import.meta.url)), "shots");
 
-/** Saves a picture for people to review. No test reads it, so the Rust tests turn this off. */
+/** No test reads the pictures, so they are saved only on request. */
+export const savesShots = process.env.RAFTPOOL_SCREENSHOTS === "on";
+
+/** Saves a picture for people to review. */
 export async function screenshot(page, name, options) {
-  if (process.env.RAFTPOOL_SCREENSHOTS === "off") return;
+  if (!savesShots) return;
   await page.screenshot({ path: join(shots, `${name}.png`), ...options });
 }
 

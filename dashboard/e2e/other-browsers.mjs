@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { screenshot, settled, shots, VIEWS } from "./browser.mjs";
+import { savesShots, screenshot, settled, shots, VIEWS } from "./browser.mjs";
 import { DRIVERS, withBrowser } from "./drivers.mjs";
 import { json, until } from "./pool.mjs";
 import { visit } from "./user.mjs";
@@ -156,7 +156,7 @@ function pageOf(browserName, send) {
     fill: async (label, text) => use("ElementSendKeys", await find("label", label), { text }),
     inspect: async (name) => {
       await waitFor("the page's data", () => !document.querySelector("main .skeleton"));
-      if (process.env.RAFTPOOL_SCREENSHOTS !== "off") {
+      if (savesShots) {
         mkdirSync(shots, { recursive: true });
         const picture = await send("TakeScreenshot");
         writeFileSync(join(shots, `${browserName}-${name}.png`), picture, "base64");

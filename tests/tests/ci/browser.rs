@@ -41,11 +41,8 @@ fn every_flow_is_in_a_group_that_a_test_runs() -> Result<()> {
 
 /// Runs every flow of a group, even after one has failed. The last line names the failed flows.
 pub(crate) fn run_group(group: &str) -> Result<()> {
-    let status = runner(group)
-        .env("RAFTPOOL_PROGRAM", executable()?)
-        .env("RAFTPOOL_SCREENSHOTS", "off")
-        .status()
-        .context("cannot run node")?;
+    let status =
+        runner(group).env("RAFTPOOL_PROGRAM", executable()?).status().context("cannot run node")?;
     ensure!(status.success(), "a flow of the group {group} failed: {status}");
     Ok(())
 }

@@ -88,7 +88,6 @@ async fn browse(pool: &Pool, step: &str, address: &str) -> Result<()> {
     let mut browser = Command::new("node")
         .args(["e2e/laptop.mjs", &format!("http://{api}"), address, step])
         .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../dashboard"))
-        .env("RAFTPOOL_SCREENSHOTS", "off")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .kill_on_drop(true)
