@@ -14,6 +14,12 @@ const DIFFICULTIES = {
   RAFTPOOL__STRATUM__STARTING_DIFFICULTY: "30",
   RAFTPOOL__STRATUM__MINIMUM_DIFFICULTY: "30",
 };
+/** A node otherwise drains for five seconds when it stops, and a payout follows 20 after the last. */
+const TIMERS = {
+  RAFTPOOL__NODE__STOP_WAIT_MS: "0",
+  RAFTPOOL__NODE__STOP_OVER_MS: "0",
+  RAFTPOOL__SETTINGS__PAYOUT_INTERVAL_MS: "2000",
+};
 /** At this network difficulty, about every second share is a block. */
 const EASY_DIFFICULTY = 60;
 /** The demo's own interval, which a change of the difficulty has to repeat. */
@@ -55,7 +61,7 @@ async function post(url, body) {
 
 /**
  * Starts a pool with extra node environment `env` and demo options `more`. `stop` ends it and
- * deletes its files. `isPlainDemo` keeps the demo's sample data and the load of its miners.
+ * deletes its files. `isPlainDemo` keeps the demo's sample data, its timers and its miners' load.
  */
 export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
   const directory = mkdtempSync(join(tmpdir(), "raftpool-browser-"));
@@ -69,7 +75,7 @@ export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
     options.push(`--load=${MINER_LOAD_PERCENT}`, "--no-sample-data", "--keep-difficulty");
   }
   const child = spawn(program, ["demo", "--directory", directory, ...options], {
-    env: { ...process.env, ...DIFFICULTIES, ...env },
+    env: { ...process.env, ...DIFFICULTIES, ...(!isPlainDemo && TIMERS), ...env },
     stdio: ["ignore", "pipe", "pipe"],
   });
   let output = "";
@@ -207,14 +213,15 @@ async function isReady({ api }) {
 }
 
 /** Runs the program to completion and returns its output. */
-function run(args, input = "", env = {}) {
+function run(args) {
   return new Promise((resolve, reject) => {
-    const options = { env: { ...process.env, ...env } };
+    // `pool apply` would otherwise restore the file's payout interval.
+    const options = { env: { ...process.env, ...TIMERS } };
     const child = execFile(program, args, options, (error, output) =>
       error ? reject(error) : resolve(output),
     );
     // A program that does not read stdin may have exited already.
-    child.stdin.on("error", () => {}).end(input);
+    child.stdin.on("error", () => {}).end();
   });
 }
 
