@@ -20,6 +20,9 @@ async function save(page, name, height) {
 const env = {
   // A node that the browser starves of processor time must not look like a lost leader.
   RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS: "2000",
+  // At their usual load, the miners would flood the nodes with shares of the tests' difficulty.
+  RAFTPOOL__STRATUM__STARTING_DIFFICULTY: "30",
+  RAFTPOOL__STRATUM__MINIMUM_DIFFICULTY: "30",
 };
 const pool = await startPool(env, [], { isPlainDemo: true });
 let browser;

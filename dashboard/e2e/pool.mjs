@@ -9,10 +9,10 @@ import { join } from "node:path";
 export const DEADLINE_MS = 180_000;
 
 /** The miners compete with the browser, so they hash little and get shares of low difficulty. */
-const MINER_LOAD_PERCENT = 5;
+const MINER_LOAD_PERCENT = 2;
 const DIFFICULTIES = {
-  RAFTPOOL__STRATUM__STARTING_DIFFICULTY: "30",
-  RAFTPOOL__STRATUM__MINIMUM_DIFFICULTY: "30",
+  RAFTPOOL__STRATUM__STARTING_DIFFICULTY: "12",
+  RAFTPOOL__STRATUM__MINIMUM_DIFFICULTY: "12",
 };
 /** A node otherwise drains for five seconds when it stops, and a payout follows 20 after the last. */
 const TIMERS = {
@@ -21,7 +21,7 @@ const TIMERS = {
   RAFTPOOL__SETTINGS__PAYOUT_INTERVAL_MS: "2000",
 };
 /** At this network difficulty, about every second share is a block. */
-const EASY_DIFFICULTY = 60;
+const EASY_DIFFICULTY = 24;
 /** The demo's own interval, which a change of the difficulty has to repeat. */
 const FOREIGN_BLOCK_EVERY_MS = 2_000;
 
