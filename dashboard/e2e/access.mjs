@@ -162,11 +162,18 @@ async function twoWindows(page, fixture) {
   }
 }
 
-/** The pool accepts each time step once, so every code needs a later one. */
+/** The pool accepts each time step once, so every accepted code needs a later one. */
 async function nextCode({ pool, shared }, secret) {
   await pool.advanceClock(TOTP_STEP_MS);
   shared.stepsAhead += 1;
   return totp(secret, shared.stepsAhead);
+}
+
+/** Both codes are for an unused time step, so only its secret can be why the first is rejected. */
+async function sendBothCodes(page, fixture, { rejected, accepted }) {
+  await sendCode(page, await nextCode(fixture, rejected));
+  await page.getByRole("alert").waitFor();
+  await sendCode(page, totp(accepted, fixture.shared.stepsAhead));
 }
 
 async function setUpApp(page, fixture) {
@@ -201,22 +208,18 @@ async function replaceAndReset(page, fixture, name) {
   return { to, old: old.secret, current: current.secret };
 }
 
-async function submitReset(page, fixture, { rejected, accepted }) {
+async function submitReset(page, fixture, phones) {
   await field(page, "New password").fill(PASSWORD);
   await button(page, "Continue").click();
-  await sendCode(page, await nextCode(fixture, rejected));
-  await page.getByRole("alert").waitFor();
-  await sendCode(page, await nextCode(fixture, accepted));
+  await sendBothCodes(page, fixture, phones);
   await button(page, "Set password").waitFor();
 }
 
-async function finishAndLogIn(page, fixture, name, { rejected, accepted }) {
+async function finishAndLogIn(page, fixture, name, phones) {
   await button(page, "Set password").click();
   await link(page, "Go to login").click();
   await sendPassword(page, name);
-  await sendCode(page, await nextCode(fixture, rejected));
-  await page.getByRole("alert").waitFor();
-  await sendCode(page, await nextCode(fixture, accepted));
+  await sendBothCodes(page, fixture, phones);
   await loggedIn(page);
 }
 
