@@ -1,6 +1,5 @@
 // Every page in both themes, on a desktop and a phone: no browser errors (including content
 // security policy violations), no axe violations, no layout shifts and no horizontal scrolling.
-// Saves a screenshot of each in e2e/shots.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { measures, openPage, settled } from "./browser.mjs";
@@ -33,7 +32,8 @@ const EXPECTS_NOT_FOUND = new Set(["unknown_miner", "not_found"]);
 const FIRST_THEMES = { desktop: "light", phone: "dark" };
 
 export function pageTests(fixture) {
-  test("a new pool has a chart, with text only on its axes", () => drawChart(fixture));
+  test("a new pool has a chart with text only on its axes, and every script loads", () =>
+    drawChart(fixture));
   test("the start page stays still when the list of nodes arrives last", () => lateNodes(fixture));
   for (const [name, path] of Object.entries(PAGES)) {
     for (const [view, theme] of Object.entries(FIRST_THEMES)) {
@@ -51,6 +51,7 @@ async function drawChart(fixture) {
     await page.waitForFunction(() => window.raftpoolLabels?.some(({ text }) => /H\/s/.test(text)));
     assert.deepEqual(await page.locator("main .u-over").evaluate(misplacedLabels), []);
     await inspectEveryView(page, "chart");
+    await page.waitForFunction(() => performance.getEntriesByName("preloaded").length > 0);
     assert.deepEqual(browserErrors, []);
   } finally {
     await close();
@@ -106,10 +107,16 @@ function ignoreNewRows() {
   };
 }
 
+/** Runs in the page. Every page preloads the same scripts when idle, which `drawChart` checks. */
+function neverIdle() {
+  window.requestIdleCallback = () => 0;
+}
+
 async function checkPage(fixture, { name, path, view, theme }) {
   const { page, browserErrors, close } = await openPage(fixture.browser, { view, theme });
   try {
     await page.addInitScript(ignoreNewRows);
+    await page.addInitScript(neverIdle);
     await page.goto(fixture.pool.api(1) + path, { waitUntil: "load" });
     await settled(page);
     // Phones hide the indicator while the data is live.
