@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { runAxe } from "./axe.ts";
 import { measures, screenshot, settled, VIEWS } from "./browser.mjs";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -11,6 +12,8 @@ const RULES = {
 };
 /** The themes differ only in colours, and these are the rules above that read colours. */
 const COLOUR_RULES = { type: "rule", values: ["color-contrast", "link-in-text-block"] };
+/** The styles of text whose contrast has passed on any page. */
+let readable = [];
 
 /** Checks both themes and sizes, then restores the page's size and theme. */
 export async function inspectPage(page, name) {
@@ -58,13 +61,9 @@ export async function violations(page, rules = RULES) {
   // On a scrolled page, the header can cover part of a control.
   await page.evaluate(waitForResize);
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe);
-  const { violations: found } = await page.evaluate(
-    (runOnly) => window.axe.run(document, { runOnly, resultTypes: ["violations"] }),
-    rules,
-  );
-  return found.flatMap((rule) =>
-    rule.nodes.map((node) => `${rule.id}: ${node.target.join(" ")}: ${node.failureSummary}`),
-  );
+  const result = await page.evaluate(runAxe, { runOnly: rules, readable });
+  readable = result.readable;
+  return result.found;
 }
 
 /** Runs in the page. Being inside the viewport is not enough: a phone's bottom bar covers a part. */

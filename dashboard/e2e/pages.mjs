@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { measures, openPage, settled } from "./browser.mjs";
-import { checkThemes, inspectPage as inspectEveryView } from "./inspect.mjs";
+import { checkThemes, inspectPage as inspectEveryView, violations } from "./inspect.mjs";
 
 const ALICE = "xet:qrazsuyu44la5vfn3pwy35z8ke6yzuwjc9605rndvu6q0d5wcqtsqzu9wca";
 /** Google's guidance calls 0.1 good; these pages should have almost none. */
@@ -35,6 +35,7 @@ export function pageTests(fixture) {
   test("a new pool has a chart with text only on its axes, and every script loads", () =>
     drawChart(fixture));
   test("the start page stays still when the list of nodes arrives last", () => lateNodes(fixture));
+  test("faint text is found after the same colour has passed elsewhere", () => faintText(fixture));
   for (const [name, path] of Object.entries(PAGES)) {
     for (const [view, theme] of Object.entries(FIRST_THEMES)) {
       test(`${name} on a ${view}, in both themes`, () =>
@@ -78,6 +79,29 @@ function misplacedLabels({ offsetLeft, offsetTop, offsetHeight }) {
   return window.raftpoolLabels.filter(
     ({ right, y }) => right > offsetLeft && y < offsetTop + offsetHeight,
   );
+}
+
+/** Guards the shortcut of axe.ts: no text here may pass because of an earlier one. */
+async function faintText(fixture) {
+  const { page, close } = await openPage(fixture.browser);
+  try {
+    await page.setContent(`<body style="color: #888; background: #fff">
+      <div style="background: #000"><p>On black</p></div>
+      <p style="font-size: 32px">Large</p>
+      <p style="position: absolute; left: -999px">Hidden</p>
+      <p id="white">On white</p>
+      <div style="background: #000; position: relative">
+        <div style="background: #fff; position: absolute; inset: 0"></div>
+        <p id="layer" style="position: relative">On a white layer</p>
+      </div>`);
+    const found = await violations(page, { type: "rule", values: ["color-contrast"] });
+    assert.deepEqual(
+      found.map((line) => line.split(": ")[1]),
+      ["#white", "#layer"],
+    );
+  } finally {
+    await close();
+  }
 }
 
 async function lateNodes(fixture) {
