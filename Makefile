@@ -8,7 +8,7 @@ export PATH := $(RAFTPOOL_CACHE)/monero-current/launchers:$(PATH):$(RAFTPOOL_CAC
 # The environment depends on which RocksDB a target selects, so it is read when a recipe runs.
 cargo := ops/bin/cargo.sh
 
-.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill lint-tools nextest test-programs monero test-tools previous-release check test test-ci test-full test-crate test-dashboard test-examples test-oldest-monero xelis-programs test-xelis browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
+.PHONY: generated help setup dashboard build release deb docs screenshots demo demo-kill lint-tools nextest test-programs monero test-tools previous-release check test test-ci test-full prepare-ci part-ci part-oldest-monero part-rest test-crate test-dashboard test-examples test-oldest-monero xelis-programs test-xelis browser lint rustdoc fix alerts openapi reference bench bench-parts soak sim mutants fuzz
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST)
@@ -84,8 +84,30 @@ check: ## run the lints, the type check and `make test`; required before a merge
 test-ci: packages-ci ## run `make check`, then the tests with Monero, Chromium and other programs
 	@+RAFTPOOL_TEST_PERCENT=100 ops/bin/run-stages.sh lint test test-examples monero test-rust-ci
 
-test-full: ## run the lints and every test, including live upgrades and deployments
-	@+ops/bin/run-stages.sh test-tools lint $(stages) test-examples rustdoc previous-release test-rust-full test-oldest-monero
+parts = $(shell ops/bin/test-suite.sh --print-parts)
+selected_parts = $(or $(PART),$(parts))
+
+test-full: ## run the parts of the full suite that these files have not been through; PART=months runs one
+	$(if $(filter-out $(parts),$(selected_parts)),$(error invalid PART "$(PART)": expected one of $(parts)))
+	@tree=$$(ops/bin/tree-id.sh) && \
+	  $(MAKE) --no-print-directory --keep-going --jobs=1 $(selected_parts:%=target/test-full/$$tree/%.passed)
+
+# A part that cannot be prepared, or is interrupted, has no result and starts again in the next run.
+target/test-full/%.passed:
+	@test ! -e $(@:passed=failed) || { echo "the part $(*F) has failed with these files: fix the cause" >&2; exit 1; }
+	@$(MAKE) prepare-$(*F)
+	@mkdir -p $(@D)
+	@ops/bin/run-stages.sh part-$(*F) && result=passed || result=failed; \
+	  test "$$(ops/bin/tree-id.sh)" = $(*D) || { echo "files have changed during the part $(*F)" >&2; exit 1; }; \
+	  touch $(basename $@).$$result && test $$result = passed
+
+prepare-ci: packages-ci lint-tools nextest monero dashboard
+prepare-%: test-tools test-programs previous-release ;
+
+part-ci: test-ci
+part-oldest-monero: test-oldest-monero
+part-rest: rustdoc test-rust-rest
+part-%: test-rust-% ;
 
 test-crate: nextest ## test one crate: make test-crate CRATE=cluster/ledger ARGS=scripts::
 	@ops/bin/test-crate.sh "$(CRATE)" $(ARGS)

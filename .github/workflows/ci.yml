@@ -18,10 +18,27 @@ permissions:
   contents: read
 
 jobs:
-  test:
+  parts:
     runs-on: ubuntu-24.04
-    # Without a cache, the full suite also builds the previous release, and a failed run saves none.
-    timeout-minutes: ${{ (inputs.full || github.event_name == 'schedule') && 300 || 120 }}
+    timeout-minutes: 5
+    outputs:
+      all: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "parts=$(ops/bin/test-suite.sh --print-parts | jq --raw-input --compact-output 'split(" ")')" >>"$GITHUB_OUTPUT"
+
+  test:
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON((inputs.full || github.event_name == 'schedule') && needs.parts.outputs.all || '["ci"]') }}
+    runs-on: ubuntu-24.04
+    # Without a cache, a part also builds the previous release, and a failed run saves none.
+    timeout-minutes: 120
     # The tests create network namespaces and mount file systems. An overlay cannot store its changes
     # on the container's own overlay, so /tmp is a volume.
     container:
@@ -29,7 +46,9 @@ jobs:
       options: --privileged --init --volume /tmp
     env:
       RAFTPOOL_CACHE: /cache/raftpool
-      SUITE: ${{ (inputs.full || github.event_name == 'schedule') && 'test-full' || 'test-ci' }}
+      PART: ${{ matrix.part }}
+      # Only the other parts build the previous release.
+      SUITE: ${{ matrix.part == 'ci' && 'test-ci' || 'test-full' }}
     steps:
       - uses: actions/checkout@v5
         with:

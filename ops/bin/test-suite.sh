@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs the Rust tests of a suite, and lists the slow ones. Further arguments go to nextest.
-# usage: ops/bin/test-suite.sh quick|ci|full|oldest-monero [--print-filter | ARGUMENT...]
-# `ci` is what `make test-ci` adds to `quick`, and `full` is every test but `make test-xelis`.
+# usage: ops/bin/test-suite.sh quick|PART|full [--print-filter | ARGUMENT...]
+#        ops/bin/test-suite.sh --print-parts
+# The part `ci` is what `make test-ci` adds to `quick`. `full` selects from every part, for a test by name.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . ops/setup/env.sh
@@ -37,6 +38,16 @@ slow='
 quick_pools='
   raftpool-sim::sim ^quick::
   raftpool-tests::system ^quick::'
+# These parts divide `only_full`, and the part `rest` has whatever they leave. `waiting` mostly waits for
+# the default timers, and `exclusive` needs the whole machine, for the reasons in .config/nextest.toml.
+declare -A named_parts=(
+  [browser]='raftpool-tests::system ^full::browser::'
+  [waiting]='raftpool-tests::system ^full::health::(outages|outcomes|recurring):: ^full::acme::(life|names)::'
+  [exclusive]='raftpool-tests::system ^full::soak::whole_pool_ ^full::cluster::links:: ^full::.*::from_the_site::'
+  [months]='raftpool-tests::system ^full::month::'
+)
+parts="ci $(printf '%s\n' "${!named_parts[@]}" | sort | xargs) oldest-monero rest"
+# These run a second time, with other programs.
 oldest_monero='
   raftpool-monero-chain ^tests::real::
   raftpool-monero-payout ^tests::restore:: ^tests::real::mempool:: ^tests::real::payouts_survive_'
@@ -75,27 +86,33 @@ thin_out_passes() {
 not_quick="$(filterset "$only_full" "$external" "$slow")
   | (binary(sim) | binary(system)) - ($(filterset "$quick_pools"))"
 
-suite=${1:-}
+suite=${1:-none}
 case $suite in
 quick)
   filter="not ($not_quick)"
   export RAFTPOOL_TEST_PERCENT=${RAFTPOOL_TEST_PERCENT:-10}
   ;;
 ci) filter="($not_quick) - ($(filterset "$only_full"))" ;;
-full) filter='all()' ;;
 oldest-monero) filter=$(filterset "$oldest_monero") ;;
+rest) filter="($(filterset "$only_full")) - ($(filterset "${named_parts[@]}"))" ;;
+full) filter='all()' ;;
+--print-parts) exec echo "$parts" ;;
 *)
-  echo "invalid suite \"$suite\": expected quick, ci, full or oldest-monero" >&2
-  exit 2
+  if [[ ! -v named_parts[$suite] ]]; then
+    echo "invalid suite \"$suite\": expected quick, full or one of $parts" >&2
+    exit 2
+  fi
+  filter=$(filterset "${named_parts[$suite]}")
   ;;
 esac
+[ "$suite" != waiting ] || NEXTEST_TEST_THREADS=$((4 * NEXTEST_TEST_THREADS))
 shift
 if [ "${1:-}" = --print-filter ]; then
   echo "$filter"
   exit
 fi
 
-check_patterns "$only_full" "$external" "$slow" "$quick_pools" "$oldest_monero"
+check_patterns "$only_full" "$external" "$slow" "$quick_pools" "$oldest_monero" "${named_parts[@]}"
 
 report=target/nextest/$suite/junit.xml
 rm -f "$report"

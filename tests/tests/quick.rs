@@ -5,6 +5,7 @@ mod allocator;
 mod architecture;
 mod clones;
 pub(crate) mod documents;
+mod parts;
 mod proxy;
 pub(crate) mod released;
 mod smoke;
