@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
-use proptest::test_runner::{FileFailurePersistence, RngSeed, TestRunner};
+use proptest::test_runner::{FileFailurePersistence, RngAlgorithm, RngSeed, TestRunner};
 use raftpool_ledger::command::{Command, command::Body};
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::testing::{COMMAND_NAMES, apply_entry};
@@ -164,7 +164,7 @@ const USER_COMMANDS: &[&str] = &[
 /// The properties below are only meaningful if the scenarios cover every command and outcome.
 #[test]
 fn random_scenarios_cover_every_outcome() {
-    let mut runner = TestRunner::deterministic();
+    let mut runner = TestRunner::new(config(1));
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
     for _ in 0..3_000 {
         let scenario = steps(90).new_tree(&mut runner).unwrap().current();
@@ -196,6 +196,8 @@ fn config(cases: u64) -> ProptestConfig {
     let regressions = FileFailurePersistence::Direct("tests/properties/regressions.txt");
     ProptestConfig {
         cases: raftpool_testkit::cases(cases) as u32,
+        // Every choice among strategies forks the generator, which is costly with the default one.
+        rng_algorithm: RngAlgorithm::XorShift,
         // `PROPTEST_RNG_SEED` overrides this.
         rng_seed: RngSeed::Fixed(7),
         failure_persistence: Some(Box::new(regressions)),

@@ -1,7 +1,9 @@
 //! Shared test addresses, settings and utilities.
 
+use std::collections::BTreeMap;
 use std::str::FromStr;
 
+use parking_lot::Mutex;
 use raftpool_ledger::command::{Scheme, Settings};
 use raftpool_xelis_chain::{Address, Network};
 
@@ -12,6 +14,12 @@ pub fn one<T: FromStr>() -> T {
 
 /// Derives a valid devnet address deterministically from `number`.
 pub fn address(number: u64) -> Address {
+    // The search takes longer than most steps of a payout.
+    static KNOWN: Mutex<BTreeMap<u64, Address>> = Mutex::new(BTreeMap::new());
+    KNOWN.lock().entry(number).or_insert_with(|| find_address(number)).clone()
+}
+
+fn find_address(number: u64) -> Address {
     let valid = |attempt: u64| {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&number.to_be_bytes()).update(&attempt.to_be_bytes());
