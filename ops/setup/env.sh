@@ -7,6 +7,9 @@
 export RAFTPOOL_CACHE="${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}"
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$RAFTPOOL_CACHE/target}"
 export PATH="$RAFTPOOL_CACHE/monero-${RAFTPOOL_MONERO:-current}/launchers:$PATH:$RAFTPOOL_CACHE/tools/bin"
+# If cargo sees CI, it ignores the profile's `incremental`, and compiles the workspace again.
+export RAFTPOOL_CI="${CI:-${RAFTPOOL_CI:-}}"
+export -n CI
 # Many tests wait for timers and other processes, so it takes two to keep a core busy.
 export NEXTEST_TEST_THREADS="${NEXTEST_TEST_THREADS:-$((2 * $(nproc)))}"
 

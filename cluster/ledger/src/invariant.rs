@@ -105,7 +105,6 @@ pub const INVARIANTS: &[Invariant] = &[
 ];
 
 pub(crate) fn broken(id: &'static str, detail: String) -> ApplyError {
-    debug_assert!(INVARIANTS.iter().any(|invariant| invariant.id == id), "{id} is not registered");
     ApplyError::InvariantBroken { id, detail }
 }
 

@@ -6,7 +6,6 @@ use std::ops::ControlFlow;
 
 use raftpool_proto::ledger::Reference;
 
-use crate::invariant::INVARIANTS;
 use crate::key::{Key, Range};
 use crate::record::{Record, each, each_key, load};
 use crate::state::Direction;
@@ -15,7 +14,7 @@ use crate::{StateError, StateRead};
 /// A violated invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
-    /// The invariant's ID in [`INVARIANTS`].
+    /// The invariant's ID in [`crate::invariant::INVARIANTS`].
     pub id: &'static str,
     /// Description of the inconsistency.
     pub detail: String,
@@ -76,7 +75,6 @@ impl Scan<'_> {
     }
 
     pub(crate) fn report(&mut self, id: &'static str, detail: String) {
-        debug_assert!(INVARIANTS.iter().any(|each| each.id == id), "{id} is not registered");
         self.violations.push(Violation { id, detail });
     }
 

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use cargo_metadata::DependencyKind::Development;
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
+use raftpool_ledger::invariant::INVARIANTS;
 use raftpool_ledger::{COMMAND_VERSION_MIN, Rule};
 use raftpool_tests::files::{files_under, repository};
 
@@ -383,6 +384,19 @@ fn only_the_ledger_names_rules_up_to_the_floor() {
         violations.extend(paths.filter(|it| old.contains(*it)).map(|it| format!("{name}: {it}")));
     }
     assert!(violations.is_empty(), "{}", violations.join("\n"));
+}
+
+/// The ledger is built without debug assertions, so one there would check nothing.
+#[test]
+fn the_ledger_names_only_registered_invariants_and_has_no_debug_assertion() {
+    let mut named = BTreeSet::new();
+    for file in files_under(&repository().join("cluster/ledger/src"), |_| false).expect("list") {
+        let text = std::fs::read_to_string(&file).expect("read a source file");
+        assert!(!text.contains("debug_assert"), "{}", file.display());
+        let is_id = |it: &&str| it.strip_prefix('L').is_some_and(|it| it.parse::<u8>().is_ok());
+        named.extend(text.split('"').filter(is_id).map(str::to_owned));
+    }
+    assert_eq!(named, INVARIANTS.iter().map(|it| it.id.to_owned()).collect());
 }
 
 /// Editing an embedded file recompiles its crate and every crate that depends on it.

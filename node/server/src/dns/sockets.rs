@@ -177,7 +177,7 @@ mod tests {
 
     fn has_ipv6() -> bool {
         let has_ipv6 = std::net::UdpSocket::bind("[::1]:0").is_ok();
-        let is_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
+        let is_ci = std::env::var_os("RAFTPOOL_CI").is_some_and(|value| !value.is_empty());
         assert!(has_ipv6 || !is_ci, "this test must run in CI, but the host has no IPv6");
         has_ipv6
     }
