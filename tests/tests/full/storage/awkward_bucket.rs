@@ -5,6 +5,7 @@ mod costs;
 mod ledgers;
 mod maintenance;
 mod restore;
+mod single_disk;
 mod year;
 
 use anyhow::{Context, Result, ensure};
