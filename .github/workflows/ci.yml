@@ -47,8 +47,9 @@ jobs:
     env:
       RAFTPOOL_CACHE: /cache/raftpool
       PART: ${{ matrix.part }}
+      SUITE: ${{ (inputs.full || github.event_name == 'schedule') && 'test-full' || 'test-ci' }}
       # Only the other parts build the previous release.
-      SUITE: ${{ matrix.part == 'ci' && 'test-ci' || 'test-full' }}
+      CACHE_NAME: ${{ matrix.part == 'ci' && 'ci' || 'full' }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -74,8 +75,8 @@ jobs:
             /cache/raftpool/rocksdb-*
             /cache/raftpool/previous-*
             /usr/local/cargo/registry
-          key: ${{ env.SUITE }}/${{ hashFiles('Cargo.lock', 'tests/*-release*') }}
-          restore-keys: ${{ env.SUITE }}/
+          key: ${{ env.CACHE_NAME }}/${{ hashFiles('Cargo.lock', 'tests/*-release*') }}
+          restore-keys: ${{ env.CACHE_NAME }}/
       # No older cache is restored, because cargo never deletes the versions that it has replaced.
       - name: Cache the compiled dependencies
         uses: actions/cache@v4

@@ -114,6 +114,12 @@ fi
 
 check_patterns "$only_full" "$external" "$slow" "$quick_pools" "$oldest_monero" "${named_parts[@]}"
 
+if [[ $suite == rest || -v named_parts[$suite] ]]; then
+  cargo build --locked --workspace --profile optimised --bin raftpool --bin raftpool-under-test --bin raftpool-sim
+  export RAFTPOOL_BENCH_BINARY=${RAFTPOOL_BENCH_BINARY:-$CARGO_TARGET_DIR/optimised/raftpool-under-test}
+  export RAFTPOOL_SIM_BINARY=$CARGO_TARGET_DIR/optimised/raftpool-sim
+fi
+
 report=target/nextest/$suite/junit.xml
 rm -f "$report"
 status=0

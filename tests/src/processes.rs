@@ -206,8 +206,8 @@ pub fn tail(text: &str, count: usize) -> String {
 }
 
 /// Returns the path of `raftpool-under-test`, which is `raftpool` with the test hooks of
-/// [`crate::switches`]. For benchmarks,
-/// `RAFTPOOL_BENCH_BINARY` can name another binary, such as a release build.
+/// [`crate::switches`]. `RAFTPOOL_BENCH_BINARY` can name another binary: an optimised build for the
+/// full suite, or a release build for benchmarks.
 pub fn executable() -> Result<PathBuf> {
     if let Some(binary) = std::env::var_os("RAFTPOOL_BENCH_BINARY") {
         return Ok(binary.into());

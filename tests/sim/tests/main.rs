@@ -4,7 +4,9 @@ use std::process::Command;
 
 /// Returns whether the run passed, and its event log.
 fn run(arguments: &str) -> (bool, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_raftpool-sim"));
+    // The full suite names an optimised build.
+    let program = std::env::var_os("RAFTPOOL_SIM_BINARY");
+    let mut command = Command::new(program.unwrap_or(env!("CARGO_BIN_EXE_raftpool-sim").into()));
     let output = command.args(arguments.split(' ')).output().expect("the simulation starts");
     let log = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
     (output.status.success(), log.into_owned())
