@@ -80,9 +80,8 @@ test: ## run the quick suite, which needs no root, service or browser
 check: ## run the lints, the type check and `make test`; required before a merge
 	@+ops/bin/run-stages.sh lint test
 
-# The properties run once, at full size.
 test-ci: packages-ci ## run `make check`, then the tests with Monero, Chromium and other programs
-	@+RAFTPOOL_TEST_PERCENT=100 ops/bin/run-stages.sh lint test test-examples monero test-rust-ci
+	@+ops/bin/run-stages.sh lint test test-examples monero test-rust-ci
 
 parts = $(shell ops/bin/test-suite.sh --print-parts)
 selected_parts = $(or $(PART),$(parts))
@@ -104,6 +103,7 @@ target/test-full/%.passed:
 prepare-ci: packages-ci lint-tools nextest monero dashboard
 prepare-%: test-tools test-programs previous-release ;
 
+part-ci: export RAFTPOOL_TEST_PERCENT := 100
 part-ci: test-ci
 part-oldest-monero: test-oldest-monero
 part-rest: rustdoc test-rust-rest

@@ -14,7 +14,9 @@ only_full='
   raftpool-api::it ^site::pools::
   raftpool-monero-payout ^tests::real:: ^tests::audit::
   raftpool-sim::sim disk_and_clock chain_faults operator_actions 400_days after_disasters wallet_failover
-  raftpool-sim::sim excessive host_links overload keeps_leading unnoticed_fork'
+  raftpool-sim::sim excessive host_links overload keeps_leading unnoticed_fork
+  raftpool-sim::sim process_faults network_faults wrong_pps_rate
+  raftpool-xelis-pow::it ^agreement::'
 # These need root or another program, so plain `cargo test` ignores them. No suite ignores a test.
 external='
   * (^|::)external::
@@ -32,8 +34,7 @@ slow='
   raftpool-payout::it for_every_crash_and_fault
   raftpool-raft::it ^distance:: polling_status_
   raftpool-store::it _pass_the_openraft_suite ^damage::damage_to_any_file_outside_the_log_
-  raftpool-stratum crowd_settles_at_half_
-  raftpool-xelis-pow::it ^agreement::'
+  raftpool-stratum crowd_settles_at_half_'
 # No other test of these two programs is quick.
 quick_pools='
   raftpool-sim::sim ^quick::

@@ -4,7 +4,6 @@
 //! Node 1 has the pool's wallet and the miners. Node 3 has no wallet, and crashes as leader after
 //! storing the payout's transaction. Node 2 has no Monero section, and completes the payout.
 
-mod address;
 pub(crate) mod fixture;
 mod mining;
 mod operations;

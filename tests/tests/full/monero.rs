@@ -1,5 +1,6 @@
-//! Pools whose only coin is Monero.
+//! Pools that mine Monero, most of them as their only coin.
 
+mod address;
 mod bootstrap;
 mod closing;
 mod laptop;

@@ -11,7 +11,7 @@ use raftpool_tests::node::NodeProcess;
 use raftpool_tests::scenario::atomic;
 use raftpool_tests::wait;
 
-use super::fixture::{COIN, MoneroFixture};
+use crate::ci::monero::fixture::{COIN, MoneroFixture};
 
 const CREDIT_ATOMIC: u64 = 2_000_000_000_000;
 const MOVE: [&str; 2] = ["pool", "move-wallet"];
