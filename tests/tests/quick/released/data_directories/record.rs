@@ -63,7 +63,10 @@ async fn write(name: &str, directory: &Path) -> Result<()> {
     recorder.work_until_pruned().await?;
     recorder.leave_recent_history().await?;
     recorder.run(&["account", "role"], &["miner", "owner"])?;
+    // The responses need the amounts that a pool with hidden miners withholds.
+    recorder.hide_monero_miners("false")?;
     let responses = recorder.responses(&seller).await?;
+    recorder.hide_monero_miners("true")?;
     recorder.run(&["backup", "create"], &[])?;
     ensure!(recorder.node.stop().await, "the node did not stop cleanly");
 
@@ -184,6 +187,10 @@ payout_interval_ms = 200
             .output()?;
         ensure!(output.status.success(), "{command:?}: {output:?}");
         Ok(String::from_utf8(output.stdout)?)
+    }
+
+    fn hide_monero_miners(&self, value: &str) -> Result<()> {
+        self.run(&["pool", "set"], &["miners_hidden", value, "--yes", "--coin=monero"]).map(drop)
     }
 
     fn xelis(&self) -> PoolView<'_> {

@@ -25,9 +25,12 @@ pub async fn record(release: Release, program: &Path) -> Result<()> {
     let (root, data) = (directory.path(), directory.path().join("data"));
     let (mut network, node) = start_network(root).await?;
     let node = node.with_program(program.to_owned());
+    // A backup flushes the state, which could then no longer lose its writes.
+    node.append_to_config("[backup]\nafter_payouts = false\n")?;
     node.start(&[]).await?;
     let pool = PoolView { network: &network, node: &node };
     fill_ledger(pool).await?;
+    node.wait_for_metric("raftpool_backup_newest_timestamp_seconds", |it| it > 0.0).await?;
     let write_ahead = write_ahead_file(&data)?;
     let kept_bytes = fs::metadata(&write_ahead)?.len();
     work(pool, program).await.with_context(|| tail(&node.log(), 40))?;

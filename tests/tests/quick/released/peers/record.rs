@@ -52,6 +52,8 @@ pub async fn record(program: &Path, schema: &Schema) -> Result<Recording> {
         exchanges: Arc::default(),
     };
     let first = recorder.start(1, &[]).await?;
+    // Without a daemon, the node cannot tell that its wallet is new.
+    recorder.run(&first, "pool create --yes").await?;
     recorder.run(&first, "cluster init").await?;
     let second = recorder.add(2, &first).await?;
     let third = recorder.add(3, &first).await?;
