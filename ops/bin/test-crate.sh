@@ -11,6 +11,7 @@ if [ -z "$package" ]; then
 fi
 shift
 
+export RAFTPOOL_TEST_PERCENT=${RAFTPOOL_TEST_PERCENT:-10}
 # The binary's package has no tests, so it is not built. Selecting it makes cargo resolve the features
 # of a whole build, whose libraries are then reused.
 exec ops/bin/cargo.sh nextest run --locked --run-ignored all --package "$package" --package raftpool --tests "$@"
