@@ -8,7 +8,7 @@ use cargo_metadata::DependencyKind::Development;
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 use raftpool_ledger::invariant::INVARIANTS;
 use raftpool_ledger::{COMMAND_VERSION_MIN, Rule};
-use raftpool_tests::files::{files_under, repository};
+use raftpool_tests::files::{files_containing, files_under, repository};
 
 /// Allowed dependencies of each crate. The node and the tests,
 /// including those of each crate, may use any crate. Every crate may use `raftpool-base`.
@@ -386,13 +386,20 @@ fn only_the_ledger_names_rules_up_to_the_floor() {
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
-/// The ledger is built without debug assertions, so one there would check nothing.
+/// These crates are built without debug assertions, so one there would check nothing.
 #[test]
-fn the_ledger_names_only_registered_invariants_and_has_no_debug_assertion() {
+fn optimised_crates_have_no_debug_assertion() {
+    for folder in ["cluster/ledger", "proto"] {
+        let files = files_containing(&repository().join(folder), "debug_assert").expect("search");
+        assert!(files.is_empty(), "{files:?}");
+    }
+}
+
+#[test]
+fn the_ledger_names_only_registered_invariants() {
     let mut named = BTreeSet::new();
     for file in files_under(&repository().join("cluster/ledger/src"), |_| false).expect("list") {
         let text = std::fs::read_to_string(&file).expect("read a source file");
-        assert!(!text.contains("debug_assert"), "{}", file.display());
         let is_id = |it: &&str| it.strip_prefix('L').is_some_and(|it| it.parse::<u8>().is_ok());
         named.extend(text.split('"').filter(is_id).map(str::to_owned));
     }
