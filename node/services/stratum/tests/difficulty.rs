@@ -1,5 +1,7 @@
 //! Difficulty adjustment as observed by miners.
 
+use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{BatchId, CreditShares, WorkerReport};
 use raftpool_stratum::{Encryption, StratumConfig, Verification};
 use raftpool_testkit::{eventually, with_timeout};
 use raftpool_xelis_testkit::*;
@@ -124,6 +126,32 @@ async fn stored_difficulty_follows_the_cap_and_survives_a_reconnect() {
             assert_eq!(pool.miner(&worker("rig"), password).await.difficulty, cap, "{password}");
         }
     }
+}
+
+#[tokio::test]
+async fn stored_difficulty_recovers_from_a_report_that_arrives_late() {
+    let pool = capped_pool().await;
+    let mut client = pool.miner(&worker("rig"), "sd=5000000").await;
+    let job = client.job.clone().unwrap();
+    let stored = || pool.ledger_worker(MINER, "rig").unwrap().difficulty;
+    for nonce in 0..2 {
+        assert!(is_accepted(&client.submit(&job.id, nonce).await));
+    }
+    let late = WorkerReport {
+        miner: MINER.into(),
+        worker: "rig".into(),
+        difficulty: 1_000,
+        rejects: Vec::new(),
+    };
+    let batch = Some(BatchId { node_id: 2, epoch: 1, sequence: 1 });
+    let credit = CreditShares { batch, shares: Vec::new(), workers: vec![late] };
+    pool.cluster.command(1, Body::CreditShares(credit));
+    assert_eq!(stored(), 1_000);
+
+    for nonce in 2..40 {
+        assert!(is_accepted(&client.submit(&job.id, nonce).await));
+    }
+    assert_eq!(stored(), CAP);
 }
 
 #[tokio::test]

@@ -21,6 +21,10 @@ use crate::difficulty::vardiff::Vardiff;
 /// because reports do not affect balances.
 const PENDING_MAX: usize = 100_000;
 
+/// An unchanged difficulty is reported again after this many shares, because a batch can be lost or
+/// be overtaken by a later one, and the ledger would then keep an outdated value (guarantee P7).
+const SHARES_PER_REPORT: u64 = 32;
+
 /// Address and worker.
 type Key = (Arc<str>, Arc<str>);
 
@@ -69,6 +73,14 @@ impl Reports {
                 }
             });
         }
+    }
+
+    /// Reports the difficulty if that is due after the connection's `count`th accepted share.
+    pub(crate) fn note_accepted(&self, client: &Client, count: u64) {
+        if count.is_multiple_of(SHARES_PER_REPORT) {
+            client.reported_difficulty.store(0, Ordering::Relaxed);
+        }
+        self.note_difficulty(client);
     }
 
     /// Reports the worker's difficulty if it has changed. A fixed difficulty is not stored, because

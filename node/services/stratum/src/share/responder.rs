@@ -53,7 +53,8 @@ impl Responder {
     /// P1).
     pub(crate) fn accept(&self, mut share: Share) {
         let client = &share.client;
-        if client.accepted.fetch_add(1, Ordering::Relaxed) == 0 {
+        let count = client.accepted.fetch_add(1, Ordering::Relaxed) + 1;
+        if count == 1 {
             client.info.ticket.note_work();
         }
         let arrived_at_ms = share.received_at_ms;
@@ -61,7 +62,7 @@ impl Responder {
         if !client.is_known.swap(true, Ordering::Relaxed) {
             self.reports.adopt(client);
         }
-        self.reports.note_difficulty(client);
+        self.reports.note_accepted(client, count);
         self.bans.record_accepted(client, share.difficulty);
         self.accepted_shares.fetch_add(1, Ordering::Relaxed);
         self.accepted_work.fetch_add(share.difficulty, Ordering::Relaxed);
