@@ -67,106 +67,69 @@
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 #![deny(clippy::float_arithmetic)]
 
-// Command dispatch.
-pub mod access;
-mod apply;
-pub mod coin;
+mod accounting;
 mod commands;
-mod error;
-mod outcome;
+mod mining;
+mod payments;
+mod people;
+mod recipients;
+mod storage;
 
-// Domain modules, ordered by the flow of funds.
-pub mod settings;
-
-pub mod password_names;
-pub mod retirement;
-pub mod series;
-pub mod shares;
-pub mod window;
-pub mod worker_state;
-
-mod blocks;
-pub mod luck;
-pub mod network;
-pub mod price;
-pub mod reserve;
-mod strays;
-
-mod accounts;
-pub mod differences;
-pub mod incentives;
-mod journal;
-mod miner_settings;
-mod miners;
-mod payouts;
-pub mod sales;
-pub mod schedule;
-mod undo;
-
-pub mod archive;
-mod audits;
-pub mod bans;
-pub mod branding;
-mod closure;
-pub mod node_invitations;
-pub mod owners;
-mod restore;
-mod rewind;
-pub mod tokens;
-mod trust;
-pub mod version;
-mod wallet_move;
-
-// User accounts. No share or payout depends on them.
-pub mod groups;
-pub mod notifications;
-pub mod operators;
-mod quota;
-mod sweep;
-pub mod users;
-
-// Shared building blocks.
-mod arithmetic;
-mod check;
-mod draft;
-pub mod invariant;
-mod key;
-mod names;
-mod record;
-pub mod state;
-pub mod text;
-
-// Queries and verification across modules.
-mod reader;
-mod scan;
-mod search;
-mod verify;
-pub mod view;
-
-// Interfaces for other crates.
-pub mod cluster;
-pub mod testing;
-
-pub use accounts::opening::IMPORTED_MAX;
-pub use apply::{apply, compose};
-pub use blocks::{distribution, weights};
-pub use cluster::{Clock, Cluster};
-pub use commands::{command_name, is_allowed_from_mining_node, version_needed};
-pub use error::{ApplyError, EntryContext};
-pub use outcome::{Outcome, Rejection};
+pub use accounting::invariant;
+pub use commands::apply::{apply, compose};
+pub use commands::cluster::{Clock, Cluster};
+pub use commands::dispatch::{command_name, is_allowed_from_mining_node, version_needed};
+pub use commands::verify::{Checkpoint, VerificationReport, verify, verify_from};
+pub use commands::{access, archive, cluster, testing, view};
+pub use mining::blocks::{distribution, weights};
+pub use mining::score::BLOCK_SCORE;
+pub use mining::shares::{schemes, terms};
+pub use mining::{
+    bans, luck, network, password_names, reserve, retirement, series, shares, tokens, window,
+    worker_state,
+};
+pub use payments::funds::opening::IMPORTED_MAX;
+pub use payments::{differences, price, sales, schedule};
+pub use people::{branding, groups, node_invitations, notifications, operators, users};
 pub use raftpool_proto::command;
-pub use scan::Violation;
-pub use shares::score::BLOCK_SCORE;
-pub use shares::{schemes, terms};
-pub use state::{StateError, StateRead};
-pub use users::rejection::UserRejection;
-pub use verify::{Checkpoint, VerificationReport, verify, verify_from};
-pub use version::supported::{COMMAND_VERSION_MIN, RELEASE_MIN};
-pub use version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, Rule};
+pub use recipients::wallet_sessions as owners;
+pub use storage::error::{ApplyError, EntryContext};
+pub use storage::outcome::user::UserRejection;
+pub use storage::outcome::{Outcome, Rejection};
+pub use storage::scan::Violation;
+pub use storage::state::{StateError, StateRead};
+pub use storage::version::supported::{COMMAND_VERSION_MIN, RELEASE_MIN};
+pub use storage::version::{COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, Rule};
+pub use storage::{state, text};
+
+/// Coins, and the state and the cluster handle that are scoped to one.
+pub mod coin {
+    pub use crate::commands::cluster::coin::CoinCluster;
+    pub use crate::storage::coin::*;
+    pub use crate::storage::state::coin::CoinState;
+}
+
+/// Rebates, commissions and bonuses.
+pub mod incentives {
+    pub use crate::payments::incentives::*;
+    pub use crate::people::payees::consent::AwaitedPayee;
+}
+
+/// The pool's settings and their validation.
+pub mod settings {
+    pub use crate::accounting::settings::*;
+    pub use crate::payments::settings_change::check_settings;
+}
+
+/// Command versions and their finalization.
+pub mod version {
+    pub use crate::commands::finalize::hidden_miners::PUBLIC_MINERS_REASON;
+    pub use crate::storage::version::*;
+}
 
 /// Items used by the doctests of typed keys.
 #[doc(hidden)]
 pub mod example {
-    pub use crate::key::{Key, ban, hold};
-    pub use crate::record::load;
+    pub use crate::storage::key::{Key, ban, hold};
+    pub use crate::storage::record::load;
 }

@@ -149,7 +149,7 @@ impl<'a> Schema<'a> {
         versions.retain(|_, version| *version <= released_version);
         ensure!(
             versions.is_empty(),
-            "these must require command version {} in cluster/ledger/src/commands/table.rs: {:#?}",
+            "these must require command version {} in cluster/ledger/src/commands/dispatch/table.rs: {:#?}",
             released_version + 1,
             versions.keys()
         );

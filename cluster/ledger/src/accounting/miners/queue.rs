@@ -1,0 +1,205 @@
+//! The payout queue, which lists balances in the order in which they became due (guarantee P9).
+//!
+//! A balance is due while it reaches both the pool's threshold and the miner's own, and is not on
+//! hold. Its key is written when it becomes due and deleted when it is paid, so other credits cost
+//! no write. When the queue is created or the pool's threshold changes, every miner is reviewed:
+//! the first batch by that command, and the rest by the leader's sweeps.
+
+use std::ops::ControlFlow::{Break, Continue};
+
+use raftpool_proto::command::Account;
+use raftpool_proto::ledger as row;
+use raftpool_proto::ledger::EntryKind;
+
+use super::{NEVER, load_intact};
+use crate::accounting::draft::Draft;
+use crate::storage::error::CommandError;
+use crate::storage::key::{self, Key, Mark};
+use crate::storage::reader::{LedgerView, Result as ViewResult};
+use crate::storage::record::{each_key, keys, load, text};
+use crate::storage::state::Direction;
+use crate::storage::state::coin::CoinState;
+use crate::storage::version::Rule;
+
+/// The maximum number of miners that one command reviews.
+const REVIEW_BATCH_MAX: usize = 1_024;
+
+/// The order in which balances are paid.
+#[derive(Clone, Copy)]
+pub(crate) enum PayoutOrder {
+    /// Before `Rule::PayoutQueue`. Miners with their own threshold are in a separate index, and
+    /// only while their balance reaches it.
+    LargestFirst,
+    Queue {
+        threshold_atomic: u64,
+        /// A closed coin waives the miners' own thresholds.
+        is_closed: bool,
+    },
+}
+
+impl PayoutOrder {
+    /// Returns whether a miner belongs in the queue.
+    pub(crate) fn is_queued(self, miner: &row::Miner) -> bool {
+        match self {
+            Self::LargestFirst => false,
+            Self::Queue { threshold_atomic, is_closed: true } => {
+                miner.balance_atomic >= threshold_atomic && miner.payable_from_atomic != NEVER
+            }
+            Self::Queue { threshold_atomic, is_closed: false } => {
+                miner.balance_atomic >= threshold_atomic.max(miner.payable_from_atomic)
+            }
+        }
+    }
+
+    /// Returns a miner's key in the index from which payees are selected.
+    pub(crate) fn index_key(self, address: &str, miner: &row::Miner) -> Option<Key<Mark>> {
+        if let Self::Queue { .. } = self {
+            return miner.due.map(|due| key::queued(due.index, address));
+        }
+        let balance = miner.balance_atomic;
+        match miner.payable_from_atomic {
+            _ if balance == 0 => None,
+            NEVER => None,
+            0 => Some(key::balance(balance, address)),
+            threshold if balance < threshold => None,
+            _ => Some(key::own_balance(balance, address)),
+        }
+    }
+}
+
+impl Draft<'_> {
+    pub(crate) fn payout_order(&mut self) -> Result<PayoutOrder, CommandError> {
+        if let Some(order) = self.payout_order {
+            return Ok(order);
+        }
+        let order = self.view().payout_order()?;
+        Ok(*self.payout_order.insert(order))
+    }
+}
+
+/// Updates the position of a miner whose accounts a transfer has just changed.
+///
+/// A payout uses up the position, so the rest of a partly paid balance waits behind the others. A
+/// payout that fails returns it, because the cause may be another payee.
+pub(crate) fn track(miner: &mut row::Miner, from: Account, to: Account, entry: EntryKind) {
+    match (from, to) {
+        (Account::Mature, Account::InFlight) => miner.reserved_due = miner.due.take(),
+        (Account::InFlight, Account::Mature) if entry != EntryKind::PayoutConfirmed => {
+            miner.due = miner.reserved_due.take().or(miner.due);
+        }
+        _ if miner.in_flight_atomic == 0 => miner.reserved_due = None,
+        _ => {}
+    }
+}
+
+/// Starts to review every miner, after a change to the payout order or the pool's threshold.
+pub(crate) fn start_review(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    draft.payout_order = None;
+    match draft.payout_order()? {
+        PayoutOrder::LargestFirst => Ok(()),
+        PayoutOrder::Queue { .. } => review_after(draft, 0),
+    }
+}
+
+/// Continues the review, if one is in progress.
+pub(crate) fn continue_review(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    match draft.get(&key::queue_review())? {
+        Some(last) => review_after(draft, last.number),
+        None => Ok(()),
+    }
+}
+
+fn review_after(draft: &mut Draft<'_>, reviewed: u64) -> Result<(), CommandError> {
+    let order = draft.payout_order()?;
+    let miners = draft.get_or_default(&key::totals())?.miners;
+    let last = miners.min(reviewed + REVIEW_BATCH_MAX as u64);
+    for number in reviewed + 1..=last {
+        let address = draft.view().address_of(number)?;
+        if let Some(miner) = load_intact(draft.state(), &address)?
+            && miner.due.is_some() != order.is_queued(&miner)
+        {
+            let open = draft.open_miner(&address)?;
+            draft.close_miner(open)?;
+        }
+    }
+    // These indexes have at most one key per miner, so they are empty by the last batch.
+    for replaced in [key::balances_from(0), key::own_balances_from(0)] {
+        for key in keys(draft.state(), replaced, REVIEW_BATCH_MAX)? {
+            draft.delete(key);
+        }
+    }
+    if last < miners {
+        draft.put(key::queue_review(), &row::Reference { number: last });
+    } else {
+        draft.delete(key::queue_review());
+    }
+    Ok(())
+}
+
+impl LedgerView<'_> {
+    /// Returns the ledger time at which a balance became due or an operator requested it. Returns
+    /// `None` if it is not due, or command version 13 is not finalized.
+    pub fn due_since_ms(&self, miner: &str) -> ViewResult<Option<u64>> {
+        if let PayoutOrder::LargestFirst = self.payout_order()? {
+            return Ok(None);
+        }
+        let due = self.load(key::miner(miner))?.and_then(|record| record.due);
+        match due {
+            Some(due) => Ok(Some(due.time_ms)),
+            None => self.payout_requested_at_ms(miner),
+        }
+    }
+
+    pub(crate) fn payout_order(&self) -> ViewResult<PayoutOrder> {
+        if !self.has_rule(Rule::PayoutQueue)? {
+            return Ok(PayoutOrder::LargestFirst);
+        }
+        let threshold_atomic = self.settings()?.map_or(NEVER, |it| it.payout_threshold_atomic);
+        Ok(PayoutOrder::Queue { threshold_atomic, is_closed: self.is_closed()? })
+    }
+
+    /// Returns the first `limit` balances that are requested, or are queued and reach
+    /// `threshold_atomic`. The queue holds smaller ones until a review has covered them.
+    pub(crate) fn oldest_due(
+        &self,
+        threshold_atomic: u64,
+        limit: usize,
+    ) -> ViewResult<Vec<(String, u64)>> {
+        let mut found = Vec::new();
+        let mut read = |key: &[u8]| -> ViewResult<_> {
+            let address = text(key::text_after_number(key))?;
+            if let Some(miner) = load_intact(self.state, &address)?
+                && let Some(due) = miner.due
+                && miner.balance_atomic >= threshold_atomic
+            {
+                found.push((due.time_ms, (address, miner.balance_atomic)));
+            }
+            Ok(if found.len() < limit { Continue(()) } else { Break(()) })
+        };
+        let mut result = Ok(Continue(()));
+        each_key(self.state, key::payout_queue(), Direction::Ascending, |key| {
+            result = read(key);
+            result.as_ref().map_or(Break(()), |flow| *flow)
+        })?;
+        result.map(drop)?;
+        for requested in self.requested_balances()? {
+            if found.iter().all(|(_, queued)| *queued != requested) {
+                found.push((self.due_since_ms(&requested.0)?.unwrap_or_default(), requested));
+            }
+        }
+        found.sort_by_key(|(since_ms, _)| *since_ms);
+        let due = found.into_iter().take(limit).map(|(_, balance)| balance).collect();
+        self.with_owner_requests(due, limit)
+    }
+
+    /// Returns whether the payout queue of any coin is being reviewed.
+    pub fn is_queue_under_review(&self) -> ViewResult<bool> {
+        for coin in self.coins()? {
+            let state = CoinState::new(self.state, coin.params.id);
+            if load(&state, &key::queue_review())?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,317 @@
+//! Fiat payment destinations of addresses.
+//!
+//! A destination is part of the owner's account and is removed when the ownership or the account
+//! ends. Changing it moves no funds: the leader cancels any unsent sale.
+//!
+//! Guarantee P13: the account can only propose a destination. It takes effect once the address's
+//! wallet signs for it, and the signature lapses whenever the account may have been compromised.
+
+use raftpool_base::time::{DAY_MS, WEEK_MS};
+use raftpool_proto::command::{
+    ConfirmDestination, SaleState, SecurityEvent, SetDestination, SignDestination,
+};
+use raftpool_proto::ledger::{Consent, Pending, User};
+
+use super::settings::is_offered;
+use super::transition::Cause;
+use super::{Destination, GatewayEvent, Sale, check_provider, record_audit};
+use crate::accounting::check::{check_reason, invalid};
+use crate::accounting::draft::Draft;
+use crate::recipients::outbox::kinds::address_security_payload;
+use crate::recipients::policy::{self, Subject, pending_until_ms};
+use crate::recipients::quota::{DESTINATION_SIGNATURES, DESTINATIONS};
+use crate::recipients::user_records::check::{check_bytes, check_id, require};
+use crate::recipients::user_records::following::{check_followed, coin_of, owns};
+use crate::recipients::user_records::store;
+use crate::recipients::{outbox, wallet_sessions};
+use crate::storage::error::CommandError;
+use crate::storage::outcome::Outcome;
+use crate::storage::outcome::user::UserRejection;
+use crate::storage::version::Rule;
+
+const SEALED_BYTES_MAX: usize = 512;
+/// Maximum number of returns in a row caused by a destination. Without it, a miner could keep
+/// leaving payments unclaimed whenever the price rises.
+const RETURNS_MAX: u32 = 2;
+/// Time between the sales of an address, because providers charge for each payment.
+pub(crate) const SALE_INTERVAL_MS: u64 = DAY_MS;
+/// Delay before a balance whose sales were stopped is paid on chain. A miner who is paid in fiat may
+/// have lost the wallet, and needs time to contact the operator.
+pub(crate) const WALLET_DELAY_MS: u64 = WEEK_MS;
+
+/// Returns whether the destination is inactive until the address's wallet signs for it.
+pub fn awaits_signature(destination: &Destination) -> bool {
+    matches!(destination.consent(), Consent::Awaited | Consent::Lapsed)
+}
+
+pub(super) fn slot<'u>(user: &'u mut User, miner: &str) -> Option<&'u mut Option<Destination>> {
+    let address = user.addresses.iter_mut().find(|it| it.miner == miner);
+    address.map(|it| &mut it.destination)
+}
+
+pub(crate) fn set(
+    ledger: &mut Draft<'_>,
+    user: &mut User,
+    command: &SetDestination,
+    session_id: u64,
+) -> Result<(), CommandError> {
+    let miner = &command.miner;
+    if !owns(user, miner) {
+        return Err(UserRejection::NotOwned(miner.clone()).into());
+    }
+    let provider = check_provider(command.provider)?;
+    check_id("destination_id", command.destination_id)?;
+    check_bytes("sealed", &command.sealed, SEALED_BYTES_MAX)?;
+    let coin = coin_of(ledger, user, miner);
+    let gateway_settings = ledger.view().in_coin(coin, |it| it.gateway_settings())?;
+    require(is_offered(&gateway_settings, provider), "provider", "is not offered by this pool")?;
+    let effective_at_ms = Subject::Payee.effective_at_ms(ledger, user)?;
+    let user_id = user.id;
+    let needs_signature = ledger.has_rule(Rule::DestinationSignatures)?;
+    let is_same = |known: &Destination| known.id == command.destination_id;
+    let Some(entry) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
+        return Ok(());
+    };
+    let wallet_payouts_from_ms = entry.as_ref().map_or(0, |it| it.wallet_payouts_from_ms);
+    let destination = entry.insert(Destination {
+        id: command.destination_id,
+        provider: command.provider,
+        sealed: command.sealed.clone(),
+        pending: effective_at_ms.map(|until_ms| Pending { until_ms, session_id }),
+        set_at_ms: ledger.time_ms,
+        wallet_payouts_from_ms,
+        ..Destination::default()
+    });
+    if !needs_signature {
+        let event = SecurityEvent::DestinationChanged;
+        return report(ledger, user, event, miner, effective_at_ms);
+    }
+    destination.set_consent(Consent::Awaited);
+    DESTINATIONS.take(ledger, &user_id.to_be_bytes())?;
+    outbox::check_capacity(ledger)?;
+    report(ledger, user, SecurityEvent::DestinationAwaited, miner, None)
+}
+
+pub(crate) fn sign(
+    ledger: &mut Draft<'_>,
+    command: &SignDestination,
+) -> Result<Outcome, CommandError> {
+    let miner = &command.miner;
+    let (mut user, destination) = current(ledger, miner, command.destination_id)?;
+    store::check_active(&user)?;
+    match wallet_sessions::use_challenge(ledger, miner, &command.challenge) {
+        // Also covers a retry after a lost response.
+        Ok(()) | Err(CommandError::Rejected(_)) if destination.consent() == Consent::Signed => {
+            return Ok(Outcome::Done);
+        }
+        used => used?,
+    }
+    DESTINATION_SIGNATURES.take(ledger, &user.id.to_be_bytes())?;
+    outbox::check_capacity(ledger)?;
+    if let Some(Some(stored)) = slot(&mut user, miner) {
+        stored.set_consent(Consent::Signed);
+        stored.wallet_payouts_from_ms = 0;
+    }
+    store::save(ledger, &user)?;
+    let event = SecurityEvent::DestinationSigned;
+    let effective_at_ms = pending_until_ms(destination.pending, ledger.time_ms);
+    report(ledger, &user, event, miner, effective_at_ms)?;
+    Ok(Outcome::Done)
+}
+
+/// Stops an account's sales in every coin until the wallets sign again.
+///
+/// Destinations that were never signed are removed, so the owner cannot confirm an intruder's by
+/// mistake. The caller saves the user.
+pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+    if !ledger.has_rule(Rule::DestinationSignatures)? {
+        return Ok(());
+    }
+    for miner in Vec::from_iter(user.addresses.iter().map(|it| it.miner.clone())) {
+        let coin = coin_of(ledger, user, &miner);
+        let Some(Some(destination)) = slot(user, &miner) else {
+            continue;
+        };
+        match destination.consent() {
+            Consent::Lapsed => {}
+            Consent::Awaited => remove(ledger, user, &miner)?,
+            Consent::Inherited | Consent::Signed => {
+                destination.set_consent(Consent::Lapsed);
+                let waits = ledger.has_rule(Rule::StoppedSalesWait)?
+                    && ledger.view().in_coin(coin, |it| it.is_paid_in_fiat(&miner))?;
+                let from_ms = waits.then(|| ledger.time_ms.saturating_add(WALLET_DELAY_MS));
+                destination.wallet_payouts_from_ms = from_ms.unwrap_or(0);
+                report(ledger, user, SecurityEvent::DestinationStopped, &miner, from_ms)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Removes the destination of an address, whichever account owns it.
+pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
+    let Some(mut user) = ledger.view().owning_user(miner)? else {
+        return Ok(());
+    };
+    remove(ledger, &mut user, miner)?;
+    store::save(ledger, &user)
+}
+
+/// Removes an address's destination. The caller saves the user.
+pub(crate) fn remove(
+    ledger: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
+    check_followed(user, miner)?;
+    match slot(user, miner).and_then(Option::take) {
+        Some(_) => report(ledger, user, SecurityEvent::DestinationRemoved, miner, None),
+        None => Ok(()),
+    }
+}
+
+pub(super) fn report(
+    ledger: &mut Draft<'_>,
+    user: &User,
+    event: SecurityEvent,
+    miner: &str,
+    effective_at_ms: Option<u64>,
+) -> Result<(), CommandError> {
+    let payload =
+        address_security_payload(event, coin_of(ledger, user, miner), miner, effective_at_ms);
+    policy::report(ledger, user, payload)
+}
+
+/// Returns an address's destination and its account, if the destination is still the one that the
+/// proposer saw.
+fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destination), CommandError> {
+    let found = ledger.view().destination(miner)?;
+    let Some((user_id, destination)) = found.filter(|it| it.1.id == id) else {
+        let problem = "is not the address's current destination: check it again";
+        return Err(invalid("destination_id", problem).into());
+    };
+    Ok((store::find(ledger, user_id)?, destination))
+}
+
+/// Ends the waiting period early. An operator's confirmation does not replace the wallet's
+/// signature.
+pub(crate) fn confirm(
+    ledger: &mut Draft<'_>,
+    command: &ConfirmDestination,
+) -> Result<Outcome, CommandError> {
+    let miner = &command.miner;
+    check_reason(&command.reason)?;
+    let (mut user, destination) = current(ledger, miner, command.destination_id)?;
+    if pending_until_ms(destination.pending, ledger.time_ms).is_none() {
+        return Ok(Outcome::Done);
+    }
+    if let Some(Some(stored)) = slot(&mut user, miner) {
+        stored.pending = None;
+    }
+    store::save(ledger, &user)?;
+    let event = if awaits_signature(&destination) {
+        SecurityEvent::DestinationAwaited
+    } else {
+        SecurityEvent::DestinationChanged
+    };
+    report(ledger, &user, event, miner, None)?;
+    let summary = format!("destination of {miner} confirmed");
+    record_audit(
+        ledger,
+        ("confirm_destination", GatewayEvent::DestinationConfirmed),
+        None,
+        summary,
+        &command.reason,
+    )?;
+    Ok(Outcome::Done)
+}
+
+/// Updates the destination of a sale that was just closed, if the address still has it.
+pub(super) fn record_sale_result(
+    ledger: &mut Draft<'_>,
+    sale: &Sale,
+    cause: Cause,
+) -> Result<(), CommandError> {
+    let Some(mut user) = ledger.view().user(sale.user_id)? else {
+        return Ok(());
+    };
+    let present = slot(&mut user, &sale.miner).and_then(Option::as_mut);
+    let Some(destination) = present.filter(|it| it.id == sale.destination_id) else {
+        return Ok(());
+    };
+    let has_causes = ledger.has_rule(Rule::SaleCauses)?;
+    destination.next_sale_ms = next_sale_ms(ledger, sale, cause)?;
+    if sale.state() == SaleState::Paid {
+        destination.has_been_paid = true;
+        if has_causes {
+            destination.returns = 0;
+        }
+    } else {
+        destination.returns += u32::from(cause == Cause::Destination);
+    }
+    if destination.returns >= RETURNS_MAX {
+        slot(&mut user, &sale.miner).and_then(Option::take);
+        let event = SecurityEvent::DestinationRemoved;
+        let coin = coin_of(ledger, &user, &sale.miner);
+        let mut payload = address_security_payload(event, coin, &sale.miner, None);
+        if has_causes {
+            payload.provider = sale.provider;
+        }
+        policy::report(ledger, &user, payload)?;
+    }
+    store::save(ledger, &user)
+}
+
+/// Returns the earliest time of the sale that follows one that was just closed.
+fn next_sale_ms(ledger: &Draft<'_>, sale: &Sale, cause: Cause) -> Result<u64, CommandError> {
+    let now_ms = ledger.time_ms;
+    Ok(match sale.state() {
+        SaleState::Paid if sale.is_part || !ledger.has_rule(Rule::SaleSchedule)? => now_ms,
+        SaleState::Paid => sale.first_attempt_ms.saturating_add(SALE_INTERVAL_MS),
+        _ if cause == Cause::Temporary => now_ms,
+        _ => now_ms.saturating_add(SALE_INTERVAL_MS),
+    })
+}
+
+/// Reviews destinations after a restore, because owners may have cancelled or removed them since
+/// the backup.
+///
+/// Destinations that were pending at backup time are removed. All others restart their waiting
+/// period so that their owners can check them.
+pub(super) fn review_restored(
+    ledger: &mut Draft<'_>,
+    kept_until_ms: u64,
+) -> Result<(), CommandError> {
+    let restarts_wait = ledger.has_rule(Rule::RestoredDestinations)?;
+    let addresses = ledger.view().addresses_with_destination()?;
+    for miner in addresses {
+        let Some((user_id, destination)) = ledger.view().destination(&miner)? else {
+            continue;
+        };
+        let mut user = store::find(ledger, user_id)?;
+        if ledger.view().is_new_destination(&destination, kept_until_ms)? {
+            remove(ledger, &mut user, &miner)?;
+        } else if restarts_wait {
+            restart_waiting_period(ledger, &mut user, &miner)?;
+        } else {
+            continue;
+        }
+        store::save(ledger, &user)?;
+    }
+    Ok(())
+}
+
+/// Restarts the waiting period. It is tied to no session, so securing the account or changing its
+/// password cancels it.
+fn restart_waiting_period(
+    ledger: &mut Draft<'_>,
+    user: &mut User,
+    miner: &str,
+) -> Result<(), CommandError> {
+    let until_ms = ledger.time_ms.saturating_add(policy::DELAY_MS);
+    if let Some(Some(destination)) = slot(user, miner) {
+        destination.pending = Some(Pending { until_ms, session_id: 0 });
+    }
+    let event = SecurityEvent::DestinationRestored;
+    report(ledger, user, event, miner, Some(until_ms))
+}

@@ -1,0 +1,209 @@
+//! User management by operators.
+
+use raftpool_proto::command::manage_user::Action;
+use raftpool_proto::command::{
+    CreateUser, CredentialKind, ManageUser, NotificationEvent, Role, SecurityEvent, UserState,
+};
+use raftpool_proto::ledger as row;
+use raftpool_proto::ledger::{User, UserAction};
+
+use super::limits::any_coin_requires_two_approvals;
+use crate::accounting::audits::audit;
+use crate::accounting::check::{check_reason, invalid};
+use crate::accounting::draft::Draft;
+use crate::payments::payouts::approval;
+use crate::payments::sales::destination;
+use crate::people::payees::consent;
+use crate::people::users::credentials::end_sessions;
+use crate::people::users::{is_open, lifecycle, locks, secrets, securing};
+use crate::recipients::outbox::kinds::security_payload;
+use crate::recipients::outbox::notify_user;
+use crate::recipients::policy::DELAY_MS;
+use crate::recipients::user_records::check::check_total;
+use crate::recipients::user_records::store;
+use crate::storage::coin::CoinId;
+use crate::storage::error::CommandError;
+use crate::storage::key;
+use crate::storage::outcome::Outcome;
+use crate::storage::record::count;
+use crate::storage::version::Rule;
+
+/// Maximum number of users with a role.
+pub const OPERATORS_MAX: u64 = 100;
+
+pub(crate) fn create(draft: &mut Draft<'_>, command: &CreateUser) -> Result<Outcome, CommandError> {
+    check_reason(&command.reason)?;
+    if let Some(mut user) =
+        lifecycle::new(draft, command.user_id, &command.name, &command.sealed_password)?
+    {
+        set_role(draft, &mut user, command.role, false)?;
+        store::save(draft, &user)?;
+        audit_user_action(draft, &user, Role::None, UserAction::Created, &command.reason)?;
+    }
+    Ok(Outcome::Done)
+}
+
+pub(crate) fn manage(
+    ledger: &mut Draft<'_>,
+    command: &ManageUser,
+) -> Result<Outcome, CommandError> {
+    check_reason(&command.reason)?;
+    let mut user = store::find(ledger, command.user_id)?;
+    let role_before = user.role();
+    let has_policy = ledger.has_rule(Rule::SensitiveChanges)?;
+    let action = match &command.action {
+        None => return Err(invalid("action", "is missing").into()),
+        Some(Action::SetRole(role)) => {
+            let is_from_panel = ledger.author_id > 0;
+            set_role(ledger, &mut user, *role, is_from_panel)?;
+            UserAction::RoleSet
+        }
+        Some(Action::Activate(_)) => {
+            user.set_state(UserState::Active);
+            // The user could not log in until now, so that time does not count as inactivity.
+            user.active_at_ms = ledger.time_ms;
+            UserAction::Activated
+        }
+        Some(Action::Suspend(_)) => {
+            user.set_state(UserState::Suspended);
+            destination::stop_sales(ledger, &mut user)?;
+            end_sessions(&mut user, None);
+            UserAction::Suspended
+        }
+        Some(Action::Unlock(_)) => {
+            locks::clear_passwords(&mut user);
+            (user.code_lock, user.panel_code_lock) = (None, None);
+            UserAction::Unlocked
+        }
+        Some(Action::RemoveFactors(_)) => {
+            user.passkeys.clear();
+            secrets::remove_totp(ledger, &mut user)?;
+            end_sessions(&mut user, None);
+            if has_policy {
+                user.former_factors = None;
+                revoke_credentials(ledger, &mut user)?;
+            }
+            UserAction::FactorsRemoved
+        }
+        Some(Action::EndCredentials(_)) => {
+            revoke_credentials(ledger, &mut user)?;
+            UserAction::CredentialsEnded
+        }
+        Some(Action::SetPassword(sealed)) => {
+            if has_policy {
+                let factors = securing::RecentFactors::of_operator(&ledger.view())?;
+                securing::recover(ledger, &mut user, sealed, factors)?
+            } else {
+                secrets::set_password(ledger, &mut user, sealed, None)?
+            }
+            UserAction::PasswordSet
+        }
+        Some(Action::ConfirmPayee(payee)) => {
+            consent::confirm(ledger, &user, payee)?;
+            UserAction::PayeeConfirmed
+        }
+        Some(Action::Delete(_)) => UserAction::Deleted,
+    };
+    match action {
+        UserAction::Deleted => lifecycle::delete(ledger, &user)?,
+        _ => store::save(ledger, &user)?,
+    }
+    let may_approve = user.role() >= Role::Cashier && user.state() == UserState::Active;
+    if ledger.has_rule(Rule::StrictApprovals)?
+        && role_before >= Role::Cashier
+        && (!may_approve || action == UserAction::Deleted)
+    {
+        ledger.in_each_coin(|draft| approval::withdraw(draft, &user.name))?;
+    }
+    audit_user_action(ledger, &user, role_before, action, &command.reason)?;
+    Ok(Outcome::Done)
+}
+
+/// Ends all of a user's credentials. The user is notified, because tokens and links fail silently.
+fn revoke_credentials(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+    let revoked = std::mem::take(&mut user.credentials)
+        .iter()
+        .filter(|it| matches!(it.kind(), CredentialKind::ApiToken | CredentialKind::ReadLink))
+        .filter(|it| is_open(it, ledger.time_ms))
+        .count();
+    if revoked > 0 && ledger.has_rule(Rule::StaffChanges)? {
+        let event = NotificationEvent {
+            number: revoked as u64,
+            ..security_payload(SecurityEvent::TokensRevoked)
+        };
+        notify_user(ledger, user, event)?;
+    }
+    Ok(())
+}
+
+pub(super) fn set_role(
+    draft: &mut Draft<'_>,
+    user: &mut User,
+    role: i32,
+    is_from_panel: bool,
+) -> Result<(), CommandError> {
+    let role =
+        Role::try_from(role).map_err(|_| invalid("role", "is not supported by this version"))?;
+    if role == Role::None {
+        user.credentials.retain(|each| each.kind() != CredentialKind::PanelSession);
+    } else if user.role() == Role::None {
+        check_total("operators", count(draft.state(), key::operators())? + 1, OPERATORS_MAX)?;
+    }
+    // Anyone with access to the admin socket controls the node anyway.
+    if !is_from_panel {
+        (user.approves_from_ms, user.factor_counts_from_ms) = (0, 0);
+        user.is_unconfirmed_approver = false;
+    }
+    if user.role() < Role::Cashier
+        && role >= Role::Cashier
+        && draft.has_rule(Rule::StrictApprovals)?
+    {
+        if is_from_panel {
+            // No delay could prevent an owner from acting as both approvers.
+            user.is_unconfirmed_approver = draft.has_rule(Rule::ConfirmedApprovers)?
+                && any_coin_requires_two_approvals(&draft.view())?;
+            user.approves_from_ms = if user.is_unconfirmed_approver {
+                0
+            } else {
+                draft.time_ms.saturating_add(DELAY_MS)
+            };
+        }
+        let is_awaited = user.is_unconfirmed_approver && draft.has_rule(Rule::StaffChanges)?;
+        let kind =
+            if is_awaited { SecurityEvent::ApproverAwaited } else { SecurityEvent::ApproverAdded };
+        let event = NotificationEvent {
+            name: user.name.clone(),
+            effective_at_ms: user.approves_from_ms,
+            ..security_payload(kind)
+        };
+        for operator in draft.view().operators()? {
+            notify_user(draft, &operator, event.clone())?;
+        }
+    }
+    user.set_role(role);
+    Ok(())
+}
+
+/// Records a user action in the default coin's audit log.
+pub(crate) fn audit_user_action(
+    draft: &mut Draft<'_>,
+    user: &User,
+    role_before: Role,
+    action: UserAction,
+    reason: &str,
+) -> Result<(), CommandError> {
+    let name = match user.role().max(role_before) {
+        Role::None => String::new(),
+        _ => user.name.clone(),
+    };
+    let has_role_before = action == UserAction::RoleSet && draft.has_rule(Rule::NamedActions)?;
+    let managed = row::UserManaged {
+        user_id: user.id,
+        name,
+        action: action.into(),
+        role: user.role,
+        role_before: has_role_before.then_some(role_before.into()),
+    };
+    let change = row::audit::Change::UserManaged(managed);
+    draft.in_coin(CoinId::DEFAULT, |draft| Ok(audit(draft, reason, change)?))
+}
