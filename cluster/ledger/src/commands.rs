@@ -2,6 +2,7 @@
 //! crates.
 
 pub mod access;
+pub(crate) mod add_coin;
 pub(crate) mod apply;
 pub mod archive;
 pub mod cluster;

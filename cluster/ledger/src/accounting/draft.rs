@@ -13,6 +13,7 @@ use crate::storage::reader::LedgerView;
 use crate::storage::record::{self, Record};
 use crate::storage::state::coin::CoinState;
 use crate::storage::state::{Changes, Overlay, StateError, StateRead};
+use crate::storage::version::Rule;
 
 /// The ledger with the uncommitted changes of one command.
 pub(crate) struct Draft<'a> {
@@ -166,5 +167,10 @@ impl<'a> Draft<'a> {
         let result = change(&mut record)?;
         self.put(key, &record);
         Ok(result)
+    }
+
+    /// See [`LedgerView::has_rule`].
+    pub(crate) fn has_rule(&self, rule: Rule) -> Result<bool, StateError> {
+        self.view().has_rule(rule)
     }
 }

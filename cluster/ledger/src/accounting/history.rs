@@ -19,7 +19,7 @@ use crate::commands::archive::view::Segment;
 use crate::mining::blocks::weights::Weight;
 use crate::mining::series::view::{SPANS_MAX, SeriesQuery, Span};
 use crate::storage::archive::Value::{Text, Unsigned};
-use crate::storage::archive::{Projection, Row, Table, Value};
+use crate::storage::archive::{self, Projection, Row, Table, Value};
 use crate::storage::key;
 use crate::storage::period::{day_of, start_ms};
 use crate::storage::reader::{LedgerView, Result};
@@ -53,10 +53,8 @@ impl LedgerView<'_> {
         if file.rows == 0 {
             return Ok(false);
         }
-        let failed = |source: crate::commands::archive::ArchiveError| StateError::Archive {
-            file: file.name.clone(),
-            source,
-        };
+        let failed =
+            |source: archive::ArchiveError| StateError::Archive { file: file.name.clone(), source };
         let Some(archive) = self.state.archive() else {
             return Err(failed("this reader has no access to the archive".into()));
         };

@@ -13,10 +13,11 @@ pub(crate) mod verify;
 pub(crate) mod view;
 
 pub use crate::accounting::history::statement::DayTotal;
+pub use crate::storage::archive::{Archive, ArchiveError, ReserveRows};
 pub use crate::storage::archive::{Column, ColumnKind, ContentHash, Projection, Row, Table, Value};
 pub use prune::RECORDS_PER_STEP;
 pub use raftpool_proto::command::{ArchiveFile, SegmentRange};
-pub use source::{Archive, ArchiveError, ArchivedCluster, ArchivedState, ReserveRows};
+pub use source::{ArchivedCluster, ArchivedState};
 pub use view::{ArchiveStep, Segment, Stage, month_name};
 
 use raftpool_proto::command::Settings;

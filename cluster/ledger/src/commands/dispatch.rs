@@ -6,6 +6,7 @@ use raftpool_proto::command::Settings;
 use raftpool_proto::command::command::Body;
 
 use crate::accounting::draft::Draft;
+use crate::commands::add_coin;
 use crate::payments::payouts;
 use crate::storage::coin::CoinId;
 use crate::storage::error::CommandError;
@@ -215,7 +216,7 @@ pub(crate) fn reason_mut(body: &mut Body) -> Option<&mut String> {
 /// which set the version, the default coin and the settings, are accepted.
 pub(crate) fn run(draft: &mut Draft<'_>, body: &Body) -> Result<Outcome, CommandError> {
     let is_bootstrap = match body {
-        Body::AddCoin(command) => crate::accounting::coins::sets_default(command),
+        Body::AddCoin(command) => add_coin::sets_default(command),
         _ => matches!(body, Body::ChangeSettings(_) | Body::FinalizeVersion(_)),
     };
     let settings = match draft.get(&key::settings())? {

@@ -1,7 +1,16 @@
-//! The table schemas of a segment. Existing files are immutable, so a schema change requires a new
-//! table.
+//! The tables of the archive, and the interface through which views read them.
+
+use std::ops::ControlFlow;
+
+use raftpool_proto::command::ArchiveFile;
 
 use ColumnKind::{Bytes, Signed, Text, Unsigned, Wide};
+
+/// An error from reading an archive file.
+pub type ArchiveError = Box<dyn std::error::Error + Send + Sync>;
+
+/// Called with a number of rows before they are decoded. An error ends the scan.
+pub type ReserveRows<'a> = &'a dyn Fn(usize) -> Result<(), ArchiveError>;
 
 /// An archive table. Each segment has one file per table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -256,6 +265,25 @@ impl ContentHash {
     pub fn finish(&self) -> [u8; 32] {
         *self.hasher.finalize().as_bytes()
     }
+}
+
+/// Read access to the archive files of all coins.
+pub trait Archive: Send + Sync {
+    /// Visits the rows of a file in order until `visit` breaks, starting at the first row whose
+    /// leading values are not less than `start`. This call blocks, and `visit` must not re-enter
+    /// it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file is missing or does not match its hash, or if `reserve` fails.
+    fn scan(
+        &self,
+        file: &ArchiveFile,
+        projection: Projection,
+        start: &[Value],
+        reserve: ReserveRows<'_>,
+        visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
+    ) -> Result<(), ArchiveError>;
 }
 
 fn add_bytes<'h>(hasher: &'h mut blake3::Hasher, bytes: &[u8]) -> &'h mut blake3::Hasher {

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use crate::commands::archive::{Archive, ArchiveError};
+use crate::storage::archive::{Archive, ArchiveError};
 use crate::storage::coin::CoinId;
 
 /// An error in the storage below the ledger. The process must stop instead of guessing.

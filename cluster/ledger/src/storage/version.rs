@@ -15,7 +15,6 @@ pub use supported::{
     COMMAND_FORMAT, COMMAND_VERSION, FIRST_COMMAND_VERSION, NotFinalized, check_finalized,
 };
 
-use crate::accounting::draft::Draft;
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result as ViewResult};
 use crate::storage::record::load;
@@ -35,12 +34,5 @@ impl LedgerView<'_> {
     /// supports it.
     pub fn has_rule(&self, rule: Rule) -> ViewResult<bool> {
         Ok(rule.applies_at(self.finalized_version()?.version))
-    }
-}
-
-impl Draft<'_> {
-    /// See [`LedgerView::has_rule`].
-    pub(crate) fn has_rule(&self, rule: Rule) -> ViewResult<bool> {
-        self.view().has_rule(rule)
     }
 }

@@ -1,43 +1,17 @@
-//! The interface through which views read the archive, and the wrappers that attach it to a state.
+//! The wrappers that attach the archive to a state or a cluster handle.
 
 use std::borrow::Cow;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use raftpool_proto::command::{ArchiveFile, Command};
+use raftpool_proto::command::Command;
 
 use crate::commands::cluster::{
     BoxFuture, BoxStream, Cluster, ClusterEvent, Committed, Leadership, ProposeError, Query,
     ReadError,
 };
-use crate::storage::archive::{Projection, Row, Value};
+use crate::storage::archive::Archive;
 use crate::storage::coin::CoinId;
 use crate::storage::state::{Direction, ScanVisitor, StateError, StateRead};
-
-/// An error from reading an archive file.
-pub type ArchiveError = Box<dyn std::error::Error + Send + Sync>;
-
-/// Called with a number of rows before they are decoded. An error ends the scan.
-pub type ReserveRows<'a> = &'a dyn Fn(usize) -> Result<(), ArchiveError>;
-
-/// Read access to the archive files of all coins.
-pub trait Archive: Send + Sync {
-    /// Visits the rows of a file in order until `visit` breaks, starting at the first row whose
-    /// leading values are not less than `start`. This call blocks, and `visit` must not re-enter
-    /// it.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the file is missing or does not match its hash, or if `reserve` fails.
-    fn scan(
-        &self,
-        file: &ArchiveFile,
-        projection: Projection,
-        start: &[Value],
-        reserve: ReserveRows<'_>,
-        visit: &mut dyn FnMut(Row) -> ControlFlow<()>,
-    ) -> Result<(), ArchiveError>;
-}
 
 /// A state whose views also read from the archive.
 pub struct ArchivedState<'a> {

@@ -21,10 +21,10 @@ use raftpool_proto::command::{Account, ChangeSettings, PriceAction, SaleState, S
 use super::Approvals::{self, Cancellation, Pause, Reversal, SelectsPayees, Usual};
 use super::{Scope, with_accounts};
 use crate::accounting::draft::Draft;
-use crate::accounting::{coins, settings};
+use crate::accounting::settings;
 use crate::commands::access::Access::*;
 use crate::commands::access::{self, Effect, Path, path_row};
-use crate::commands::{archive, finalize, restore, rewind};
+use crate::commands::{add_coin, archive, finalize, restore, rewind};
 use crate::mining::{bans, blocks, network, shares, strays, tokens};
 use crate::payments::funds::{self, opening, pool_fees, reversal};
 use crate::payments::{
@@ -66,11 +66,11 @@ commands! { (draft, settings, it)
         access: Node, Control; approvals: Usual; credits: [];
     RewindTime(reason) "rewind_time" => rewind::rewind(draft, it);
         rule: TimeRewind; scope: Pool; access: Node, Terms; approvals: Usual; credits: [];
-    AddCoin(reason) "add_coin" => coins::add(draft, it);
+    AddCoin(reason) "add_coin" => add_coin::add(draft, it);
         rule: Coins,
             Archive if it.settings.as_deref().is_some_and(archive::is_configured),
             Sales if it.settings.as_deref().is_some_and(sales::settings::is_configured),
-            DefaultCoin if coins::sets_default(it),
+            DefaultCoin if add_coin::sets_default(it),
             RegionCap if it.settings.as_deref().is_some_and(settings::caps_regions),
             HiddenMiners if it.settings.as_deref().is_some_and(settings::hides_miners);
         scope: Pool; access: Node, Routing;

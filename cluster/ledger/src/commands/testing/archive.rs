@@ -12,9 +12,11 @@ use raftpool_proto::command::{
 
 use super::MemoryCluster;
 use crate::commands::apply::compose;
-use crate::commands::archive::{Archive, ArchiveError, ArchiveStep, ReserveRows, month_name};
+use crate::commands::archive::{ArchiveStep, month_name};
 use crate::commands::cluster;
-use crate::storage::archive::{ContentHash, Projection, Row, Table, Value};
+use crate::storage::archive::{
+    Archive, ArchiveError, ContentHash, Projection, ReserveRows, Row, Table, Value,
+};
 use crate::storage::coin::CoinId;
 use crate::storage::outcome::Outcome;
 use crate::storage::reader::LedgerView;

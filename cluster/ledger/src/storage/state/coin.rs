@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use crate::commands::archive::Archive;
+use crate::storage::archive::Archive;
 use crate::storage::coin::CoinId;
 use crate::storage::key::{coin_of, is_per_coin, set_coin};
 use crate::storage::state::{Changes, Direction, ScanVisitor, StateError, StateRead};
