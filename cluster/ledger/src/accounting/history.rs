@@ -3,7 +3,9 @@
 //! Everything below the boundary is read from the archive, even during pruning, so a reader never
 //! sees a partially pruned segment. A query that stays above the boundary opens no file.
 
+pub(crate) mod retention;
 pub(crate) mod rows;
+pub(crate) mod segment;
 pub(crate) mod statement;
 
 use std::collections::BTreeMap;
@@ -14,22 +16,21 @@ use raftpool_proto::command::{Payee, SegmentRange};
 use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::{EntryKind, PrunePhase};
 
-use crate::accounting::journal::view::JournalEntryId;
-use crate::commands::archive::view::Segment;
-use crate::mining::blocks::weights::Weight;
-use crate::mining::series::view::{SPANS_MAX, SeriesQuery, Span};
-use crate::storage::archive::Value::{Text, Unsigned};
+use crate::storage::archive::Value::Unsigned;
 use crate::storage::archive::{self, Projection, Row, Table, Value};
 use crate::storage::key;
-use crate::storage::period::{day_of, start_ms};
+use crate::storage::period::day_of;
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::{damaged, each};
 use crate::storage::state::{Direction, StateError};
-use crate::storage::step::{Owner, Step};
 use rows::{Cells, entry_id_at, kind_number, number_at};
+use segment::Segment;
 
 /// Number of unwanted entries after which seeking is cheaper than scanning on.
 const ENTRIES_SKIPPED_MAX: usize = 64;
+
+/// The log index and kind of an entry, which also define the journal's order.
+pub type JournalEntryId = (u64, EntryKind);
 
 impl LedgerView<'_> {
     /// Returns the range of the newest segment that is read from the archive, or all zeros if there
@@ -73,8 +74,16 @@ impl LedgerView<'_> {
         Ok(result?.is_break())
     }
 
+    pub(crate) fn first_entry_since(&self, time_ms: u64) -> Result<Option<u64>> {
+        if let Some(archived) = self.first_archived_entry_since(time_ms)? {
+            return Ok(Some(archived));
+        }
+        let times = key::journal_times_from(time_ms);
+        Ok(self.page(times, 1, |_, it| Ok(it.number))?.pop())
+    }
+
     /// Returns up to `limit` rows from `start` onwards that share its first `fixed` values.
-    fn archived_rows(
+    pub(crate) fn archived_rows(
         &self,
         segment: &Segment,
         projection: impl Into<Projection>,
@@ -91,7 +100,7 @@ impl LedgerView<'_> {
         Ok(found)
     }
 
-    fn archived_segment(&self, number: u64) -> Result<Segment> {
+    pub(crate) fn archived_segment(&self, number: u64) -> Result<Segment> {
         self.segment(number)?.ok_or_else(|| damaged("segment"))
     }
 
@@ -249,21 +258,6 @@ impl LedgerView<'_> {
         Ok(first)
     }
 
-    /// Returns the pruned weights of a block, starting at miner number `first`.
-    pub(crate) fn archived_weights(
-        &self,
-        block: &row::Block,
-        first: u64,
-        limit: usize,
-    ) -> Result<Vec<Weight>> {
-        let segment = self.archived_segment(block.weights_segment)?;
-        let start = [block.number, first].map(Unsigned);
-        let weights = Projection::without_address(Table::Weights);
-        let found = self.archived_rows(&segment, weights, (&start, 1), limit)?;
-        let weight = |row: Row| (number_at(&row, 1), Cells::after(row, 2).wide());
-        Ok(found.into_iter().map(weight).collect())
-    }
-
     /// Returns the pruned payees of a payout.
     pub(crate) fn archived_payees(&self, id: u64, pruned: row::PayeeSummary) -> Result<Vec<Payee>> {
         let segment = self.archived_segment(pruned.segment)?;
@@ -313,35 +307,8 @@ impl LedgerView<'_> {
         found.into_iter().map(rows::read_credit).collect()
     }
 
-    /// Returns the series of a miner or worker, including archived days.
-    pub(crate) fn series_with_archive(
-        &self,
-        owner: Owner<'_>,
-        running: Option<row::RunningSpan>,
-        query: SeriesQuery,
-    ) -> Result<Vec<Span>> {
-        let (table, prefix) = match (query.step, owner) {
-            (Step::Day, Owner::Miner(miner)) => (Table::DailyWork, vec![Unsigned(miner)]),
-            (Step::Day, Owner::Worker(miner, name)) => {
-                (Table::WorkerWork, vec![Unsigned(miner), Text(name.into())])
-            }
-            _ => return self.series(owner, running, query),
-        };
-        let end_day = self.boundary()?.end_day;
-        let day_ms = Step::Day.length_ms();
-        let since_ms = query.since_ms.max(start_ms(end_day));
-        let recent = self.series(owner, running, SeriesQuery { since_ms, ..query })?;
-        let days = query.since_ms.div_ceil(day_ms)..query.before_ms.div_ceil(day_ms).min(end_day);
-        let count = |it: &row::MinerSummary| it.work_records;
-        let limit = SPANS_MAX.saturating_sub(recent.len());
-        let old = self.archived_days(table, &prefix, count, days, limit)?;
-        let old = old.into_iter().rev();
-        let old = old.map(|row| rows::read_work(row, prefix.len()));
-        old.chain(recent.into_iter().map(Ok)).collect()
-    }
-
     /// Returns the newest rows of a table that is keyed by owner and day, newest first.
-    fn archived_days(
+    pub(crate) fn archived_days(
         &self,
         table: Table,
         owner: &[Value],

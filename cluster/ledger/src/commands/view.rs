@@ -7,10 +7,11 @@ pub use crate::accounting::accounts::{
     Accounts, MINERS_ACCOUNTS, account_by_name, account_name, accounts,
 };
 pub use crate::accounting::audits::Audit;
+pub use crate::accounting::history::JournalEntryId;
 pub use crate::accounting::journal::earnings::Earnings;
 pub use crate::accounting::journal::income::{Income, IncomePage};
 pub use crate::accounting::journal::view::{
-    ENTRIES_SCANNED_MAX, JournalEntry, JournalEntryId, JournalLine, JournalQuery, entry_kind_name,
+    ENTRIES_SCANNED_MAX, JournalEntry, JournalLine, JournalQuery,
 };
 pub use crate::accounting::miners::view::{Miner, Worker};
 pub use crate::commands::restore::RestoreInfo;
@@ -40,6 +41,7 @@ pub use crate::payments::payouts::request::by_owner::{RequestBlocker, RequestTer
 pub use crate::payments::payouts::view::{Payout, PayoutStatus, Variant};
 pub use crate::payments::payouts::wallet_history::WalletHistory;
 pub use crate::people::groups::view::UserWorker;
+pub use crate::storage::names::entry_kind_name;
 pub use crate::storage::names::{reject_reason_name, scheme_name};
 pub use crate::storage::reader::{LedgerView, Result};
 pub use raftpool_proto::command::{WalletFunding, WalletStart};

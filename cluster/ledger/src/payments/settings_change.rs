@@ -8,9 +8,9 @@ use raftpool_proto::ledger as row;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_short_address, invalid};
 use crate::accounting::draft::Draft;
+use crate::accounting::history::retention;
 use crate::accounting::miners::queue;
 use crate::accounting::settings::{NETWORKS, RUIN_PER_MILLION_MAX, WINDOW_MILLI_MAX, is_offered};
-use crate::commands::archive;
 use crate::payments::funds::pool_fees::check_recipients;
 use crate::payments::{incentives, sales};
 use crate::storage::coin::CoinParams;
@@ -93,7 +93,7 @@ pub fn check_settings(settings: &Settings, coin: &CoinParams) -> Result<(), Reje
     incentives::rules::check(settings)?;
     check_recipients(settings)?;
     sales::settings::check(settings)?;
-    archive::check_settings(settings)?;
+    retention::check_settings(settings)?;
     check_payout_rules(settings, coin)
 }
 

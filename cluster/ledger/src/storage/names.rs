@@ -1,6 +1,7 @@
 //! String names of protobuf enum values.
 
 use raftpool_proto::command::{RejectReason, Role, Scheme};
+use raftpool_proto::ledger::EntryKind;
 
 /// Returns the name of a scheme in the API, in settings and in passwords.
 pub fn scheme_name(scheme: Scheme) -> &'static str {
@@ -36,5 +37,36 @@ pub fn role_name(role: Role) -> &'static str {
         Role::Support => "support",
         Role::Cashier => "cashier",
         Role::Owner => "owner",
+    }
+}
+
+/// Returns the name of an entry kind in the API and in exports.
+pub fn entry_kind_name(kind: EntryKind) -> &'static str {
+    match kind {
+        EntryKind::EntryUnspecified => "unspecified",
+        EntryKind::BlockFound => "block_found",
+        EntryKind::BlockSettled => "block_settled",
+        EntryKind::BlockDistributed => "block_distributed",
+        EntryKind::BlockOrphaned => "block_orphaned",
+        EntryKind::BlockReopened => "block_reopened",
+        EntryKind::WorkPaid => "work_paid",
+        EntryKind::PayoutReserved => "payout_reserved",
+        EntryKind::PayoutConfirmed => "payout_confirmed",
+        EntryKind::PayoutReleased => "payout_released",
+        EntryKind::PayoutAbandoned => "payout_abandoned",
+        EntryKind::PayoutReconciled => "payout_reconciled",
+        EntryKind::BlockReversed => "block_reversed",
+        EntryKind::PayoutReversed => "payout_reversed",
+        EntryKind::FundsMoved => "funds_moved",
+        EntryKind::RebatesPaid => "rebates_paid",
+        EntryKind::CommissionsPaid => "commissions_paid",
+        EntryKind::BonusPaid => "bonus_paid",
+        EntryKind::DebtRepaid => "debt_repaid",
+        EntryKind::CreditOffset => "credit_offset",
+        EntryKind::OpeningBalance => "opening_balance",
+        EntryKind::FeesPaid => "fees_paid",
+        EntryKind::SaleReserved => "sale_reserved",
+        EntryKind::SalePaid => "sale_paid",
+        EntryKind::SaleReturned => "sale_returned",
     }
 }

@@ -7,12 +7,11 @@ use raftpool_proto::command::Account;
 use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::EntryKind;
 
+use super::JournalEntryId;
 use crate::accounting::accounts::{MINERS_ACCOUNTS, accounts};
-use crate::accounting::journal::view::{JournalEntryId, entry_kind_name};
-use crate::mining::series::view::Span;
 use crate::storage::archive::Value::{Signed, Text, Unsigned, Wide};
 use crate::storage::archive::{Row, Value};
-use crate::storage::period::{day_of, start_ms};
+use crate::storage::names::entry_kind_name;
 use crate::storage::reader::Result;
 use crate::storage::record::{damaged, decode_u128, encode_u128};
 
@@ -22,7 +21,7 @@ static ACCOUNTS: LazyLock<Vec<Account>> =
     LazyLock::new(|| accounts().filter(|account| *account != Account::Losses).collect());
 
 /// Reads the values of a row from left to right. The row must match its table's schema.
-pub(super) struct Cells(std::vec::IntoIter<Value>);
+pub(crate) struct Cells(std::vec::IntoIter<Value>);
 
 impl Cells {
     /// Skips the first `skipped` values.
@@ -32,7 +31,7 @@ impl Cells {
         Self(cells)
     }
 
-    pub(super) fn unsigned(&mut self) -> u64 {
+    pub(crate) fn unsigned(&mut self) -> u64 {
         match self.0.next() {
             Some(Unsigned(number)) => number,
             _ => 0,
@@ -43,14 +42,14 @@ impl Cells {
         u32::try_from(self.unsigned()).unwrap_or(u32::MAX)
     }
 
-    pub(super) fn wide(&mut self) -> u128 {
+    pub(crate) fn wide(&mut self) -> u128 {
         match self.0.next() {
             Some(Wide(number)) => number,
             _ => 0,
         }
     }
 
-    pub(super) fn text(&mut self) -> String {
+    pub(crate) fn text(&mut self) -> String {
         match self.0.next() {
             Some(Text(text)) => text,
             _ => String::new(),
@@ -159,41 +158,6 @@ pub(super) fn read_line(row: Row) -> row::JournalLine {
         fee_atomic: cells.unsigned(),
         amounts: cells.amounts(&MINERS_ACCOUNTS),
     }
-}
-
-/// Builds the row of one day for the miner or worker `owner`. Rejected shares are encoded as
-/// `reason=count` pairs, such as `2=17`.
-pub(crate) fn work_row(owner: &[Value], miner: &str, span: &Span) -> Row {
-    let rejects = span.rejects.iter();
-    let rejects = Vec::from_iter(rejects.map(|(reason, count)| format!("{reason}={count}")));
-    let mut row = owner.to_vec();
-    row.extend([
-        Unsigned(day_of(span.start_ms)),
-        Text(miner.to_owned()),
-        Unsigned(span.shares),
-        Wide(span.work),
-        Text(rejects.join(",")),
-    ]);
-    row
-}
-
-pub(super) fn read_work(row: Row, owner_columns: usize) -> Result<Span> {
-    let day = number_at(&row, owner_columns);
-    let mut cells = Cells::after(row, owner_columns + 2);
-    let shares = cells.unsigned();
-    let work = cells.wide();
-    let rejects = cells.text();
-    let pair = |text: &str| -> Option<(i32, u64)> {
-        let (reason, count) = text.split_once('=')?;
-        Some((reason.parse().ok()?, count.parse().ok()?))
-    };
-    let rejects: Option<BTreeMap<_, _>> = rejects.split_terminator(',').map(pair).collect();
-    Ok(Span {
-        start_ms: start_ms(day),
-        shares,
-        work,
-        rejects: rejects.ok_or_else(|| damaged("archived work"))?,
-    })
 }
 
 pub(crate) fn credit_row(number: u64, miner: &str, credit: &row::Credit, party: &[u64]) -> Row {

@@ -8,10 +8,9 @@ use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::EntryKind;
 
 use super::rows::{entry_id_at, number_at, read_line};
-use super::{entry_times, flow};
+use super::segment::Segment;
+use super::{JournalEntryId, entry_times, flow};
 use crate::accounting::accounts::MINERS_ACCOUNTS;
-use crate::accounting::journal::view::JournalEntryId;
-use crate::commands::archive::view::Segment;
 use crate::storage::archive::Value::Unsigned;
 use crate::storage::archive::{Projection, Row, Table};
 use crate::storage::key;

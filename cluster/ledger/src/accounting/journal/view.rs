@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 use raftpool_proto::command::Account;
 use raftpool_proto::ledger as row;
 
+use crate::accounting::history::JournalEntryId;
 use crate::storage::key::{self, Mark, Range};
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::{damaged, decode_u128, keys};
@@ -14,9 +15,6 @@ pub use row::EntryKind;
 
 /// Maximum number of entries that one account query scans.
 pub const ENTRIES_SCANNED_MAX: usize = 10_000;
-
-/// The log index and kind of an entry, which also define the journal's order.
-pub type JournalEntryId = (u64, EntryKind);
 
 /// A balanced set of account changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -236,14 +234,6 @@ impl LedgerView<'_> {
         let archived = self.boundary()?.end_index.saturating_sub(1);
         Ok(entry.into_iter().chain(audit).fold(archived, u64::max))
     }
-
-    pub(crate) fn first_entry_since(&self, time_ms: u64) -> Result<Option<u64>> {
-        if let Some(archived) = self.first_archived_entry_since(time_ms)? {
-            return Ok(Some(archived));
-        }
-        let times = key::journal_times_from(time_ms);
-        Ok(self.page(times, 1, |_, it| Ok(it.number))?.pop())
-    }
 }
 
 fn read_entry(entry: row::JournalEntry) -> Result<JournalEntry> {
@@ -279,35 +269,4 @@ fn read_amounts(amounts: BTreeMap<i32, i64>) -> Result<BTreeMap<Account, i64>> {
         Ok((account, amount))
     };
     amounts.into_iter().map(read).collect()
-}
-
-/// Returns the name of an entry kind in the API and in exports.
-pub fn entry_kind_name(kind: EntryKind) -> &'static str {
-    match kind {
-        EntryKind::EntryUnspecified => "unspecified",
-        EntryKind::BlockFound => "block_found",
-        EntryKind::BlockSettled => "block_settled",
-        EntryKind::BlockDistributed => "block_distributed",
-        EntryKind::BlockOrphaned => "block_orphaned",
-        EntryKind::BlockReopened => "block_reopened",
-        EntryKind::WorkPaid => "work_paid",
-        EntryKind::PayoutReserved => "payout_reserved",
-        EntryKind::PayoutConfirmed => "payout_confirmed",
-        EntryKind::PayoutReleased => "payout_released",
-        EntryKind::PayoutAbandoned => "payout_abandoned",
-        EntryKind::PayoutReconciled => "payout_reconciled",
-        EntryKind::BlockReversed => "block_reversed",
-        EntryKind::PayoutReversed => "payout_reversed",
-        EntryKind::FundsMoved => "funds_moved",
-        EntryKind::RebatesPaid => "rebates_paid",
-        EntryKind::CommissionsPaid => "commissions_paid",
-        EntryKind::BonusPaid => "bonus_paid",
-        EntryKind::DebtRepaid => "debt_repaid",
-        EntryKind::CreditOffset => "credit_offset",
-        EntryKind::OpeningBalance => "opening_balance",
-        EntryKind::FeesPaid => "fees_paid",
-        EntryKind::SaleReserved => "sale_reserved",
-        EntryKind::SalePaid => "sale_paid",
-        EntryKind::SaleReturned => "sale_returned",
-    }
 }

@@ -10,11 +10,9 @@ use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::audit::Change;
 use raftpool_proto::ledger::{block, payout};
 
-use crate::accounting::history::rows::{
-    credit_row, entry_row, kind_number, line_row, number_at, work_row,
-};
+use crate::accounting::history::rows::{credit_row, entry_row, kind_number, line_row, number_at};
 use crate::mining::blocks::weights;
-use crate::mining::series::view::SeriesQuery;
+use crate::mining::series::view::{SeriesQuery, work_row};
 use crate::storage::archive::Value::{Bytes, Text, Unsigned, Wide};
 use crate::storage::archive::{Row, Table, Value};
 use crate::storage::key::{self, Range};

@@ -6,7 +6,7 @@ use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::PrunePhase;
 
 use super::segments::chain_hash;
-use super::view::{Segment, Stage};
+use crate::accounting::history::segment::{Segment, Stage};
 use crate::storage::key::{self, Range};
 use crate::storage::reader::LedgerView;
 use crate::storage::scan::Scan;

@@ -1,14 +1,14 @@
-//! Queries for archive segments and the next archiving step.
+//! Queries for the next archiving step.
 
 use std::ops::ControlFlow;
 
-use raftpool_proto::command::{ArchiveFile, BonusPeriod, SegmentRange};
-use raftpool_proto::ledger as row;
-use raftpool_proto::ledger::{CreditPhase, SegmentStage, block, payout};
+use raftpool_proto::command::{BonusPeriod, SegmentRange};
+use raftpool_proto::ledger::{CreditPhase, block, payout};
 
-use super::{PRUNING_NOTICE_DAYS, history_days, is_configured};
+use super::PRUNING_NOTICE_DAYS;
+use crate::accounting::history::retention::{history_days, is_configured};
+use crate::accounting::history::segment::{Segment, Stage};
 use crate::mining::blocks::is_done;
-use crate::storage::archive::Table;
 use crate::storage::key;
 use crate::storage::period::{Period, date_of, day_of, start_ms};
 use crate::storage::reader::{LedgerView, Result};
@@ -16,70 +16,6 @@ use crate::storage::record::{each, keys};
 use crate::storage::state::Direction;
 use crate::storage::step::{Owner, Step};
 use crate::storage::version::Rule;
-
-/// The lifecycle stage of a segment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Stage {
-    /// The file hashes are chained into the ledger.
-    Sealed,
-    /// The files are as durable as the ledger.
-    Stored,
-    /// Reads use the archive, and the records are being removed from the ledger.
-    Pruning,
-    /// Only summaries remain in the ledger.
-    Pruned,
-}
-
-impl Stage {
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Sealed => "sealed",
-            Self::Stored => "stored",
-            Self::Pruning => "pruning",
-            Self::Pruned => "pruned",
-        }
-    }
-}
-
-/// A month of history in the archive.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Segment {
-    pub range: SegmentRange,
-    /// One file per table.
-    pub files: Vec<ArchiveFile>,
-    /// Hash of the previous segment; empty for the first segment.
-    pub previous_hash: Vec<u8>,
-    /// Hash of `previous_hash`, `range` and `files`.
-    pub hash: Vec<u8>,
-    pub stage: Stage,
-    /// Nodes that had copies when the segment was stored.
-    pub node_ids: Vec<u64>,
-    /// Whether remote storage had a copy when the segment was stored.
-    pub is_remote: bool,
-}
-
-impl Segment {
-    pub fn file(&self, table: Table) -> Option<&ArchiveFile> {
-        self.files.iter().find(|file| file.table == table.name())
-    }
-
-    pub(super) fn from_row(segment: row::Segment) -> Self {
-        Self {
-            stage: match segment.stage() {
-                SegmentStage::Sealed => Stage::Sealed,
-                SegmentStage::Stored => Stage::Stored,
-                SegmentStage::Pruning => Stage::Pruning,
-                SegmentStage::Pruned => Stage::Pruned,
-            },
-            range: segment.range.unwrap_or_default(),
-            files: segment.files,
-            previous_hash: segment.previous_hash,
-            hash: segment.hash,
-            node_ids: segment.node_ids,
-            is_remote: segment.is_remote,
-        }
-    }
-}
 
 /// The leader's next archiving action.
 #[derive(Debug, Clone, PartialEq)]
@@ -101,15 +37,6 @@ pub fn month_name(range: &SegmentRange) -> String {
 }
 
 impl LedgerView<'_> {
-    /// Returns all segments, oldest first.
-    pub fn segments(&self) -> Result<Vec<Segment>> {
-        self.page(key::segments(), usize::MAX, |_, it| Ok(Segment::from_row(it)))
-    }
-
-    pub fn segment(&self, number: u64) -> Result<Option<Segment>> {
-        Ok(self.load(key::segment(number))?.map(Segment::from_row))
-    }
-
     /// Returns the leader's next archiving action, or `None` if nothing is due.
     pub fn archive_step(&self) -> Result<Option<ArchiveStep>> {
         if self.notice_days_left()? > 0 {
@@ -171,11 +98,6 @@ impl LedgerView<'_> {
             first_payout,
             end_payout: self.first_payout_open_at(first_payout, end_ms)?,
         }))
-    }
-
-    pub(crate) fn newest_segment(&self) -> Result<Option<Segment>> {
-        let mut newest = self.page_rev(key::segments(), 1, |_, it| Ok(Segment::from_row(it)))?;
-        Ok(newest.pop())
     }
 
     /// Returns whether the days before `end_day` are outside the period kept in full detail. Only

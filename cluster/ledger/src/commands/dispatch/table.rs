@@ -21,6 +21,7 @@ use raftpool_proto::command::{Account, ChangeSettings, PriceAction, SaleState, S
 use super::Approvals::{self, Cancellation, Pause, Reversal, SelectsPayees, Usual};
 use super::{Scope, with_accounts};
 use crate::accounting::draft::Draft;
+use crate::accounting::history::retention;
 use crate::accounting::settings;
 use crate::commands::access::Access::*;
 use crate::commands::access::{self, Effect, Path, path_row};
@@ -49,7 +50,7 @@ commands! { (draft, settings, it)
             SettingsConflicts if it.replaces.is_some(),
             OperatorSecondFactor if sets(it, |new| new.operator_second_factor != 0),
             FeeRecipients if sets(it, |new| !new.fee_recipients_bps.is_empty()),
-            Archive if sets(it, archive::is_configured),
+            Archive if sets(it, retention::is_configured),
             Sales if sets(it, sales::settings::is_configured),
             RegionCap if sets(it, settings::caps_regions),
             RegionCap if it.replaces.as_deref().is_some_and(settings::caps_regions),
@@ -68,7 +69,7 @@ commands! { (draft, settings, it)
         rule: TimeRewind; scope: Pool; access: Node, Terms; approvals: Usual; credits: [];
     AddCoin(reason) "add_coin" => add_coin::add(draft, it);
         rule: Coins,
-            Archive if it.settings.as_deref().is_some_and(archive::is_configured),
+            Archive if it.settings.as_deref().is_some_and(retention::is_configured),
             Sales if it.settings.as_deref().is_some_and(sales::settings::is_configured),
             DefaultCoin if add_coin::sets_default(it),
             RegionCap if it.settings.as_deref().is_some_and(settings::caps_regions),

@@ -10,8 +10,8 @@ use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::EntryKind;
 
 use crate::accounting::accounts::MINERS_ACCOUNTS;
+use crate::accounting::history::JournalEntryId;
 use crate::accounting::journal::PAID_HOUR_MS;
-use crate::accounting::journal::view::JournalEntryId;
 use crate::storage::key::{self, Key, Range};
 use crate::storage::reader::LedgerView;
 use crate::storage::record::{damaged, each, each_key};

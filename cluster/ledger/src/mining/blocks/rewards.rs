@@ -8,8 +8,12 @@ use raftpool_proto::ledger as row;
 use row::EntryKind;
 use row::block::End;
 
+use super::weights::Weight;
+use crate::accounting::history::rows::{Cells, number_at};
 use crate::mining::blocks::view::Block;
 use crate::mining::blocks::weights::{self, FrozenWeights};
+use crate::storage::archive::Value::Unsigned;
+use crate::storage::archive::{Projection, Row, Table};
 use crate::storage::arithmetic::{basis_points, share_of};
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result};
@@ -76,6 +80,21 @@ impl LedgerView<'_> {
                 self.weighted_parts(&block, shared, first, limit)
             }
         }
+    }
+
+    /// Returns the pruned weights of a block, starting at miner number `first`.
+    pub(crate) fn archived_weights(
+        &self,
+        block: &row::Block,
+        first: u64,
+        limit: usize,
+    ) -> Result<Vec<Weight>> {
+        let segment = self.archived_segment(block.weights_segment)?;
+        let start = [block.number, first].map(Unsigned);
+        let weights = Projection::without_address(Table::Weights);
+        let found = self.archived_rows(&segment, weights, (&start, 1), limit)?;
+        let weight = |row: Row| (number_at(&row, 1), Cells::after(row, 2).wide());
+        Ok(found.into_iter().map(weight).collect())
     }
 
     fn weighted_parts(

@@ -5,10 +5,14 @@ use std::ops::ControlFlow;
 
 use raftpool_proto::ledger as row;
 
+use crate::accounting::history::rows::{Cells, number_at};
 use crate::mining::series;
+use crate::storage::archive::Value::{Text, Unsigned, Wide};
+use crate::storage::archive::{Row, Table, Value};
 use crate::storage::key;
+use crate::storage::period::{day_of, start_ms};
 use crate::storage::reader::{LedgerView, Result};
-use crate::storage::record::{decode_u128, each};
+use crate::storage::record::{damaged, decode_u128, each};
 use crate::storage::state::Direction;
 use crate::storage::step::{FINEST, Owner, Step};
 
@@ -37,6 +41,41 @@ pub struct SeriesQuery {
     pub since_ms: u64,
     /// Exclusive upper bound on the start time.
     pub before_ms: u64,
+}
+
+/// Builds the row of one day for the miner or worker `owner`. Rejected shares are encoded as
+/// `reason=count` pairs, such as `2=17`.
+pub(crate) fn work_row(owner: &[Value], miner: &str, span: &Span) -> Row {
+    let rejects = span.rejects.iter();
+    let rejects = Vec::from_iter(rejects.map(|(reason, count)| format!("{reason}={count}")));
+    let mut row = owner.to_vec();
+    row.extend([
+        Unsigned(day_of(span.start_ms)),
+        Text(miner.to_owned()),
+        Unsigned(span.shares),
+        Wide(span.work),
+        Text(rejects.join(",")),
+    ]);
+    row
+}
+
+pub(super) fn read_work(row: Row, owner_columns: usize) -> Result<Span> {
+    let day = number_at(&row, owner_columns);
+    let mut cells = Cells::after(row, owner_columns + 2);
+    let shares = cells.unsigned();
+    let work = cells.wide();
+    let rejects = cells.text();
+    let pair = |text: &str| -> Option<(i32, u64)> {
+        let (reason, count) = text.split_once('=')?;
+        Some((reason.parse().ok()?, count.parse().ok()?))
+    };
+    let rejects: Option<BTreeMap<_, _>> = rejects.split_terminator(',').map(pair).collect();
+    Ok(Span {
+        start_ms: start_ms(day),
+        shares,
+        work,
+        rejects: rejects.ok_or_else(|| damaged("archived work"))?,
+    })
 }
 
 /// Time series queries. Empty spans are omitted. Results contain at most the newest [`SPANS_MAX`]
@@ -100,6 +139,33 @@ impl LedgerView<'_> {
         let miner = self.load(key::miner(address))?;
         let miner = miner.filter(|miner| miner.shares > 0);
         Ok(miner.map(|miner| miner.first_share_ms))
+    }
+
+    /// Returns the series of a miner or worker, including archived days.
+    pub(crate) fn series_with_archive(
+        &self,
+        owner: Owner<'_>,
+        running: Option<row::RunningSpan>,
+        query: SeriesQuery,
+    ) -> Result<Vec<Span>> {
+        let (table, prefix) = match (query.step, owner) {
+            (Step::Day, Owner::Miner(miner)) => (Table::DailyWork, vec![Unsigned(miner)]),
+            (Step::Day, Owner::Worker(miner, name)) => {
+                (Table::WorkerWork, vec![Unsigned(miner), Text(name.into())])
+            }
+            _ => return self.series(owner, running, query),
+        };
+        let end_day = self.boundary()?.end_day;
+        let day_ms = Step::Day.length_ms();
+        let since_ms = query.since_ms.max(start_ms(end_day));
+        let recent = self.series(owner, running, SeriesQuery { since_ms, ..query })?;
+        let days = query.since_ms.div_ceil(day_ms)..query.before_ms.div_ceil(day_ms).min(end_day);
+        let count = |it: &row::MinerSummary| it.work_records;
+        let limit = SPANS_MAX.saturating_sub(recent.len());
+        let old = self.archived_days(table, &prefix, count, days, limit)?;
+        let old = old.into_iter().rev();
+        let old = old.map(|row| read_work(row, prefix.len()));
+        old.chain(recent.into_iter().map(Ok)).collect()
     }
 
     /// Returns the meter's start time `since_ms` if it lies in `span` and no work in `span`
