@@ -17,6 +17,9 @@ pub const MINERS_ACCOUNTS: [Account; 7] = [
     Account::Sold,
 ];
 
+pub(crate) const SOURCES: [Account; 4] =
+    [Account::FeesPplns, Account::FeesSolo, Account::FeesPps, Account::FeesFpps];
+
 /// Returns whether an account represents a party outside the pool. External balances are never
 /// positive, and all others are never negative.
 pub(crate) fn is_external(account: Account) -> bool {

@@ -2,6 +2,7 @@
 
 use crate::accounting::draft::Draft;
 use crate::storage::error::CommandError;
+use crate::storage::key;
 use crate::storage::outcome::Rejection;
 use crate::storage::record::hash;
 use crate::storage::version::Rule;
@@ -66,4 +67,17 @@ pub(crate) fn check_hash(field: &'static str, bytes: &[u8]) -> Result<(), Reject
 
 pub(crate) fn invalid(field: &'static str, problem: impl Into<String>) -> Rejection {
     Rejection::Invalid { field, problem: problem.into() }
+}
+
+pub(crate) fn require(is_valid: bool, field: &'static str, problem: &str) -> Result<(), Rejection> {
+    is_valid.then_some(()).ok_or_else(|| invalid(field, problem))
+}
+
+/// Requires a miner with accepted work, so that a mistyped address is rejected instead of stored.
+pub(crate) fn check_known(draft: &Draft<'_>, miner: &str) -> Result<(), CommandError> {
+    check_address(draft, "miner", miner)?;
+    match draft.get(&key::miner(miner))? {
+        Some(_) => Ok(()),
+        None => Err(Rejection::UnknownMiner(miner.to_owned()).into()),
+    }
 }

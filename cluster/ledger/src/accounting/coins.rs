@@ -77,4 +77,8 @@ impl LedgerView<'_> {
     pub fn in_coin<T>(&self, coin: CoinId, read: impl FnOnce(&LedgerView<'_>) -> T) -> T {
         read(&LedgerView::new(&CoinState::new(self.state, coin)))
     }
+
+    pub fn is_closed(&self) -> ViewResult<bool> {
+        Ok(self.load(key::closure())?.is_some())
+    }
 }

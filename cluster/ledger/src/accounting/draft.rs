@@ -4,7 +4,7 @@ use raftpool_proto::ledger::{Reference, Undone};
 
 use crate::accounting::invariant;
 use crate::accounting::journal::pending::Journal;
-use crate::accounting::miners::queue::PayoutOrder;
+use crate::accounting::payout_order::PayoutOrder;
 use crate::storage::coin::{CoinId, CoinParams};
 use crate::storage::error::{CommandError, EntryContext};
 use crate::storage::key::{Key, Mark, Range};

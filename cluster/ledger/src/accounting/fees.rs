@@ -1,7 +1,7 @@
 //! Tracks each miner's fees, and the part set aside for incentives, until the daily run. Both are
 //! stored in the miner's record, which is written anyway whenever the miner pays a fee.
 
-use raftpool_proto::command::Account;
+use raftpool_proto::command::{Account, BonusRules, Incentives, Settings};
 use raftpool_proto::ledger as row;
 
 use crate::accounting::draft::Draft;
@@ -66,6 +66,26 @@ pub(crate) fn open_fees(miner: &row::Miner) -> impl Iterator<Item = &row::Fees> 
     fees.flat_map(|fees| fees.of_day.iter().chain(&fees.earlier))
 }
 
+/// Returns the maximum part of a fee that the settings can pay out, rounded up: the highest rebate,
+/// plus the commission and the bonus pool's part of the remainder.
+pub fn set_aside_bps(settings: &Settings) -> u32 {
+    let Some(rules) = &settings.incentives else {
+        return 0;
+    };
+    let best = rebates(rules).max().unwrap_or(0).min(WHOLE_BPS);
+    best + ((WHOLE_BPS - best) * passed_on_bps(rules).min(WHOLE_BPS)).div_ceil(WHOLE_BPS)
+}
+
+/// Returns the part of the fees after rebates that goes to the bonus pool.
+pub(crate) fn bonus_pool_bps(rules: &Incentives) -> u32 {
+    rules.bonus.map_or(0, |bonus| bonus.fee_part_bps)
+}
+
+/// Returns the rules of the announced bonus, if any.
+pub(crate) fn bonus_of(settings: &Settings) -> Option<BonusRules> {
+    settings.incentives.as_ref()?.bonus
+}
+
 fn close_days_before(fees: &mut row::OpenFees, day: u64) -> Result<(), ApplyError> {
     match fees.of_day.take_if(|_| fees.day < day) {
         Some(ended) => merge(fees.earlier.get_or_insert_default(), ended),
@@ -82,4 +102,13 @@ fn merge(into: &mut row::Fees, from: row::Fees) -> Result<(), ApplyError> {
         *sum = add(*sum, amount_atomic, "funds set aside for incentives")?;
     }
     Ok(())
+}
+
+pub(crate) fn passed_on_bps(rules: &Incentives) -> u32 {
+    rules.referral_bps.saturating_add(bonus_pool_bps(rules))
+}
+
+pub(crate) fn rebates(rules: &Incentives) -> impl Iterator<Item = u32> {
+    let tier_rebates = rules.tiers.iter().map(|tier| tier.rebate_bps);
+    tier_rebates.chain(rules.address_rebates_bps.values().copied())
 }

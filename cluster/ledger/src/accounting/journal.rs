@@ -26,7 +26,7 @@ use row::EntryKind;
 use crate::accounting::draft::Draft;
 use crate::accounting::invariant::broken;
 use crate::accounting::miners::{OpenMiner, queue};
-use crate::storage::arithmetic::{add, add_wide};
+use crate::storage::arithmetic::{add, add_wide, subtract};
 use crate::storage::error::{ApplyError, CommandError};
 use crate::storage::key::{self, Key};
 use crate::storage::record::{decode_u128, encode_u128};
@@ -42,6 +42,16 @@ pub(crate) enum Subject {
     Payout(u64),
     Day(u64),
     Pool,
+}
+
+/// Returns the coin's maximum supply minus the total inflow.
+pub(crate) fn remaining_supply_atomic(draft: &mut Draft<'_>) -> Result<u64, CommandError> {
+    let mut remaining = draft.coin.supply_max_atomic;
+    for external in [Account::Income, Account::Deposits, Account::Reconciled] {
+        remaining =
+            subtract(remaining, draft.account(external)?, "maximum supply minus total inflow")?;
+    }
+    Ok(remaining)
 }
 
 /// Changes the miner's part of an account. Returns `false` if the account is not tracked per miner.

@@ -8,15 +8,13 @@ use raftpool_proto::ledger as row;
 
 use crate::accounting::draft::Draft;
 use crate::accounting::invariant;
+use crate::accounting::payout_order::NEVER;
 use crate::storage::arithmetic::add;
 use crate::storage::error::CommandError;
 use crate::storage::key::{self, Key, Mark};
 use crate::storage::record::{damaged, load_readable};
 use crate::storage::state::{StateError, StateRead};
 use crate::storage::version::Rule;
-
-/// A threshold that no balance reaches.
-pub(crate) const NEVER: u64 = u64::MAX;
 
 /// A miner record that is being modified.
 pub(crate) struct OpenMiner {

@@ -16,16 +16,37 @@ use raftpool_proto::command::{Account, Settings};
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
+use crate::accounting::accounts::SOURCES;
 use crate::accounting::draft::Draft;
+use crate::accounting::fees::bonus_of;
 use crate::accounting::journal::Subject;
 use crate::accounting::miners::OpenMiner;
-use crate::payments::incentives::rules::was_bonus_due_at_restore;
-use crate::payments::payouts::fee_budget::SOURCES;
 use crate::storage::arithmetic::add;
 use crate::storage::error::CommandError;
 use crate::storage::key;
-use crate::storage::period::day_of;
+use crate::storage::period::{Period, day_of};
+use crate::storage::reader::{LedgerView, Result as ViewResult};
 use crate::storage::version::Rule;
+
+/// Details of a restore of the ledger.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RestoreInfo {
+    /// Ledger time of the restore.
+    pub time_ms: u64,
+    /// Ledger time up to which history is complete. Anything revoked later is valid again.
+    pub kept_until_ms: u64,
+    pub reason: String,
+    /// ID of the cluster that the ledger came from. Recorded since [`Rule::RestorePredecessor`].
+    pub predecessor: Option<[u8; 16]>,
+}
+
+impl RestoreInfo {
+    /// Returns whether an item created at this time predates the restored state, so that its
+    /// revocation may have been lost.
+    pub fn is_after(&self, created_at_ms: u64) -> bool {
+        created_at_ms <= self.kept_until_ms
+    }
+}
 
 /// Adds the excess of a recovered payment to the advance. A payout has a `topoheight` and a sale has
 /// `sold_at_ms`; the other is 0.
@@ -215,4 +236,56 @@ pub(crate) fn repay(
     recovery.covers.retain(|cover| cover.amount_atomic > 0);
     draft.put(key::recovery(), &recovery);
     Ok(())
+}
+
+/// Returns whether a period had ended without its bonus when the ledger was restored. The lost
+/// ledger may have paid that bonus.
+pub(crate) fn was_bonus_due_at_restore(
+    draft: &Draft<'_>,
+    settings: &Settings,
+) -> Result<bool, CommandError> {
+    let (Some(rules), Some(restore)) = (bonus_of(settings), draft.get(&key::beginning())?) else {
+        return Ok(false);
+    };
+    let running = Period::containing(rules.period(), day_of(restore.time_ms));
+    Ok(running.first_day > draft.get_or_default(&key::credit_head())?.bonus_from_day)
+}
+
+/// Records the first reconciliation after a restore, which the pause then no longer demands.
+pub(crate) fn end_recovery(
+    draft: &mut Draft<'_>,
+    pause: &mut row::Pause,
+) -> Result<(), CommandError> {
+    let mut restore = draft.get_or_default(&key::beginning())?;
+    if restore.awaits_recovery {
+        restore.awaits_recovery = false;
+        pause.reason.clone_from(&restore.reason);
+        draft.put(key::beginning(), &restore);
+    }
+    Ok(())
+}
+
+impl LedgerView<'_> {
+    /// Returns whether payouts are paused because the ledger was restored and is not reconciled yet.
+    pub fn awaits_recovery(&self) -> ViewResult<bool> {
+        Ok(self.must_reconcile_payouts()?
+            && self.load(key::beginning())?.is_some_and(|restore| restore.awaits_recovery))
+    }
+
+    /// Returns the latest restore from a backup or after the loss of a majority, if any.
+    pub fn last_restore(&self) -> ViewResult<Option<RestoreInfo>> {
+        let last_restore = self.load(key::beginning())?;
+        Ok(last_restore.map(|last_restore| RestoreInfo {
+            time_ms: last_restore.time_ms,
+            kept_until_ms: last_restore.kept_until_ms,
+            reason: last_restore.reason,
+            predecessor: last_restore.predecessor.as_slice().try_into().ok(),
+        }))
+    }
+
+    /// Returns whether payouts must be reconciled with the chain before they can resume.
+    pub fn must_reconcile_payouts(&self) -> ViewResult<bool> {
+        let pause = self.load(key::pause())?;
+        Ok(pause.is_some_and(|pause| pause.until_reconciled))
+    }
 }

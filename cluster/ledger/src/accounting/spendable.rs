@@ -4,12 +4,12 @@
 //! they are still in the accounts, and spending them would leave too little for the miners.
 //! The same holds for a miner's debt, which the accounts were credited but the wallet was not.
 
-use raftpool_proto::command::{Account, Command, DifferenceKind};
+use raftpool_proto::command::{Account, DifferenceKind};
 use raftpool_proto::ledger as row;
 
+use crate::accounting::accounts::SOURCES;
 use crate::accounting::draft::Draft;
-use crate::payments::differences::missing_atomic;
-use crate::payments::payouts::fee_budget::SOURCES;
+use crate::accounting::losses::missing_atomic;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result as ViewResult};
@@ -98,18 +98,6 @@ impl LedgerView<'_> {
         let spendable_atomic =
             FUNDS.iter().map(|fund| funds.spendable_atomic(fund[0])).fold(0, u64::saturating_add);
         Ok(fees_atomic.min(spendable_atomic))
-    }
-
-    /// Returns what `commands` would take from each of the pool's own accounts, and leave uncovered
-    /// in `reconciled`, in atomic units. Returns nothing if one of them would be rejected.
-    pub fn preview_charges(&self, commands: &[Command]) -> ViewResult<Vec<(Account, u128)>> {
-        let before = self.accounts()?;
-        let after = self.preview_all(commands, |view| view.accounts())?.unwrap_or(before);
-        Ok(std::iter::zip(before.by_account(), after.by_account())
-            .filter(|((_, before), (_, after))| after < before)
-            .map(|((account, before), (_, after))| (account, before.abs_diff(after)))
-            .filter(|(account, _)| is_own(*account) || *account == Account::Reconciled)
-            .collect())
     }
 
     /// Returns the funds as a node shows and offers them, which is without debts at any version.

@@ -25,7 +25,6 @@ use crate::recipients::{outbox, wallet_sessions};
 use crate::storage::error::{ApplyError, CommandError};
 use crate::storage::key;
 use crate::storage::outcome::Outcome;
-use crate::storage::reader::{LedgerView, Result as ViewResult};
 use crate::storage::record::{each, text};
 use crate::storage::state::Direction;
 use crate::storage::version::Rule;
@@ -33,26 +32,6 @@ use crate::storage::version::supported::COMMAND_VERSION;
 
 /// How long an operator is assumed to take for the steps after a restore.
 const RECOVERY_MS_MAX: u64 = 7 * DAY_MS;
-
-/// Details of a restore of the ledger.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RestoreInfo {
-    /// Ledger time of the restore.
-    pub time_ms: u64,
-    /// Ledger time up to which history is complete. Anything revoked later is valid again.
-    pub kept_until_ms: u64,
-    pub reason: String,
-    /// ID of the cluster that the ledger came from. Recorded since [`Rule::RestorePredecessor`].
-    pub predecessor: Option<[u8; 16]>,
-}
-
-impl RestoreInfo {
-    /// Returns whether an item created at this time predates the restored state, so that its
-    /// revocation may have been lost.
-    pub fn is_after(&self, created_at_ms: u64) -> bool {
-        created_at_ms <= self.kept_until_ms
-    }
-}
 
 pub(crate) fn begin(
     draft: &mut Draft<'_>,
@@ -102,20 +81,6 @@ fn restore_coin(draft: &mut Draft<'_>, command: &RecordRestore) -> Result<(), Co
     Ok(())
 }
 
-/// Records the first reconciliation after a restore, which the pause then no longer demands.
-pub(crate) fn end_recovery(
-    draft: &mut Draft<'_>,
-    pause: &mut row::Pause,
-) -> Result<(), CommandError> {
-    let mut restore = draft.get_or_default(&key::beginning())?;
-    if restore.awaits_recovery {
-        restore.awaits_recovery = false;
-        pause.reason.clone_from(&restore.reason);
-        draft.put(key::beginning(), &restore);
-    }
-    Ok(())
-}
-
 /// Returns where the scanner resumes. A backup from the middle of a recovery keeps that recovery's
 /// position, because the operator may not have repeated a lost move yet.
 fn unscanned_topoheight(draft: &Draft<'_>) -> Result<u64, CommandError> {
@@ -147,23 +112,4 @@ fn end_sessions(draft: &mut Draft<'_>) -> Result<(), CommandError> {
         draft.put(key::owner(&address), &owner);
     }
     Ok(())
-}
-
-impl LedgerView<'_> {
-    /// Returns whether payouts are paused because the ledger was restored and is not reconciled yet.
-    pub fn awaits_recovery(&self) -> ViewResult<bool> {
-        Ok(self.must_reconcile_payouts()?
-            && self.load(key::beginning())?.is_some_and(|restore| restore.awaits_recovery))
-    }
-
-    /// Returns the latest restore from a backup or after the loss of a majority, if any.
-    pub fn last_restore(&self) -> ViewResult<Option<RestoreInfo>> {
-        let last_restore = self.load(key::beginning())?;
-        Ok(last_restore.map(|last_restore| RestoreInfo {
-            time_ms: last_restore.time_ms,
-            kept_until_ms: last_restore.kept_until_ms,
-            reason: last_restore.reason,
-            predecessor: last_restore.predecessor.as_slice().try_into().ok(),
-        }))
-    }
 }

@@ -14,7 +14,7 @@ pub use crate::accounting::journal::view::{
     ENTRIES_SCANNED_MAX, JournalEntry, JournalLine, JournalQuery,
 };
 pub use crate::accounting::miners::view::{Miner, Worker};
-pub use crate::commands::restore::RestoreInfo;
+pub use crate::accounting::recovery::RestoreInfo;
 pub use crate::commands::search::{NameCursor, NameMatch, NameSearch};
 pub use crate::mining::bans::view::BroadBan;
 pub use crate::mining::blocks::rewards::BlockPart;

@@ -17,7 +17,7 @@ use raftpool_proto::command::{Account, Settings};
 use raftpool_proto::ledger as row;
 
 use crate::accounting::draft::Draft;
-use crate::payments::incentives::rules::set_aside_bps;
+use crate::accounting::fees::set_aside_bps;
 use crate::storage::arithmetic::WHOLE_BPS;
 use crate::storage::error::CommandError;
 use crate::storage::key;

@@ -16,13 +16,12 @@ use raftpool_proto::ledger::EntryKind;
 
 use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
-use crate::accounting::fees::{self, Fee};
+use crate::accounting::fees::{self, Fee, set_aside_bps};
 use crate::accounting::journal::Subject;
 use crate::accounting::miners::OpenMiner;
 use crate::mining::series::{self, Rejects, Work};
 use crate::mining::{luck, meter, retirement, score, window};
 use crate::payments::incentives::referrals;
-use crate::payments::incentives::rules::set_aside_bps;
 use crate::storage::arithmetic::{add, add_wide};
 use crate::storage::error::{ApplyError, CommandError};
 use crate::storage::key;

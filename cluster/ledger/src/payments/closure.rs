@@ -14,8 +14,8 @@ use raftpool_proto::ledger as row;
 use crate::accounting::audits::audit;
 use crate::accounting::check::check_reason;
 use crate::accounting::draft::Draft;
+use crate::accounting::losses::is_lost;
 use crate::accounting::miners::queue;
-use crate::payments::differences::is_lost;
 use crate::payments::settings_change;
 use crate::storage::coin::Currency;
 use crate::storage::error::CommandError;
@@ -147,10 +147,6 @@ fn reopened_settings(current: &Settings, before: &Settings) -> Settings {
 
 /// Queries about a closed coin.
 impl LedgerView<'_> {
-    pub fn is_closed(&self) -> ViewResult<bool> {
-        Ok(self.load(key::closure())?.is_some())
-    }
-
     /// Like [`Self::closure`], but reads only one record.
     pub fn closure_reason(&self) -> ViewResult<Option<String>> {
         Ok(self.load(key::closure())?.map(|closure| closure.reason))

@@ -10,7 +10,7 @@ pub(crate) mod lost_payout;
 mod view;
 
 use raftpool_proto::command::{
-    Account, Difference, DifferenceKind, RepairDifference, ReportDifferences, Settings,
+    Account, DifferenceKind, RepairDifference, ReportDifferences, Settings,
 };
 use raftpool_proto::ledger as row;
 use row::EntryKind;
@@ -19,34 +19,18 @@ use crate::accounting::audits::audit;
 use crate::accounting::check::{check_hash, check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::accounting::journal::Subject;
+use crate::accounting::losses::{check_supply, record_loss, refund_pool, remove};
 use crate::accounting::recovery;
-use crate::payments::funds::remaining_supply_atomic;
 use crate::payments::payouts;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::{Outcome, Rejection};
 
+pub use crate::accounting::losses::is_lost;
 pub use view::{FinalEntry, describe};
 
 /// Maximum length of the stored list.
 pub const DIFFERENCES_MAX: usize = 256;
-
-/// Returns whether the chain has dropped something that the ledger records as final.
-pub fn is_lost(difference: &Difference) -> bool {
-    matches!(difference.kind(), DifferenceKind::LostBlock | DifferenceKind::LostPayout)
-}
-
-/// Returns the amount that the ledger's accounts show and the wallet lacks.
-pub(crate) fn missing_atomic(differences: &[Difference]) -> u64 {
-    let signed = |difference: &Difference| match difference.kind() {
-        // Its funds are back in the wallet, but belong to its payees.
-        DifferenceKind::LostPayout => 0,
-        DifferenceKind::Surplus => -i128::from(difference.amount_atomic),
-        _ => i128::from(difference.amount_atomic),
-    };
-    let missing: i128 = differences.iter().map(signed).sum();
-    u64::try_from(missing.max(0)).unwrap_or(u64::MAX)
-}
 
 pub(crate) fn report(
     draft: &mut Draft<'_>,
@@ -98,43 +82,7 @@ pub(crate) fn repair(
     Ok(Outcome::Done)
 }
 
-/// Removes repaired differences from the list, without waiting for the leader's next report.
-pub(crate) fn remove(
-    draft: &mut Draft<'_>,
-    is_repaired: impl Fn(&Difference) -> bool,
-) -> Result<(), CommandError> {
-    if let Some(mut list) = draft.get(&key::differences())? {
-        list.differences.retain(|difference| !is_repaired(difference));
-        draft.put(key::differences(), &list);
-    }
-    Ok(())
-}
-
-/// Records funds that left the wallet without paying a miner.
-pub(crate) fn record_loss(draft: &mut Draft<'_>, amount_atomic: u64) -> Result<(), CommandError> {
-    check_supply(draft, amount_atomic)?;
-    draft.transfer(Account::Reconciled, Account::Losses, amount_atomic)
-}
-
 fn record_surplus(draft: &mut Draft<'_>, amount_atomic: u64) -> Result<(), CommandError> {
     check_supply(draft, amount_atomic)?;
     refund_pool(draft, Account::Deposits, amount_atomic)
-}
-
-/// Credits the pool: uncovered losses first, then the reserve.
-pub(crate) fn refund_pool(
-    draft: &mut Draft<'_>,
-    from: Account,
-    amount_atomic: u64,
-) -> Result<(), CommandError> {
-    let uncovered_atomic = draft.account(Account::Reconciled)?.min(amount_atomic);
-    draft.transfer(from, Account::Reconciled, uncovered_atomic)?;
-    draft.transfer(from, Account::Reserve, amount_atomic - uncovered_atomic)
-}
-
-fn check_supply(draft: &mut Draft<'_>, amount_atomic: u64) -> Result<(), CommandError> {
-    if amount_atomic > remaining_supply_atomic(draft)? {
-        return Err(invalid("amount_atomic", "exceeds the maximum supply").into());
-    }
-    Ok(())
 }

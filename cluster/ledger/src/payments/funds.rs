@@ -14,14 +14,13 @@ use crate::accounting::accounts::{account_name, is_external};
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_address, check_reason, invalid};
 use crate::accounting::draft::Draft;
-use crate::accounting::journal::Subject;
+use crate::accounting::journal::{Subject, remaining_supply_atomic};
 use crate::accounting::miners::OpenMiner;
 use crate::accounting::recovery;
 use crate::accounting::spendable::is_own;
 use crate::payments::{incentives, undo};
 use crate::recipients::events::announce;
 use crate::recipients::outbox::kinds::security_payload;
-use crate::storage::arithmetic::subtract;
 use crate::storage::coin::Currency;
 use crate::storage::error::CommandError;
 use crate::storage::key;
@@ -265,16 +264,6 @@ fn is_correction_route(from: Account, to: Account) -> bool {
         (from, A::Deposits | A::Reconciled) => is_pool_account(from),
         _ => false,
     }
-}
-
-/// Returns the coin's maximum supply minus the total inflow.
-pub(crate) fn remaining_supply_atomic(draft: &mut Draft<'_>) -> Result<u64, CommandError> {
-    let mut remaining = draft.coin.supply_max_atomic;
-    for external in [Account::Income, Account::Deposits, Account::Reconciled] {
-        remaining =
-            subtract(remaining, draft.account(external)?, "maximum supply minus total inflow")?;
-    }
-    Ok(remaining)
 }
 
 pub(super) fn check_amount(

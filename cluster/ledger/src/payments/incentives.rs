@@ -15,11 +15,12 @@ mod tier_metrics;
 pub(crate) mod verify;
 mod view;
 
+pub use crate::accounting::fees::set_aside_bps;
 pub use crate::storage::period::{Period, date_of, day_of, first_day_of_year, start_ms};
 pub use forecast::{Cost, Forecast};
 pub use raftpool_proto::ledger::{Commission, Credit, CreditPhase, Referral, Referrer};
 pub use referrals::{BINDING_DAYS, REFERRAL_DAYS};
-pub use rules::{ADDRESS_REBATES_MAX, TIERS_MAX, rebate_bps, set_aside_bps};
+pub use rules::{ADDRESS_REBATES_MAX, TIERS_MAX, rebate_bps};
 pub use run::MINERS_PER_STEP;
 pub use tier_metrics::{HASHRATE_DAYS, LOYALTY_DAYS, Progress, TierMetrics};
 pub use view::{Bonus, BonusPart, CreditRun, NextBonus};

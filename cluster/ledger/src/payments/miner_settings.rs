@@ -13,7 +13,7 @@ use raftpool_proto::command::{
 use raftpool_proto::ledger as row;
 
 use crate::accounting::audits::audit;
-use crate::accounting::check::{check_address, check_reason, invalid};
+use crate::accounting::check::{check_known, check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::accounting::miners::payable_from;
 use crate::accounting::settings::is_offered;
@@ -228,15 +228,6 @@ fn update_payable_index(draft: &mut Draft<'_>, miner: &str) -> Result<(), Comman
     let mut open = draft.open_miner(miner)?;
     open.miner.payable_from_atomic = payable_from(&preferences, is_held);
     draft.close_miner(open)
-}
-
-/// Requires a miner with accepted work, so that a mistyped address is rejected instead of stored.
-pub(crate) fn check_known(draft: &Draft<'_>, miner: &str) -> Result<(), CommandError> {
-    check_address(draft, "miner", miner)?;
-    match draft.get(&key::miner(miner))? {
-        Some(_) => Ok(()),
-        None => Err(Rejection::UnknownMiner(miner.to_owned()).into()),
-    }
 }
 
 fn check_threshold(

@@ -31,6 +31,7 @@ mod replan;
 pub(crate) mod request;
 mod reservation;
 pub(crate) mod sign;
+mod unapproved;
 pub(crate) mod verify;
 pub(crate) mod view;
 pub(crate) mod wallet_history;

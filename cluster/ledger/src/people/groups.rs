@@ -15,10 +15,11 @@ use raftpool_proto::command::{Group, Prefix};
 use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::User;
 
+use crate::accounting::check::require;
 use crate::accounting::draft::Draft;
 use crate::people::notifications::rules;
 use crate::people::users::links;
-use crate::recipients::user_records::check::{check_count, check_id, check_label, require};
+use crate::recipients::user_records::check::{check_count, check_id, check_label};
 use crate::recipients::user_records::following::check_followed;
 use crate::storage::error::CommandError;
 use crate::storage::key;

@@ -25,13 +25,12 @@ use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::User;
 
 use crate::accounting::audits::audit;
-use crate::accounting::check::{check_reason, invalid};
+use crate::accounting::check::{check_reason, invalid, require};
 use crate::accounting::draft::Draft;
 use crate::accounting::journal::moved::requires_two_approvals;
 use crate::commands::access::role_needed;
 use crate::commands::dispatch::{self, Approvals};
 use crate::people::users::{credentials, has_second_factor, is_stepped_up};
-use crate::recipients::user_records::check::require;
 use crate::recipients::user_records::store;
 use crate::storage::error::CommandError;
 use crate::storage::key;

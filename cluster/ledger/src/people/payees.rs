@@ -6,12 +6,12 @@ pub(crate) mod consent;
 use raftpool_proto::command::{SecurityEvent, SetReferrer};
 use raftpool_proto::ledger::{Reference, Referrer, User};
 
+use crate::accounting::check::require;
 use crate::accounting::draft::Draft;
 use crate::payments::incentives::referrals::check_offered;
 use crate::people::users::check_wallet;
 use crate::recipients::outbox::kinds::address_security_payload;
 use crate::recipients::policy::{self, Subject};
-use crate::recipients::user_records::check::require;
 use crate::recipients::user_records::following::{follows_in, owns};
 use crate::storage::error::CommandError;
 use crate::storage::key;

@@ -17,9 +17,8 @@ pub(crate) mod view;
 use raftpool_proto::command::{CloseOwnerSession, OpenOwnerSession};
 use raftpool_proto::ledger as row;
 
-use crate::accounting::check::{check_address, check_hash, invalid};
+use crate::accounting::check::{check_address, check_hash, check_known, invalid};
 use crate::accounting::draft::Draft;
-use crate::payments::miner_settings::check_known;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::{Outcome, Rejection};

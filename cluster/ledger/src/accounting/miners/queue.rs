@@ -11,61 +11,18 @@ use raftpool_proto::command::Account;
 use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::EntryKind;
 
-use super::{NEVER, load_intact};
+use super::load_intact;
 use crate::accounting::draft::Draft;
+use crate::accounting::payout_order::PayoutOrder;
 use crate::storage::error::CommandError;
-use crate::storage::key::{self, Key, Mark};
+use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result as ViewResult};
 use crate::storage::record::{each_key, keys, load, text};
 use crate::storage::state::Direction;
 use crate::storage::state::coin::CoinState;
-use crate::storage::version::Rule;
 
 /// The maximum number of miners that one command reviews.
 const REVIEW_BATCH_MAX: usize = 1_024;
-
-/// The order in which balances are paid.
-#[derive(Clone, Copy)]
-pub(crate) enum PayoutOrder {
-    /// Before `Rule::PayoutQueue`. Miners with their own threshold are in a separate index, and
-    /// only while their balance reaches it.
-    LargestFirst,
-    Queue {
-        threshold_atomic: u64,
-        /// A closed coin waives the miners' own thresholds.
-        is_closed: bool,
-    },
-}
-
-impl PayoutOrder {
-    /// Returns whether a miner belongs in the queue.
-    pub(crate) fn is_queued(self, miner: &row::Miner) -> bool {
-        match self {
-            Self::LargestFirst => false,
-            Self::Queue { threshold_atomic, is_closed: true } => {
-                miner.balance_atomic >= threshold_atomic && miner.payable_from_atomic != NEVER
-            }
-            Self::Queue { threshold_atomic, is_closed: false } => {
-                miner.balance_atomic >= threshold_atomic.max(miner.payable_from_atomic)
-            }
-        }
-    }
-
-    /// Returns a miner's key in the index from which payees are selected.
-    pub(crate) fn index_key(self, address: &str, miner: &row::Miner) -> Option<Key<Mark>> {
-        if let Self::Queue { .. } = self {
-            return miner.due.map(|due| key::queued(due.index, address));
-        }
-        let balance = miner.balance_atomic;
-        match miner.payable_from_atomic {
-            _ if balance == 0 => None,
-            NEVER => None,
-            0 => Some(key::balance(balance, address)),
-            threshold if balance < threshold => None,
-            _ => Some(key::own_balance(balance, address)),
-        }
-    }
-}
 
 impl Draft<'_> {
     pub(crate) fn payout_order(&mut self) -> Result<PayoutOrder, CommandError> {
@@ -148,14 +105,6 @@ impl LedgerView<'_> {
             Some(due) => Ok(Some(due.time_ms)),
             None => self.payout_requested_at_ms(miner),
         }
-    }
-
-    pub(crate) fn payout_order(&self) -> ViewResult<PayoutOrder> {
-        if !self.has_rule(Rule::PayoutQueue)? {
-            return Ok(PayoutOrder::LargestFirst);
-        }
-        let threshold_atomic = self.settings()?.map_or(NEVER, |it| it.payout_threshold_atomic);
-        Ok(PayoutOrder::Queue { threshold_atomic, is_closed: self.is_closed()? })
     }
 
     /// Returns the first `limit` balances that are requested, or are queued and reach

@@ -1,8 +1,10 @@
-//! The dry run of a command from the panel.
+//! Dry runs of operators' commands.
 
 use prost::Message;
 use raftpool_proto::command::command::Body;
+use raftpool_proto::command::{Account, Command};
 
+use crate::accounting::spendable::is_own;
 use crate::commands::apply::compose;
 use crate::people::operators::by_operator;
 use crate::storage::key;
@@ -36,5 +38,17 @@ impl LedgerView<'_> {
         }
         let command = compose(author, now_ms, by_operator(session_hash, body));
         LedgerView::new(&state).preview(&command, read)
+    }
+
+    /// Returns what `commands` would take from each of the pool's own accounts, and leave uncovered
+    /// in `reconciled`, in atomic units. Returns nothing if one of them would be rejected.
+    pub fn preview_charges(&self, commands: &[Command]) -> Result<Vec<(Account, u128)>> {
+        let before = self.accounts()?;
+        let after = self.preview_all(commands, |view| view.accounts())?.unwrap_or(before);
+        Ok(std::iter::zip(before.by_account(), after.by_account())
+            .filter(|((_, before), (_, after))| after < before)
+            .map(|((account, before), (_, after))| (account, before.abs_diff(after)))
+            .filter(|(account, _)| is_own(*account) || *account == Account::Reconciled)
+            .collect())
     }
 }

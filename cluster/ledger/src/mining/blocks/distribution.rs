@@ -12,7 +12,7 @@ use row::EntryKind;
 use row::block::End;
 
 use crate::accounting::draft::Draft;
-use crate::accounting::fees::{self, Fee};
+use crate::accounting::fees::{self, Fee, set_aside_bps};
 use crate::accounting::invariant::broken;
 use crate::accounting::journal::Subject;
 use crate::accounting::miners::OpenMiner;
@@ -20,7 +20,6 @@ use crate::accounting::recovery;
 use crate::mining::blocks::settlement::{expire_weights_if_old, find_block};
 use crate::mining::blocks::weights::{self, MINERS_PER_STEP, Weight};
 use crate::mining::strays::repayment;
-use crate::payments::incentives::rules::set_aside_bps;
 use crate::storage::arithmetic::{add, add_wide, share_of, subtract};
 use crate::storage::error::CommandError;
 use crate::storage::key;

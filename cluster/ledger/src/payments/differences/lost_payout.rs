@@ -19,7 +19,7 @@ use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
 use crate::accounting::journal::Subject;
 use crate::accounting::journal::net::{NetChange, entries_in, gain};
-use crate::payments::differences::refund_pool;
+use crate::accounting::losses::refund_pool;
 use crate::payments::funds::debit;
 use crate::payments::payouts::confirm::payee_fees;
 use crate::payments::payouts::end::{confirmation, has_used_nonce};

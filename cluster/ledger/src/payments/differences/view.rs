@@ -1,5 +1,4 @@
-//! Queries for the reported differences, and for the records that the leader compares with the
-//! chain.
+//! Descriptions of differences, and the records that the leader compares with the chain.
 
 use std::ops::ControlFlow;
 
@@ -70,11 +69,6 @@ pub fn describe(difference: &Difference, currency: Currency) -> String {
 }
 
 impl LedgerView<'_> {
-    /// Returns the differences that the leader reported last.
-    pub fn differences(&self) -> Result<Vec<Difference>> {
-        Ok(self.load(key::differences())?.unwrap_or_default().differences)
-    }
-
     /// Returns the settled blocks below number `before` that can be reversed, newest first.
     pub fn final_blocks(&self, before: u64, limit: usize) -> Result<Vec<FinalEntry>> {
         let range = key::blocks_between(self.first_reversible_block()?, before);

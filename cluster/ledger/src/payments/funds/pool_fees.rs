@@ -7,6 +7,7 @@ use raftpool_proto::command::{Account, MoveFunds, PayFeeRecipients, Settings, Wi
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
+use crate::accounting::accounts::SOURCES;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_address, check_reason, check_short_address, invalid};
 use crate::accounting::draft::Draft;
@@ -14,7 +15,6 @@ use crate::accounting::journal::{Subject, moved};
 use crate::accounting::recovery;
 use crate::accounting::settings::pool_pays_network_fee;
 use crate::accounting::spendable::OwnFunds;
-use crate::payments::payouts::fee_budget::SOURCES;
 use crate::storage::arithmetic::{WHOLE_BPS, basis_points, subtract};
 use crate::storage::error::CommandError;
 use crate::storage::key;

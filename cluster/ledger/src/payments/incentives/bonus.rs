@@ -5,12 +5,12 @@ use raftpool_base::time::DAY_MS;
 use raftpool_proto::command::{Account, BonusRules, Settings};
 use raftpool_proto::ledger::{Bonus, BonusPart, CreditHead, EntryKind};
 
-use super::rules::{bonus_of, was_bonus_due_at_restore};
 use super::tier_metrics::{DailyWork, Member};
 use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
+use crate::accounting::fees::bonus_of;
 use crate::accounting::journal::{Subject, moved};
-use crate::accounting::recovery;
+use crate::accounting::recovery::{self, was_bonus_due_at_restore};
 use crate::storage::arithmetic::{add, add_wide, share_of};
 use crate::storage::error::CommandError;
 use crate::storage::key;

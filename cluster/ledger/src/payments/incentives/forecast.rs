@@ -10,8 +10,9 @@ use raftpool_proto::command::{Account, Incentives, Scheme, Settings};
 use raftpool_proto::ledger::EntryKind;
 use raftpool_proto::ledger::block::End;
 
-use super::rules::{bonus_pool_bps, rebate_bps, set_aside_bps};
+use super::rules::rebate_bps;
 use super::tier_metrics::{DailyWork, LOYALTY_DAYS, Member};
+use crate::accounting::fees::{bonus_pool_bps, set_aside_bps};
 use crate::accounting::journal::view::{JournalEntry, JournalQuery};
 use crate::accounting::settings::{fee_bps, is_offered};
 use crate::mining::shares::schemes::is_paid_per_share;

@@ -5,11 +5,12 @@ use raftpool_proto::command::{Account, Incentives};
 use raftpool_proto::ledger::{Credit, CreditHead, Fees, Party};
 
 use super::referrals;
-use super::rules::{bonus_pool_bps, rebate_bps};
+use super::rules::rebate_bps;
 use super::tier_metrics::{DailyWork, Member};
 use crate::accounting::draft::Draft;
+use crate::accounting::fees::{self, bonus_pool_bps};
 use crate::accounting::miners::OpenMiner;
-use crate::accounting::{fees, recovery};
+use crate::accounting::recovery;
 use crate::storage::arithmetic::{add, basis_points, share_of};
 use crate::storage::error::CommandError;
 use crate::storage::key;

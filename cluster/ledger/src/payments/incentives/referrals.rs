@@ -9,11 +9,10 @@ use raftpool_base::time::DAY_MS;
 use raftpool_proto::command::{Account, Settings, UserState};
 use raftpool_proto::ledger::{Referral, Referrer, User};
 
-use crate::accounting::check::invalid;
+use crate::accounting::check::{invalid, require};
 use crate::accounting::draft::Draft;
 use crate::accounting::miners::OpenMiner;
 use crate::accounting::recovery;
-use crate::recipients::user_records::check::require;
 use crate::storage::arithmetic::add;
 use crate::storage::error::CommandError;
 use crate::storage::key;

@@ -3,14 +3,10 @@
 use raftpool_proto::command::{BonusPeriod, BonusRules, Incentives, Settings};
 
 use super::tier_metrics::{LOYALTY_DAYS, TierMetrics};
-use crate::accounting::check::{check_short_address, invalid};
-use crate::accounting::draft::Draft;
-use crate::recipients::user_records::check::require;
+use crate::accounting::check::{check_short_address, invalid, require};
+use crate::accounting::fees::{passed_on_bps, rebates, set_aside_bps};
 use crate::storage::arithmetic::WHOLE_BPS;
-use crate::storage::error::CommandError;
-use crate::storage::key;
 use crate::storage::outcome::Rejection;
-use crate::storage::period::{Period, day_of};
 
 pub const TIERS_MAX: usize = 16;
 /// Maximum number of addresses with a manual rebate. Kept small because every command reads the
@@ -23,35 +19,6 @@ pub fn rebate_bps(rules: &Incentives, address: &str, metrics: TierMetrics) -> u3
     let manual = rules.address_rebates_bps.get(address).copied();
     let parts = reached.map(|tier| tier.rebate_bps).chain(manual);
     parts.max().unwrap_or(0)
-}
-
-/// Returns the maximum part of a fee that the settings can pay out, rounded up: the highest rebate,
-/// plus the commission and the bonus pool's part of the remainder.
-pub fn set_aside_bps(settings: &Settings) -> u32 {
-    let Some(rules) = &settings.incentives else {
-        return 0;
-    };
-    let best = rebates(rules).max().unwrap_or(0).min(WHOLE_BPS);
-    best + ((WHOLE_BPS - best) * passed_on_bps(rules).min(WHOLE_BPS)).div_ceil(WHOLE_BPS)
-}
-
-/// Returns the part of the fees after rebates that goes to the bonus pool.
-pub(super) fn bonus_pool_bps(rules: &Incentives) -> u32 {
-    rules.bonus.map_or(0, |bonus| bonus.fee_part_bps)
-}
-
-/// Returns the rules of the announced bonus, if any.
-pub(crate) fn bonus_of(settings: &Settings) -> Option<BonusRules> {
-    settings.incentives.as_ref()?.bonus
-}
-
-fn passed_on_bps(rules: &Incentives) -> u32 {
-    rules.referral_bps.saturating_add(bonus_pool_bps(rules))
-}
-
-fn rebates(rules: &Incentives) -> impl Iterator<Item = u32> {
-    let tier_rebates = rules.tiers.iter().map(|tier| tier.rebate_bps);
-    tier_rebates.chain(rules.address_rebates_bps.values().copied())
 }
 
 /// Rejects rules that are out of range or could pay out more than the fees.
@@ -116,17 +83,4 @@ fn check_bonus(bonus: BonusRules) -> Result<(), Rejection> {
         "incentives.bonus.mark_bps",
         "must be at most 10000 (100%)",
     )
-}
-
-/// Returns whether a period had ended without its bonus when the ledger was restored. The lost
-/// ledger may have paid that bonus.
-pub(crate) fn was_bonus_due_at_restore(
-    draft: &Draft<'_>,
-    settings: &Settings,
-) -> Result<bool, CommandError> {
-    let (Some(rules), Some(restore)) = (bonus_of(settings), draft.get(&key::beginning())?) else {
-        return Ok(false);
-    };
-    let running = Period::containing(rules.period(), day_of(restore.time_ms));
-    Ok(running.first_day > draft.get_or_default(&key::credit_head())?.bonus_from_day)
 }

@@ -10,6 +10,7 @@ use raftpool_proto::command::{BonusRules, FeeTier};
 use raftpool_proto::ledger as row;
 use ruint::aliases::U256;
 
+use crate::accounting::payout_order;
 use crate::mining::series::view::{SeriesQuery, Span};
 use crate::recipients::user_records::following::{addresses_in, follows_in};
 use crate::storage::arithmetic::WHOLE_BPS;
@@ -159,7 +160,7 @@ impl Member {
     }
 
     pub(super) fn is_held(&self) -> bool {
-        self.miner.payable_from_atomic == crate::accounting::miners::NEVER
+        self.miner.payable_from_atomic == payout_order::NEVER
     }
 }
 

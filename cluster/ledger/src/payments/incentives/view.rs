@@ -5,9 +5,8 @@ use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::{Commission, Credit, CreditPhase, Referral, Referrer};
 
 use super::bonus::{next_period, period_of};
-use super::rules::bonus_of;
 use super::tier_metrics::{DailyWork, LOYALTY_DAYS, Progress, TierMetrics, min_bonus_work};
-use crate::accounting::fees::open_fees;
+use crate::accounting::fees::{bonus_of, open_fees};
 use crate::storage::key;
 use crate::storage::period::{Period, day_of};
 use crate::storage::reader::{LedgerView, Result};

@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use raftpool_proto::command::{Provider, Scheme, Settings};
 use raftpool_proto::ledger as row;
 
-use crate::accounting::miners::queue::PayoutOrder;
+use crate::accounting::payout_order::PayoutOrder;
 use crate::payments::miner_settings::effective_scheme;
 use crate::storage::key::{self, Mark, Range};
 use crate::storage::reader::{LedgerView, Result};

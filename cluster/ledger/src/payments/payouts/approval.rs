@@ -8,6 +8,7 @@ use raftpool_proto::command::{ApprovePayout, ChangeSettings, Payee, RejectPayout
 use raftpool_proto::ledger as row;
 use row::payout::End;
 
+use super::unapproved;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_reason, invalid};
 use crate::accounting::draft::Draft;
@@ -65,7 +66,7 @@ pub(crate) fn decide(
         watch.unapproved_atomic = watch.unapproved_atomic.saturating_add(debits);
         draft.put(key::approval_watch(), &watch);
     }
-    moved::count(draft, payment)?;
+    unapproved::count(draft, payment)?;
     Ok(false)
 }
 

@@ -8,12 +8,10 @@ use std::collections::BTreeMap;
 use raftpool_proto::command::Account;
 use raftpool_proto::ledger as row;
 
+use crate::accounting::accounts::SOURCES;
 use crate::accounting::draft::Draft;
 use crate::storage::arithmetic::subtract;
 use crate::storage::error::CommandError;
-
-pub(crate) const SOURCES: [Account; 4] =
-    [Account::FeesPplns, Account::FeesSolo, Account::FeesPps, Account::FeesFpps];
 
 /// Returns the pool fees of all schemes, including withheld ones, for a fee that was already signed.
 pub(crate) fn available_atomic(draft: &mut Draft<'_>) -> Result<u64, CommandError> {

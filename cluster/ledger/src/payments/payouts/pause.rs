@@ -6,7 +6,7 @@ use raftpool_proto::ledger as row;
 use crate::accounting::audits::audit;
 use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
-use crate::payments::differences::is_lost;
+use crate::accounting::losses::is_lost;
 use crate::payments::payouts::abandon;
 use crate::payments::sales;
 use crate::storage::error::CommandError;

@@ -25,16 +25,14 @@ use row::payout::End;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_address, check_hash, check_reason, invalid};
 use crate::accounting::draft::Draft;
-use crate::accounting::journal::Subject;
-use crate::accounting::recovery;
+use crate::accounting::journal::{Subject, remaining_supply_atomic};
 use crate::accounting::settings::pool_pays_network_fee;
-use crate::commands::restore;
-use crate::payments::funds::remaining_supply_atomic;
+use crate::accounting::{losses, recovery};
 use crate::payments::payouts::confirm::confirm;
 use crate::payments::payouts::open::{all_open, withdraw};
 use crate::payments::payouts::sign::find_variant;
 use crate::payments::payouts::{daily_limit, end, fee_budget, inputs, lost, wallet_history};
-use crate::payments::{differences, sales};
+use crate::payments::sales;
 use crate::storage::arithmetic::{add, subtract};
 use crate::storage::error::CommandError;
 use crate::storage::key;
@@ -72,7 +70,7 @@ pub(crate) fn reconcile(
                 record_spend(draft, settings, spend, is_restored || is_late, &command.reason)?;
             }
         }
-        differences::remove(draft, |it| it.hash == spend.tx_hash)?;
+        losses::remove(draft, |it| it.hash == spend.tx_hash)?;
     }
     if is_restored {
         recovery::offset_through_today(draft, settings)?;
@@ -88,7 +86,7 @@ pub(crate) fn reconcile(
     }
     if command.is_complete {
         pause.until_reconciled = false;
-        restore::end_recovery(draft, &mut pause)?;
+        recovery::end_recovery(draft, &mut pause)?;
         draft.put(key::pause(), &pause);
     }
     let change = row::audit::Change::PayoutsReconciled(command.is_complete);
@@ -232,7 +230,7 @@ fn record_spend(
     draft.begin_entry(EntryKind::PayoutReconciled, Subject::Payout(id), reason);
     let has_repairs = draft.has_rule(Rule::Repairs)?;
     if spend.is_written_off && has_repairs {
-        differences::record_loss(draft, spend.amount_atomic.saturating_add(spend.fee_atomic))?;
+        losses::record_loss(draft, spend.amount_atomic.saturating_add(spend.fee_atomic))?;
     }
     let spend = &as_recorded(spend, id);
     let pool_part = if pool_pays_network_fee(settings) {

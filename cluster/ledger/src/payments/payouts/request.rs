@@ -11,9 +11,9 @@ use raftpool_proto::command::RequestPayout;
 use raftpool_proto::ledger as row;
 
 use crate::accounting::audits::audit;
-use crate::accounting::check::{check_reason, invalid};
+use crate::accounting::check::{check_known, check_reason, invalid};
 use crate::accounting::draft::Draft;
-use crate::payments::miner_settings::{check_known, check_not_held};
+use crate::payments::miner_settings::check_not_held;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Outcome;

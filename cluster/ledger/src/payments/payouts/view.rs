@@ -265,12 +265,6 @@ impl LedgerView<'_> {
         Ok(ids.into_iter().rev().take(limit).collect())
     }
 
-    /// Returns whether payouts must be reconciled with the chain before they can resume.
-    pub fn must_reconcile_payouts(&self) -> Result<bool> {
-        let pause = self.load(key::pause())?;
-        Ok(pause.is_some_and(|pause| pause.until_reconciled))
-    }
-
     /// Returns the pause reason if payouts are paused.
     pub fn payouts_paused(&self) -> Result<Option<String>> {
         Ok(self.load(key::pause())?.map(|pause| pause.reason))

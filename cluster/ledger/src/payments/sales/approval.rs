@@ -10,10 +10,9 @@ use raftpool_proto::ledger::SalesHead;
 
 use super::transition::{find, save};
 use super::{Destination, GatewayEvent, Sale, describe, record_audit};
-use crate::accounting::check::check_reason;
+use crate::accounting::check::{check_reason, require};
 use crate::accounting::draft::Draft;
 use crate::payments::payouts::approval;
-use crate::recipients::user_records::check::require;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Outcome;

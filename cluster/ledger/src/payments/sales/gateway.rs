@@ -11,10 +11,9 @@ use super::settings::is_offered;
 use super::{
     Gateway, GatewayEvent, PROVIDERS, check_provider, funds, provider_title, record_audit,
 };
-use crate::accounting::check::{REASON_BYTES_MAX, check_reason, invalid};
+use crate::accounting::check::{REASON_BYTES_MAX, check_reason, invalid, require};
 use crate::accounting::draft::Draft;
 use crate::payments::payouts::pause_for;
-use crate::recipients::user_records::check::require;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Outcome;

@@ -11,11 +11,10 @@ use super::{
     GatewayEvent, Sale, awaits_approval, daily_limit, describe, funds, gross_minor, record_audit,
     refund, rejection, state_name,
 };
-use crate::accounting::check::{check_reason, invalid};
+use crate::accounting::check::{check_reason, invalid, require};
 use crate::accounting::draft::Draft;
 use crate::payments::blocker::Blocker;
 use crate::payments::payouts::check_term;
-use crate::recipients::user_records::check::require;
 use crate::storage::arithmetic::basis_points;
 use crate::storage::error::CommandError;
 use crate::storage::key;

@@ -10,7 +10,7 @@ use super::destination::awaits_signature;
 use super::rate::Rate;
 use super::settings::{fee_minor, is_offered};
 use super::{Destination, Sale, gross_minor};
-use crate::accounting::miners::NEVER;
+use crate::accounting::payout_order::NEVER;
 use crate::payments::blocker::Blocker;
 use crate::payments::large::LargeBalances;
 use crate::recipients::policy::pending_until_ms;

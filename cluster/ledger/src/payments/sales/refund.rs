@@ -9,13 +9,12 @@ use raftpool_proto::ledger::{Reference, Refund};
 
 use super::transition::{find, notify, save};
 use super::{GatewayEvent, Sale, describe, fiat_decimals, format_fiat, record_audit};
-use crate::accounting::check::{check_reason, invalid};
+use crate::accounting::accounts::SOURCES;
+use crate::accounting::check::{check_reason, invalid, require};
 use crate::accounting::draft::Draft;
 use crate::accounting::recovery;
 use crate::payments::funds::move_funds;
-use crate::payments::payouts::fee_budget::SOURCES;
 use crate::payments::price::NANO;
-use crate::recipients::user_records::check::require;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Outcome;

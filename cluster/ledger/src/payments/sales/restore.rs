@@ -21,13 +21,12 @@ use super::{
     GatewayEvent, PROVIDERS, Sale, approval, check_provider, daily_limit, describe, destination,
     record_audit, state_name,
 };
-use crate::accounting::check::{check_address, check_reason, invalid};
+use crate::accounting::check::{check_address, check_reason, invalid, require};
 use crate::accounting::draft::Draft;
 use crate::accounting::journal::Subject;
 use crate::accounting::recovery;
 use crate::payments::payouts::lost;
 use crate::payments::price::is_currency;
-use crate::recipients::user_records::check::require;
 use crate::storage::arithmetic::add;
 use crate::storage::error::CommandError;
 use crate::storage::key;

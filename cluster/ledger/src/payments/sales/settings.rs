@@ -3,12 +3,12 @@
 use raftpool_proto::command::{GatewaySettings, Provider, SecurityEvent, Settings};
 
 use super::check_provider;
+use crate::accounting::check::require;
 use crate::accounting::draft::Draft;
 use crate::payments::price::is_currency;
 use crate::recipients::outbox::kinds::address_security_payload;
 use crate::recipients::outbox::notify_user;
 use crate::recipients::policy::DELAY_MS;
-use crate::recipients::user_records::check::require;
 use crate::recipients::user_records::store;
 use crate::storage::arithmetic::{WHOLE_BPS, basis_points, share_of};
 use crate::storage::error::CommandError;

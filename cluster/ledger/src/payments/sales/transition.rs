@@ -5,16 +5,14 @@ use raftpool_proto::command::{Account, NotificationEvent, NotificationKind, Sale
 use raftpool_proto::ledger::{EntryKind, Reference};
 
 use super::{Sale, UNCLAIMED_MS_MAX, approval, destination, format_fiat, is_open};
-use crate::accounting::check::{REASON_BYTES_MAX, invalid};
+use crate::accounting::accounts::SOURCES;
+use crate::accounting::check::{REASON_BYTES_MAX, invalid, require};
 use crate::accounting::draft::Draft;
-use crate::accounting::journal::Subject;
 use crate::accounting::journal::view::JournalEntry;
+use crate::accounting::journal::{Subject, remaining_supply_atomic};
 use crate::accounting::recovery;
-use crate::payments::funds::remaining_supply_atomic;
-use crate::payments::payouts::fee_budget::SOURCES;
 use crate::recipients::events::address_event;
 use crate::recipients::outbox::notify_user;
-use crate::recipients::user_records::check::require;
 use crate::recipients::user_records::store::{recount_sealed, sealing_key};
 use crate::storage::arithmetic::{add, subtract};
 use crate::storage::error::CommandError;

@@ -6,8 +6,9 @@ use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::{User, WorkerChoice};
 
 use super::view::group_position;
+use crate::accounting::check::require;
 use crate::accounting::draft::Draft;
-use crate::recipients::user_records::check::{check_count, check_label, check_total, require};
+use crate::recipients::user_records::check::{check_count, check_label, check_total};
 use crate::recipients::user_records::following::{check_followed, coin_of, followed};
 use crate::recipients::user_records::store::adjust_count;
 use crate::storage::error::CommandError;

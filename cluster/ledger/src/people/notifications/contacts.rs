@@ -6,7 +6,7 @@ use raftpool_proto::command::{
 };
 use raftpool_proto::ledger::{Contact, ContactState, NotificationSettings, Pending, User};
 
-use crate::accounting::check::check_hash;
+use crate::accounting::check::{check_hash, require};
 use crate::accounting::draft::Draft;
 use crate::recipients::outbox::budget::Budget;
 use crate::recipients::outbox::kinds::{CHANNELS, KINDS, security_payload};
@@ -16,7 +16,7 @@ use crate::recipients::outbox::settings::{
 };
 use crate::recipients::policy::{self, Subject, pending_until_ms};
 use crate::recipients::quota;
-use crate::recipients::user_records::check::{check_count, check_id, check_sealed, require};
+use crate::recipients::user_records::check::{check_count, check_id, check_sealed};
 use crate::recipients::user_records::store::{self, check_not_operator};
 use crate::storage::error::CommandError;
 use crate::storage::outcome::Outcome;

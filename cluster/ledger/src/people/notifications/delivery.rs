@@ -12,7 +12,7 @@ use raftpool_proto::command::{
 use raftpool_proto::ledger::{Contact, ContactState, Notification, NotificationState};
 
 use super::contacts::find;
-use crate::accounting::check::invalid;
+use crate::accounting::check::{invalid, require};
 use crate::accounting::draft::Draft;
 use crate::payments::payouts::check_term;
 use crate::recipients::outbox::budget::Budget;
@@ -23,7 +23,7 @@ use crate::recipients::outbox::{
     discard, is_guaranteed, is_waiting, may_receive, notify_user, replace,
 };
 use crate::recipients::quota;
-use crate::recipients::user_records::check::{check_count, check_id, require};
+use crate::recipients::user_records::check::{check_count, check_id};
 use crate::recipients::user_records::store;
 use crate::storage::error::CommandError;
 use crate::storage::outcome::Outcome;

@@ -5,14 +5,14 @@ use raftpool_base::time::DAY_MS;
 use raftpool_proto::command::{Finding, NotificationEvent, RaiseNotifications};
 use raftpool_proto::ledger::{Reference, Report, User};
 
-use crate::accounting::check::{ADDRESS_BYTES_MAX, WORKER_BYTES_MAX};
+use crate::accounting::check::{ADDRESS_BYTES_MAX, WORKER_BYTES_MAX, require};
 use crate::accounting::draft::Draft;
 use crate::payments::payouts::check_term;
 use crate::recipients::outbox::budget::{REPORTS_MAX, extra_records};
 use crate::recipients::outbox::kinds::KINDS;
 use crate::recipients::outbox::settings::change_settings;
 use crate::recipients::outbox::{change_totals, count_dropped, notify_user};
-use crate::recipients::user_records::check::{check_bytes, check_count, require};
+use crate::recipients::user_records::check::{check_bytes, check_count};
 use crate::recipients::user_records::following::follows_in;
 use crate::recipients::user_records::store::adjust_count;
 use crate::storage::coin::CoinId;

@@ -5,14 +5,14 @@ use raftpool_proto::command::{
 };
 use raftpool_proto::ledger::User;
 
-use crate::accounting::check::invalid;
+use crate::accounting::check::{invalid, require};
 use crate::accounting::draft::Draft;
 use crate::people::groups::view::group_position;
 use crate::people::groups::workers;
 use crate::recipients::outbox::kinds::KINDS;
 use crate::recipients::outbox::settings::{change_settings, scope};
 use crate::recipients::outbox::{is_waiting, replace};
-use crate::recipients::user_records::check::{check_count, require};
+use crate::recipients::user_records::check::check_count;
 use crate::recipients::user_records::following::{check_followed, coin_of};
 use crate::storage::error::CommandError;
 use crate::storage::version::Rule;

@@ -10,9 +10,8 @@ use raftpool_proto::ledger::{FollowedAddress, FormerAddress, Pending, User};
 
 use super::recovery_methods::{check_wallet, remove_expired};
 use super::{credentials, links};
-use crate::accounting::check::check_address;
+use crate::accounting::check::{check_address, check_known};
 use crate::accounting::draft::Draft;
-use crate::payments::miner_settings::check_known;
 use crate::people::notifications::rules;
 use crate::people::{groups, payees};
 use crate::recipients::outbox::kinds::address_security_payload;

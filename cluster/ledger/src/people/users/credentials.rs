@@ -6,12 +6,12 @@ use raftpool_proto::command::{CredentialKind, NewCredential, Role, SecurityEvent
 use raftpool_proto::ledger::{Credential, User};
 
 use super::links;
-use crate::accounting::check::check_hash;
+use crate::accounting::check::{check_hash, require};
 use crate::accounting::draft::Draft;
 use crate::mining::tokens::TOKEN_ENDING_BYTES_MAX;
 use crate::recipients::outbox::kinds::security_payload;
 use crate::recipients::policy;
-use crate::recipients::user_records::check::{check_count, check_label, check_sealed, require};
+use crate::recipients::user_records::check::{check_count, check_label, check_sealed};
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::user::UserRejection;

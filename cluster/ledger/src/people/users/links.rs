@@ -3,9 +3,9 @@
 use raftpool_proto::command::{CredentialKind, LinkLimit, NewCredential};
 use raftpool_proto::ledger::User;
 
+use crate::accounting::check::require;
 use crate::accounting::draft::Draft;
 use crate::people::groups::view::group_position;
-use crate::recipients::user_records::check::require;
 use crate::recipients::user_records::following::check_followed;
 use crate::storage::error::CommandError;
 use crate::storage::version::Rule;

@@ -11,13 +11,11 @@ use super::credentials::end_sessions;
 use super::proof::{has_second_factor, prove_second_factor};
 use super::recovery_methods::{accepts_reset, check_wallet, restore_factors};
 use super::securing::{self, RecentFactors, replace_password};
-use crate::accounting::check::{check_hash, invalid};
+use crate::accounting::check::{check_hash, invalid, require};
 use crate::accounting::draft::Draft;
 use crate::people::notifications::contacts::check_mailbox;
 use crate::recipients::outbox::{report_removals, warn};
-use crate::recipients::user_records::check::{
-    check_bytes, check_count, check_label, check_sealed, require,
-};
+use crate::recipients::user_records::check::{check_bytes, check_count, check_label, check_sealed};
 use crate::recipients::user_records::store::{self, check_not_operator};
 use crate::storage::error::CommandError;
 use crate::storage::outcome::Outcome;

@@ -1,6 +1,6 @@
 //! Field validation for user commands.
 
-use crate::accounting::check::invalid;
+use crate::accounting::check::{invalid, require};
 use crate::storage::outcome::Rejection;
 use crate::storage::outcome::user::UserRejection;
 use crate::storage::text::is_plain;
@@ -24,10 +24,6 @@ pub(crate) fn check_name(name: &str) -> Result<(), Rejection> {
     let problem = "must be 3 to 32 characters from a-z, 0-9, '.', '_' and '-', starting with a \
         letter or digit";
     require(is_valid, "name", problem)
-}
-
-pub(crate) fn require(is_valid: bool, field: &'static str, problem: &str) -> Result<(), Rejection> {
-    is_valid.then_some(()).ok_or_else(|| invalid(field, problem))
 }
 
 pub(crate) fn check_id(field: &'static str, id: u64) -> Result<(), Rejection> {

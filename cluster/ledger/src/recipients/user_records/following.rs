@@ -2,7 +2,7 @@
 
 use raftpool_proto::ledger::{FollowedAddress, User};
 
-use super::check::require;
+use crate::accounting::check::require;
 use crate::accounting::draft::Draft;
 use crate::storage::coin::CoinId;
 use crate::storage::error::CommandError;
