@@ -112,3 +112,11 @@ pub(crate) fn load_intact(
 pub(crate) fn payable_from(preferences: &row::MinerPreferences, is_held: bool) -> u64 {
     if is_held { NEVER } else { preferences.payout_threshold_atomic }
 }
+
+/// Returns the key under which a current or retired worker is stored.
+pub(crate) fn key_of(address: &str, name: &str, worker: &row::Worker) -> Key<row::Worker> {
+    match worker.retired_at_ms {
+        Some(_) => key::retired_worker(address, name),
+        None => key::worker(address, name),
+    }
+}

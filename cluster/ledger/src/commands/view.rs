@@ -13,7 +13,7 @@ pub use crate::accounting::journal::income::{Income, IncomePage};
 pub use crate::accounting::journal::view::{
     ENTRIES_SCANNED_MAX, JournalEntry, JournalLine, JournalQuery,
 };
-pub use crate::accounting::miners::view::{Miner, Worker};
+pub use crate::accounting::miners::view::Miner;
 pub use crate::accounting::recovery::RestoreInfo;
 pub use crate::commands::search::{NameCursor, NameMatch, NameSearch};
 pub use crate::mining::bans::view::BroadBan;
@@ -31,6 +31,7 @@ pub use crate::mining::strays::repayment::AdoptedPart;
 pub use crate::mining::strays::view::{StrayBlock, StrayCounts};
 pub use crate::mining::tokens::view::{Admission, Token, TokenError, TokenPolicy, TokenRule};
 pub use crate::mining::window::view::WindowEntry;
+pub use crate::mining::workers::Worker;
 pub use crate::payments::actions::{OperatorAction, PayoutStop};
 pub use crate::payments::closure::{Closure, Outstanding};
 pub use crate::payments::funds::pool_fees::PoolFees;

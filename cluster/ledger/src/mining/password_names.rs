@@ -15,7 +15,7 @@ use raftpool_proto::command::NameSource;
 use raftpool_proto::ledger as row;
 
 use crate::accounting::draft::Draft;
-use crate::mining::retirement;
+use crate::accounting::miners;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::record::{damaged, keys, load_readable, text};
@@ -117,7 +117,7 @@ pub(crate) fn hide_existing(draft: &mut Draft<'_>) -> Result<(), CommandError> {
         workers.sort_by_key(|(_, worker)| (worker.last_share_ms, worker.shares));
         for ((name, mut worker), number) in workers.into_iter().zip(1..) {
             assign_number(draft, &address, &name, &mut worker, number);
-            draft.put(retirement::key_of(&address, &name, &worker), &worker);
+            draft.put(miners::key_of(&address, &name, &worker), &worker);
         }
     }
     Ok(())

@@ -78,7 +78,7 @@ pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve
     assess(state, settings, load(state, &key::reserve())?.unwrap_or_default())
 }
 
-fn assess(
+pub(crate) fn assess(
     state: &dyn StateRead,
     settings: &Settings,
     reserve_state: row::Reserve,
@@ -216,24 +216,6 @@ impl LedgerView<'_> {
         let settings = self.settings()?;
         let reserve = settings.map(|settings| read(self.state, &settings));
         reserve.transpose()
-    }
-
-    /// Returns the status of the reserve if PPS or FPPS is offered. Before their first share, the
-    /// network's latest rewards stand in for the expected income, which is 0 if none is known.
-    pub fn reserve_forecast(&self) -> ViewResult<Option<Reserve>> {
-        let settings = self.settings()?.unwrap_or_default();
-        if !settings.pps_offered && !settings.fpps_offered {
-            return Ok(None);
-        }
-        let mut reserve = self.load(key::reserve())?.unwrap_or_default();
-        if reserve.expected_income_atomic == 0 {
-            let sample = self.network_samples()?.into_iter().find(|it| it.blocks > 0);
-            reserve.expected_income_atomic = match sample {
-                Some(sample) => sample.rewards_atomic / sample.blocks,
-                None => self.blocks(None, 1)?.first().map_or(0, |block| block.expected_atomic),
-            };
-        }
-        assess(self.state, &settings, reserve).map(Some)
     }
 
     /// Returns the status of the reserve if PPS or FPPS is offered, or if it has a balance.

@@ -14,7 +14,7 @@ use crate::accounting::draft::Draft;
 use crate::accounting::miners::load_intact;
 use crate::mining::series::{Rejects, start_of};
 use crate::storage::error::CommandError;
-use crate::storage::key::{self, Key};
+use crate::storage::key;
 use crate::storage::outcome::Rejection;
 use crate::storage::record::{damaged, keys, load_readable, text};
 use crate::storage::state::StateError;
@@ -85,14 +85,6 @@ pub(crate) fn take(
     change_rejects(draft, address, &worker, u64::wrapping_sub)?;
     worker.retired_at_ms = None;
     Ok(Some(worker))
-}
-
-/// Returns the key under which a current or retired worker is stored.
-pub(crate) fn key_of(address: &str, name: &str, worker: &row::Worker) -> Key<row::Worker> {
-    match worker.retired_at_ms {
-        Some(_) => key::retired_worker(address, name),
-        None => key::worker(address, name),
-    }
 }
 
 /// A rejected share has no timestamp of its own, but it starts a span.

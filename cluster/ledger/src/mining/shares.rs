@@ -20,8 +20,7 @@ use crate::accounting::fees::{self, Fee, set_aside_bps};
 use crate::accounting::journal::Subject;
 use crate::accounting::miners::OpenMiner;
 use crate::mining::series::{self, Rejects, Work};
-use crate::mining::{luck, meter, retirement, score, window};
-use crate::payments::incentives::referrals;
+use crate::mining::{luck, meter, referred, retirement, score, window};
 use crate::storage::arithmetic::{add, add_wide};
 use crate::storage::error::{ApplyError, CommandError};
 use crate::storage::key;
@@ -182,7 +181,7 @@ fn credit_miner(
     let is_referred = !part.referral_code.is_empty() && draft.get(&key::miner(address))?.is_none();
     let mut open = draft.open_miner(address)?;
     if is_referred {
-        referrals::bind_from_login(draft, open.miner.number, part.referral_code)?;
+        referred::bind_from_login(draft, open.miner.number, part.referral_code)?;
     }
     if part.paid.shares > 0 {
         pay(draft, &mut open, part.paid, set_aside_bps)?;

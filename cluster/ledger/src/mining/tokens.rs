@@ -10,14 +10,12 @@
 pub(crate) mod verify;
 pub(crate) mod view;
 
-use raftpool_proto::command::{CreateToken, RequireToken, RevokeToken, SecurityEvent};
+use raftpool_proto::command::{CreateToken, RequireToken, RevokeToken};
 use raftpool_proto::ledger as row;
 
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_address, check_hash, check_names, invalid};
 use crate::accounting::draft::Draft;
-use crate::recipients::outbox::kinds::address_security_payload;
-use crate::recipients::outbox::notify_user;
 use crate::storage::arithmetic::{add, subtract};
 use crate::storage::error::CommandError;
 use crate::storage::outcome::{Outcome, Rejection};
@@ -124,22 +122,6 @@ pub(crate) fn check_plain(
     }
     let problem = "must be a single line without invisible or text-direction control characters";
     Err(invalid(field, problem).into())
-}
-
-/// Revokes a token for an operator, and tells the account that owns the address.
-pub(crate) fn revoke_as_operator(
-    draft: &mut Draft<'_>,
-    command: &RevokeToken,
-) -> Result<Outcome, CommandError> {
-    let outcome = revoke(draft, command)?;
-    if draft.has_rule(Rule::RevokedMiningTokens)?
-        && let Some(user) = draft.view().owning_user(&command.miner)?
-    {
-        let event = SecurityEvent::TokensRevoked;
-        let payload = address_security_payload(event, draft.coin.id, &command.miner, None);
-        notify_user(draft, &user, payload)?;
-    }
-    Ok(outcome)
 }
 
 pub(crate) fn revoke(

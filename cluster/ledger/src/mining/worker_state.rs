@@ -9,8 +9,8 @@ pub use share_gap::max_gap_ms;
 
 use raftpool_proto::ledger::Ban;
 
-use crate::accounting::miners::view::Worker;
 use crate::mining::series::view::Span;
+use crate::mining::workers::Worker;
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::step::Step;
 

@@ -16,10 +16,11 @@ pub(crate) mod verify;
 mod view;
 
 pub use crate::accounting::fees::set_aside_bps;
+pub use crate::mining::referred::REFERRAL_DAYS;
 pub use crate::storage::period::{Period, date_of, day_of, first_day_of_year, start_ms};
 pub use forecast::{Cost, Forecast};
 pub use raftpool_proto::ledger::{Commission, Credit, CreditPhase, Referral, Referrer};
-pub use referrals::{BINDING_DAYS, REFERRAL_DAYS};
+pub use referrals::BINDING_DAYS;
 pub use rules::{ADDRESS_REBATES_MAX, TIERS_MAX, rebate_bps};
 pub use run::MINERS_PER_STEP;
 pub use tier_metrics::{HASHRATE_DAYS, LOYALTY_DAYS, Progress, TierMetrics};

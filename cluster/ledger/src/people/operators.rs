@@ -9,6 +9,7 @@ mod credits;
 pub(crate) mod invitations;
 mod limits;
 mod manage;
+pub(crate) mod revocation;
 
 pub use crate::storage::names::role_name;
 pub use credits::ManualCredit;

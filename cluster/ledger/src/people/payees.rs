@@ -8,7 +8,7 @@ use raftpool_proto::ledger::{Reference, Referrer, User};
 
 use crate::accounting::check::require;
 use crate::accounting::draft::Draft;
-use crate::payments::incentives::referrals::check_offered;
+use crate::mining::referred::{as_of, check_offered, drop_next};
 use crate::people::users::check_wallet;
 use crate::recipients::outbox::kinds::address_security_payload;
 use crate::recipients::policy::{self, Subject};
@@ -145,16 +145,6 @@ pub(crate) fn remove_recent(
     remove_address(draft, user, miner)
 }
 
-/// Returns the referrer with the payee that is in effect at `now_ms`.
-pub(crate) fn as_of(mut referrer: Referrer, now_ms: u64) -> Referrer {
-    let is_due = !referrer.awaits_consent && referrer.next_payee_from_ms <= now_ms;
-    if !referrer.next_payee.is_empty() && is_due {
-        referrer.payee = std::mem::take(&mut referrer.next_payee);
-        drop_next(&mut referrer);
-    }
-    referrer
-}
-
 pub(super) fn load(draft: &Draft<'_>, user_id: u64) -> Result<Option<Referrer>, CommandError> {
     let stored = draft.get(&key::referrer(user_id))?;
     Ok(stored.map(|referrer| as_of(referrer, draft.time_ms)))
@@ -166,12 +156,6 @@ fn remove_payee(ledger: &Draft<'_>, referrer: &mut Referrer) -> Result<(), Comma
         referrer.removed_payee = removed;
     }
     Ok(())
-}
-
-fn drop_next(referrer: &mut Referrer) {
-    referrer.next_payee.clear();
-    referrer.awaits_consent = false;
-    (referrer.next_payee_from_ms, referrer.next_payee_session_id) = (0, 0);
 }
 
 /// Returns whether this payee needs consent in the draft's coin.

@@ -14,7 +14,7 @@ use super::pages::settled_in;
 use super::segments::find;
 use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
-use crate::mining::retirement;
+use crate::accounting::miners;
 use crate::mining::series::{merge, start_of};
 use crate::storage::error::CommandError;
 use crate::storage::key::{self, Range};
@@ -223,7 +223,7 @@ impl Pruner<'_, '_> {
         let mut workers = self.draft.view().worker_rows(&address, after, 1)?;
         if let Some((name, mut worker)) = workers.pop() {
             if self.work(number, Owner::Worker(number, &name), &mut worker.running)? {
-                self.draft.put(retirement::key_of(&address, &name, &worker), &worker);
+                self.draft.put(miners::key_of(&address, &name, &worker), &worker);
             }
             self.head.last_worker = Some(name);
             return Ok(true);

@@ -32,10 +32,9 @@ use crate::payments::{
     closure, differences, incentives, miner_settings, payouts, price, sales, settings_change,
     wallet_move,
 };
+use crate::people::operators::{self, revocation};
 use crate::people::payees::consent;
-use crate::people::{
-    branding, node_invitations, notifications, operators, owners, sweep, trust, users,
-};
+use crate::people::{branding, node_invitations, notifications, owners, sweep, trust, users};
 use crate::recipients::outbox::kinds;
 use crate::recipients::wallet_sessions;
 use crate::storage::error::CommandError;
@@ -297,7 +296,7 @@ commands! { (draft, settings, it)
         approvals: Usual; credits: [];
     CreateToken(reason) "make_token" => tokens::create(draft, it);
         rule: Initial; scope: Coin; access: Operator(Cashier), Terms; approvals: Usual; credits: [];
-    RevokeToken(reason) "revoke_token" => tokens::revoke_as_operator(draft, it);
+    RevokeToken(reason) "revoke_token" => revocation::revoke_as_operator(draft, it);
         rule: Initial; scope: Coin; access: Operator(Support), Terms; approvals: Usual; credits: [];
     RequireToken(reason) "require_token" => tokens::require(draft, it);
         rule: Initial; scope: Coin; access: Operator(Cashier), Terms; approvals: Usual; credits: [];

@@ -4,8 +4,8 @@
 //! (T + t))^n. It drops to e^-25 (1 in 7 × 10^10) at t = T × (e^(25 / n) - 1).
 
 use super::OFFLINE_AFTER_MIN_MS;
-use crate::accounting::miners::view::Worker;
 use crate::mining::series::view::{SeriesQuery, Span};
+use crate::mining::workers::Worker;
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::step::Step;
 

@@ -6,26 +6,22 @@
 //! A user has one code for all coins. The payee, referred addresses and commissions are per coin.
 
 use raftpool_base::time::DAY_MS;
-use raftpool_proto::command::{Account, Settings, UserState};
+use raftpool_proto::command::{Account, Settings};
 use raftpool_proto::ledger::{Referral, Referrer, User};
 
 use crate::accounting::check::{invalid, require};
 use crate::accounting::draft::Draft;
 use crate::accounting::miners::OpenMiner;
 use crate::accounting::recovery;
+use crate::mining::referred::{check_offered, start};
 use crate::storage::arithmetic::add;
 use crate::storage::error::CommandError;
 use crate::storage::key;
-use crate::storage::outcome::Rejection;
-use crate::storage::period::day_of;
 use crate::storage::reader::{LedgerView, Result as ViewResult};
 use crate::storage::record::damaged;
-use crate::storage::version::Rule;
 
 /// Number of days after its first share during which an address can be bound to a referrer.
 pub const BINDING_DAYS: u64 = 30;
-/// Number of days that earn commissions, starting with the day of the binding.
-pub const REFERRAL_DAYS: u64 = 365;
 
 const CODE: &str = "referral_code";
 
@@ -70,46 +66,6 @@ pub(crate) fn bind(
         draft.put(key::referrer(replaced.user_id), &former);
     }
     start(draft, number, user_id, referrer, false)
-}
-
-/// Binds a miner whose record was just created by its first share. A code that cannot be applied is
-/// ignored, because the share must be credited regardless (P1).
-///
-/// This cannot be a self-referral: an account can own or track only addresses that have a record.
-pub(crate) fn bind_from_login(
-    draft: &mut Draft<'_>,
-    number: u64,
-    code: &str,
-) -> Result<(), CommandError> {
-    if !draft.has_rule(Rule::LoginReferrals)? {
-        return Ok(());
-    }
-    let found = draft.view().referrer_of_code(code)?;
-    match found {
-        Some((user, referrer)) => start(draft, number, user.id, referrer, true),
-        None => Ok(()),
-    }
-}
-
-fn start(
-    draft: &mut Draft<'_>,
-    number: u64,
-    user_id: u64,
-    mut referrer: Referrer,
-    is_from_login: bool,
-) -> Result<(), CommandError> {
-    referrer.referred = add(referrer.referred, 1, "referred addresses")?;
-    draft.put(key::referrer(user_id), &referrer);
-    let first_day = day_of(draft.time_ms);
-    let referral = Referral {
-        user_id,
-        first_day,
-        last_day: first_day + REFERRAL_DAYS - 1,
-        commission_atomic: 0,
-        is_from_login,
-    };
-    draft.put(key::referral(number), &referral);
-    Ok(())
 }
 
 /// Accrues a commission for a miner's referrer and returns it. Returns 0 if no commission is due
@@ -176,12 +132,6 @@ pub(crate) fn remove_user(draft: &mut Draft<'_>, user_id: u64) -> Result<(), Com
     Ok(())
 }
 
-pub(crate) fn check_offered(settings: &Settings) -> Result<(), Rejection> {
-    let rules = settings.incentives.as_ref();
-    let is_offered = rules.is_some_and(|rules| rules.referral_bps > 0);
-    require(is_offered, "referrals", "are not offered by this pool")
-}
-
 fn is_own(user: &User, referrer: &Referrer, address: &str) -> bool {
     let mut addresses = user.addresses.iter();
     referrer.payee == address || addresses.any(|each| each.is_owned && each.miner == address)
@@ -219,19 +169,5 @@ impl LedgerView<'_> {
             !referrer.payee.is_empty() && !is_own(user, referrer, address)
         });
         Ok(referrer.map(|(_, referrer)| (referral, referrer.payee)))
-    }
-
-    fn referrer_of_code(&self, code: &str) -> ViewResult<Option<(User, Referrer)>> {
-        let is_offered = check_offered(&self.settings()?.unwrap_or_default()).is_ok();
-        match self.load(key::referral_code(code))? {
-            Some(known) if is_offered => self.active_referrer(known.number),
-            _ => Ok(None),
-        }
-    }
-
-    fn active_referrer(&self, user_id: u64) -> ViewResult<Option<(User, Referrer)>> {
-        let user = self.load(key::user(user_id))?;
-        let user = user.filter(|user| user.state() == UserState::Active);
-        Ok(user.zip(self.referrer(user_id)?))
     }
 }

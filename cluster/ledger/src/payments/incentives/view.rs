@@ -2,7 +2,7 @@
 
 use raftpool_proto::command::BonusRules;
 use raftpool_proto::ledger as row;
-use raftpool_proto::ledger::{Commission, Credit, CreditPhase, Referral, Referrer};
+use raftpool_proto::ledger::{Commission, Credit, CreditPhase, Referral};
 
 use super::bonus::{next_period, period_of};
 use super::tier_metrics::{DailyWork, LOYALTY_DAYS, Progress, TierMetrics, min_bonus_work};
@@ -138,20 +138,6 @@ impl LedgerView<'_> {
             old.unwrap_or_default().1
         };
         party.into_iter().map(|it| self.address_of(it)).collect()
-    }
-
-    /// Returns a user's referral code and its results in this view's coin.
-    pub fn referrer(&self, user_id: u64) -> Result<Option<Referrer>> {
-        if let Some(stored) = self.load(key::referrer(user_id))? {
-            return Ok(Some(crate::people::payees::as_of(stored, self.time_ms()?)));
-        }
-        for coin in self.coins()? {
-            let stored = self.in_coin(coin.params.id, |view| view.load(key::referrer(user_id)))?;
-            if let Some(Referrer { code, .. }) = stored {
-                return Ok(Some(Referrer { code, ..Referrer::default() }));
-            }
-        }
-        Ok(None)
     }
 
     /// Returns a user's commissions before day `before`, newest first.

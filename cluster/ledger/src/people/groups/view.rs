@@ -7,7 +7,7 @@ use prost::Message;
 use raftpool_proto::command::{Group, Prefix};
 use raftpool_proto::ledger::{User, WorkerChoice};
 
-use crate::accounting::miners::view::Worker;
+use crate::mining::workers::Worker;
 use crate::recipients::user_records::following::{followed, owns};
 use crate::storage::key;
 use crate::storage::outcome::user::UserRejection;

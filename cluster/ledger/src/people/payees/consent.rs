@@ -7,9 +7,10 @@
 use raftpool_proto::command::{SecurityEvent, SignPayee};
 use raftpool_proto::ledger::{Referrer, User};
 
-use super::{as_of, load, needs_consent, report_awaited};
+use super::{load, needs_consent, report_awaited};
 use crate::accounting::check::{invalid, require};
 use crate::accounting::draft::Draft;
+use crate::mining::referred::as_of;
 use crate::recipients::outbox::kinds::address_security_payload;
 use crate::recipients::user_records::following::coin_of;
 use crate::recipients::user_records::store;

@@ -9,8 +9,8 @@ use raftpool_proto::ledger::{
 
 use super::{factors_changed_at_ms, is_open, new_factors};
 use crate::accounting::draft::Draft;
+use crate::mining::referred;
 use crate::payments::sales::provider_name;
-use crate::people::payees;
 use crate::recipients::policy::pending_until_ms;
 use crate::recipients::user_records::store;
 use crate::storage::coin::CoinId;
@@ -167,7 +167,7 @@ fn parts(draft: &Draft<'_>, user: &User, changed: &BTreeSet<(u32, &str)>) -> Vie
     }
     for coin in view.coins()?.into_iter().map(|it| it.params.id) {
         let stored = view.in_coin(coin, |view| view.referrer(user.id))?;
-        let referrer = payees::as_of(stored.unwrap_or_default(), now_ms);
+        let referrer = referred::as_of(stored.unwrap_or_default(), now_ms);
         for (kind, payee) in [(Kind::Payee, referrer.payee), (Kind::NextPayee, referrer.next_payee)]
         {
             parts.extend((!payee.is_empty()).then(|| Part::new(kind).of(coin.field(), &payee)));
