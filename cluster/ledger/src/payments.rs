@@ -5,6 +5,7 @@ pub(crate) mod blocker;
 pub(crate) mod closure;
 pub mod differences;
 pub(crate) mod funds;
+pub(crate) mod holds;
 pub(crate) mod incentives;
 pub(crate) mod large;
 pub(crate) mod miner_settings;

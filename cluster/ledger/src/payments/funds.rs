@@ -4,6 +4,7 @@
 pub(crate) mod opening;
 pub(crate) mod pool_fees;
 pub(crate) mod reclaim;
+pub(crate) mod refund;
 pub(crate) mod reversal;
 
 use raftpool_proto::command::{Account, MoveFunds, NotificationEvent, SecurityEvent, Settings};

@@ -9,10 +9,9 @@
 
 use std::collections::BTreeMap;
 
-use raftpool_base::time::{DAY_MS, WEEK_MS};
+use raftpool_base::time::WEEK_MS;
 
 use crate::payments::blocker::Blocker;
-use crate::storage::reader::{LedgerView, Result as ViewResult};
 
 /// A balance that needs more daily parts than this shows that the limit is too low.
 const ROUTINE_PARTS_MAX: u64 = 14;
@@ -33,19 +32,6 @@ pub(crate) struct RecentPayee {
     /// What those payments took from its balance.
     pub(crate) debits: u64,
     pub(crate) balance: u64,
-}
-
-impl LedgerView<'_> {
-    /// Applies the ledger's or a wallet's daily limit to the recent payouts.
-    pub fn large_payouts(
-        &self,
-        limit_atomic: u64,
-        threshold_atomic: u64,
-        now_ms: u64,
-    ) -> ViewResult<LargeBalances> {
-        let recent = self.recent_payees(now_ms.saturating_sub(DAY_MS))?;
-        Ok(LargeBalances::new(limit_atomic, threshold_atomic, recent))
-    }
 }
 
 impl LargeBalances {

@@ -7,8 +7,7 @@ pub(crate) mod verify;
 pub(crate) mod view;
 
 use raftpool_proto::command::{
-    HoldAddress, NotificationEvent, NotificationKind, Role, Scheme, SecurityEvent,
-    SetMinerPreferences, Settings,
+    NotificationEvent, NotificationKind, Scheme, SecurityEvent, SetMinerPreferences, Settings,
 };
 use raftpool_proto::ledger as row;
 
@@ -18,14 +17,12 @@ use crate::accounting::draft::Draft;
 use crate::accounting::miners::payable_from;
 use crate::accounting::settings::is_offered;
 use crate::mining::shares::terms::SchemeChoice;
-use crate::payments::undo;
 use crate::recipients::events::{address_event, announce};
 use crate::recipients::outbox::kinds::security_payload;
 use crate::storage::coin::CoinParams;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::names::scheme_name;
-use crate::storage::outcome::user::UserRejection;
 use crate::storage::outcome::{Outcome, Rejection};
 use crate::storage::version::Rule;
 
@@ -132,82 +129,6 @@ fn store_preferences(
     update_payable_index(ledger, miner)
 }
 
-/// Places or lifts a payout hold on an address. Support may lift only what Support has placed.
-///
-/// A reserved payout to a held address is not signed, and the leader releases it. A signed payout
-/// still completes.
-pub(crate) fn hold(draft: &mut Draft<'_>, command: &HoldAddress) -> Result<Outcome, CommandError> {
-    let miner = &command.miner;
-    check_reason(&command.reason)?;
-    check_known(draft, miner)?;
-    let existing = draft.get(&key::hold(miner))?;
-    let is_by_support = draft.has_rule(Rule::SupportHolds)?
-        && draft.view().user(draft.author_id)?.is_some_and(|it| it.role() == Role::Support);
-    // Replacing such a hold with its own would let Support lift it.
-    let is_protected = is_by_support && existing.as_ref().is_some_and(|it| !it.is_by_support);
-    if command.is_held {
-        let hold = row::Hold {
-            reason: command.reason.clone(),
-            since_ms: draft.time_ms,
-            author: draft.author.to_owned(),
-            is_by_support,
-            queued: Vec::new(),
-        };
-        match existing {
-            None => {
-                announce(draft, address_event(NotificationKind::PayoutHeld, miner, 0))?;
-                draft.put(key::hold(miner), &hold);
-            }
-            Some(existing) if draft.has_rule(Rule::SingleHold)? => {
-                draft.put(key::hold(miner), &combine(existing, hold)?);
-            }
-            Some(_) if is_protected => {}
-            Some(_) => draft.put(key::hold(miner), &hold),
-        }
-        undo::record_hold(draft, miner)?;
-    } else if is_protected {
-        return Err(UserRejection::RoleNeeded(Role::Cashier).into());
-    } else {
-        let mut queued = existing.unwrap_or_default().queued.into_iter();
-        match queued.next() {
-            Some(next) => {
-                draft.put(key::hold(miner), &row::Hold { queued: queued.collect(), ..next });
-            }
-            None => draft.delete(key::hold(miner)),
-        }
-    }
-    update_payable_index(draft, miner)?;
-    let change = row::audit::Change::AddressHeld(command.clone());
-    audit(draft, &command.reason, change)?;
-    Ok(Outcome::Done)
-}
-
-/// Returns the hold of an address on which `new` is placed while it has `current` (guarantee P12).
-///
-/// A second hold is rejected unless that would lose a safeguard. Then both stay, and each must be
-/// lifted.
-fn combine(mut current: row::Hold, mut new: row::Hold) -> Result<row::Hold, Rejection> {
-    let is_former_wallet = new.reason == view::Hold::FORMER_WALLET_REASON && !new.is_by_support;
-    let is_repeated = |it: &row::Hold| {
-        (&it.reason, it.is_by_support) == (&new.reason, new.is_by_support)
-            && (it.author == new.author || is_former_wallet)
-    };
-    if is_repeated(&current) || current.queued.iter().any(is_repeated) {
-        Ok(current)
-    } else if current.is_by_support && !new.is_by_support {
-        // Support could otherwise free an address that a higher role wants held.
-        new.queued = std::mem::take(&mut current.queued);
-        new.queued.insert(0, current);
-        Ok(new)
-    } else if is_former_wallet {
-        // Another hold must neither block a wallet move, nor end this one when it is lifted.
-        current.queued.push(new);
-        Ok(current)
-    } else {
-        Err(Rejection::AlreadyHeld { author: current.author, reason: current.reason })
-    }
-}
-
 /// Rejects a payee that is on hold.
 pub(crate) fn check_not_held(draft: &Draft<'_>, miner: &str) -> Result<(), CommandError> {
     match draft.get(&key::hold(miner))? {
@@ -222,7 +143,7 @@ pub(crate) fn effective_scheme(preferences: &row::MinerPreferences, settings: &S
 }
 
 /// Updates the miner's record and the balance index to reflect its preferences and hold.
-fn update_payable_index(draft: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
+pub(crate) fn update_payable_index(draft: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
     let preferences = draft.get_or_default(&key::preferences(miner))?;
     let is_held = draft.get(&key::hold(miner))?.is_some();
     let mut open = draft.open_miner(miner)?;

@@ -13,6 +13,7 @@
 //! network fee. The pool's fee budget is reserved together with the payees' amounts.
 
 mod abandon;
+mod announce;
 pub(crate) mod approval;
 pub(crate) mod confirm;
 mod daily_limit;

@@ -116,7 +116,7 @@ fn check_provider(number: i32) -> Result<Provider, Rejection> {
 }
 
 /// Records an action in the audit log, with the sale that it concerns, if any.
-fn record_audit(
+pub(crate) fn record_audit(
     ledger: &mut Draft<'_>,
     (command, event): (&str, GatewayEvent),
     sale: Option<&Sale>,
@@ -135,7 +135,7 @@ fn record_audit(
 }
 
 /// Describes a sale, such as "sale 7 (12.34 USD through PayPal)".
-fn describe(sale: &Sale) -> String {
+pub(crate) fn describe(sale: &Sale) -> String {
     let net = format_fiat(sale.net_minor, &sale.currency);
     let provider = provider_title(sale.provider());
     format!("sale {} ({net} through {provider})", sale.id)

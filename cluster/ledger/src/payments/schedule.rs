@@ -10,11 +10,13 @@
 //! The planner of payouts adds what only the leader's wallet knows: the exact fee, the spendable
 //! funds and its own limit.
 
+mod payable;
+
 pub use crate::payments::blocker::Blocker;
 pub use crate::payments::large::LargeBalances;
-pub(crate) use crate::payments::large::RecentPayee;
+pub use crate::payments::payouts::fee_budget::FEE_SHARE_MAX_PERCENT;
 
-use raftpool_base::time::HOUR_MS;
+use raftpool_base::time::{DAY_MS, HOUR_MS};
 
 use crate::accounting::settings::pool_pays_network_fee;
 use crate::payments::payouts::end;
@@ -25,8 +27,6 @@ use crate::storage::reader::{LedgerView, Result};
 
 /// How long a balance may wait beyond its interval before it counts as a backlog.
 pub const OVERDUE_MS: u64 = 6 * HOUR_MS;
-/// The most of its debit that a payee is charged for the network fee.
-pub const FEE_SHARE_MAX_PERCENT: u32 = 10;
 
 impl LedgerView<'_> {
     /// Returns why an address's balance, or a part of it, is not paid at `now_ms`.
@@ -89,6 +89,17 @@ impl LedgerView<'_> {
         }
         let minimum_atomic = self.minimum_payout_atomic(address)?;
         self.margin_atomic(address, minimum_atomic, self.expected_fee_atomic()?)
+    }
+
+    /// Applies the ledger's or a wallet's daily limit to the recent payouts.
+    pub fn large_payouts(
+        &self,
+        limit_atomic: u64,
+        threshold_atomic: u64,
+        now_ms: u64,
+    ) -> Result<LargeBalances> {
+        let recent = self.recent_payees(now_ms.saturating_sub(DAY_MS))?;
+        Ok(LargeBalances::new(limit_atomic, threshold_atomic, recent))
     }
 
     fn payout_blocker(&self, address: &str, now_ms: u64) -> Result<Option<Blocker>> {

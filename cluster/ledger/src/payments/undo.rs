@@ -99,25 +99,6 @@ impl LedgerView<'_> {
         Ok(self.load(key::audit(index))?.and_then(|audit| audit.undone))
     }
 
-    /// Returns whether an unsigned payout must be cancelled, because it has coins that were debited
-    /// since its reservation. A reopened payout keeps its slot, and is replanned instead.
-    pub fn is_payout_debited(&self, id: u64) -> ViewResult<bool> {
-        let payout = self.load(key::payout(id))?.unwrap_or_default();
-        for payee in payout.payees.iter().filter(|_| !payout.is_reopened) {
-            if self.is_debited(&payee.address)? {
-                return Ok(true);
-            }
-        }
-        Ok(false)
-    }
-
-    /// Returns whether an address's waiting payments have coins that it no longer owns. Only a
-    /// balance can be reserved, so any debt is newer than they are.
-    pub fn is_debited(&self, address: &str) -> ViewResult<bool> {
-        Ok(self.load(key::miner(address))?.is_some_and(|miner| miner.debt_atomic > 0)
-            && self.has_rule(Rule::UndonePayments)?)
-    }
-
     pub(crate) fn open_payments(&self, address: &str) -> ViewResult<OpenPayments> {
         let miner = self.load(key::miner(address))?.unwrap_or_default();
         let debit_in = |payout: row::Payout| {

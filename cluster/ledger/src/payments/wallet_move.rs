@@ -12,7 +12,6 @@ use crate::accounting::audits::audit;
 use crate::accounting::check::{check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::mining::strays;
-use crate::payments::payouts::end::may_execute_late;
 use crate::payments::payouts::{self, wallet_history};
 use crate::payments::settings_change::check_settings;
 use crate::storage::error::CommandError;
@@ -168,12 +167,6 @@ fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), Command
 
 /// Wallet queries.
 impl LedgerView<'_> {
-    /// Returns the pool's previous addresses, oldest first.
-    pub fn former_addresses(&self) -> ViewResult<Vec<String>> {
-        let former = self.load(key::former_wallets())?;
-        Ok(former.unwrap_or_default().addresses)
-    }
-
     /// Tells an operator which former wallets may hold funds that the current one lacks, if any.
     pub fn former_wallet_advice(&self) -> ViewResult<Option<String>> {
         let mut wallets = Vec::new();
@@ -205,26 +198,5 @@ impl LedgerView<'_> {
             return Ok(Vec::new());
         }
         Ok(self.load(key::former_wallets())?.unwrap_or_default().left_behind)
-    }
-
-    /// Returns the abandoned payouts that no reservation may declare defunct.
-    pub fn bound_abandoned_ids(&self) -> ViewResult<Vec<u64>> {
-        Ok(self.load(key::payout_head())?.unwrap_or_default().bound_abandoned_ids)
-    }
-
-    /// Returns the abandoned payouts whose nonce or anchor is not known to be spent, oldest first.
-    pub fn executable_abandoned_ids(&self) -> ViewResult<Vec<u64>> {
-        let head = self.load(key::payout_head())?.unwrap_or_default();
-        let mut ids = Vec::new();
-        for id in self.abandoned_payout_ids()? {
-            let payout = self.load(key::payout(id))?.unwrap_or_default();
-            let is_executable = if payout.inputs.is_empty() {
-                may_execute_late(&payout) && payout.nonce >= head.nonce_floor
-            } else {
-                head.executable_abandoned_ids.contains(&id)
-            };
-            ids.extend(is_executable.then_some(id));
-        }
-        Ok(ids)
     }
 }

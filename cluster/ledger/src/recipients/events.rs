@@ -5,11 +5,10 @@
 //! at a time into a notification for each recipient ([`process_events`]). A full queue drops the
 //! event, so that notifications never cause a payout or a block to be rejected.
 
-use raftpool_proto::command::{NotificationEvent, NotificationKind, Payee};
+use raftpool_proto::command::{NotificationEvent, NotificationKind};
 use raftpool_proto::ledger as row;
 
 use crate::accounting::draft::Draft;
-use crate::payments::payouts::end::confirmation;
 use crate::recipients::outbox::settings::switch;
 use crate::recipients::outbox::{change_totals, notify_user};
 use crate::recipients::user_records::following::{follows_in, owns};
@@ -35,44 +34,6 @@ pub(crate) fn address_event(
         amount_atomic,
         ..NotificationEvent::default()
     }
-}
-
-pub(crate) fn payout_sent(draft: &mut Draft<'_>, payout: &row::Payout) -> Result<(), CommandError> {
-    // Nothing is signed until the recovery, so the lost period may have announced this payout.
-    if draft.has_rule(Rule::RestoredAnnouncements)? && draft.view().awaits_recovery()? {
-        return Ok(());
-    }
-    announce_payout(draft, payout, NotificationKind::PayoutSent, |payee| payee.transfer_atomic)
-}
-
-pub(crate) fn payout_failed(
-    draft: &mut Draft<'_>,
-    payout: &row::Payout,
-) -> Result<(), CommandError> {
-    announce_payout(draft, payout, NotificationKind::PayoutFailed, |payee| payee.debit_atomic)
-}
-
-fn announce_payout(
-    draft: &mut Draft<'_>,
-    payout: &row::Payout,
-    kind: NotificationKind,
-    amount: fn(&Payee) -> u64,
-) -> Result<(), CommandError> {
-    let transaction = match confirmation(payout) {
-        Some(confirmed) if draft.has_rule(Rule::PayoutHashNotifications)? => {
-            hex::encode(&confirmed.tx_hash)
-        }
-        _ => String::new(),
-    };
-    for payee in &payout.payees {
-        let event = NotificationEvent {
-            number: payout.id,
-            text: transaction.clone(),
-            ..address_event(kind, &payee.address, amount(payee))
-        };
-        announce(draft, event)?;
-    }
-    Ok(())
 }
 
 pub(crate) fn block_found(draft: &mut Draft<'_>, block: &row::Block) -> Result<(), CommandError> {

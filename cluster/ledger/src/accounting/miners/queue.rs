@@ -5,8 +5,6 @@
 //! no write. When the queue is created or the pool's threshold changes, every miner is reviewed:
 //! the first batch by that command, and the rest by the leader's sweeps.
 
-use std::ops::ControlFlow::{Break, Continue};
-
 use raftpool_proto::command::Account;
 use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::EntryKind;
@@ -17,8 +15,7 @@ use crate::accounting::payout_order::PayoutOrder;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result as ViewResult};
-use crate::storage::record::{each_key, keys, load, text};
-use crate::storage::state::Direction;
+use crate::storage::record::{keys, load};
 use crate::storage::state::coin::CoinState;
 
 /// The maximum number of miners that one command reviews.
@@ -94,53 +91,6 @@ fn review_after(draft: &mut Draft<'_>, reviewed: u64) -> Result<(), CommandError
 }
 
 impl LedgerView<'_> {
-    /// Returns the ledger time at which a balance became due or an operator requested it. Returns
-    /// `None` if it is not due, or command version 13 is not finalized.
-    pub fn due_since_ms(&self, miner: &str) -> ViewResult<Option<u64>> {
-        if let PayoutOrder::LargestFirst = self.payout_order()? {
-            return Ok(None);
-        }
-        let due = self.load(key::miner(miner))?.and_then(|record| record.due);
-        match due {
-            Some(due) => Ok(Some(due.time_ms)),
-            None => self.payout_requested_at_ms(miner),
-        }
-    }
-
-    /// Returns the first `limit` balances that are requested, or are queued and reach
-    /// `threshold_atomic`. The queue holds smaller ones until a review has covered them.
-    pub(crate) fn oldest_due(
-        &self,
-        threshold_atomic: u64,
-        limit: usize,
-    ) -> ViewResult<Vec<(String, u64)>> {
-        let mut found = Vec::new();
-        let mut read = |key: &[u8]| -> ViewResult<_> {
-            let address = text(key::text_after_number(key))?;
-            if let Some(miner) = load_intact(self.state, &address)?
-                && let Some(due) = miner.due
-                && miner.balance_atomic >= threshold_atomic
-            {
-                found.push((due.time_ms, (address, miner.balance_atomic)));
-            }
-            Ok(if found.len() < limit { Continue(()) } else { Break(()) })
-        };
-        let mut result = Ok(Continue(()));
-        each_key(self.state, key::payout_queue(), Direction::Ascending, |key| {
-            result = read(key);
-            result.as_ref().map_or(Break(()), |flow| *flow)
-        })?;
-        result.map(drop)?;
-        for requested in self.requested_balances()? {
-            if found.iter().all(|(_, queued)| *queued != requested) {
-                found.push((self.due_since_ms(&requested.0)?.unwrap_or_default(), requested));
-            }
-        }
-        found.sort_by_key(|(since_ms, _)| *since_ms);
-        let due = found.into_iter().take(limit).map(|(_, balance)| balance).collect();
-        self.with_owner_requests(due, limit)
-    }
-
     /// Returns whether the payout queue of any coin is being reviewed.
     pub fn is_queue_under_review(&self) -> ViewResult<bool> {
         for coin in self.coins()? {

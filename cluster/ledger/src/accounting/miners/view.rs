@@ -1,7 +1,5 @@
 //! Queries for miners, and for the records of their workers.
 
-use std::collections::BTreeSet;
-
 use raftpool_proto::ledger as row;
 
 use crate::storage::key;
@@ -67,13 +65,6 @@ impl LedgerView<'_> {
         self.page(key::miners_after(after), limit, |key, miner| {
             Ok((text(key::text_after_kind(key))?, miner.balance_atomic))
         })
-    }
-
-    /// Returns the addresses that have a hold or a payout request.
-    pub fn held_or_requested_addresses(&self) -> Result<BTreeSet<String>> {
-        let held = self.holds(None, usize::MAX)?.into_iter().map(|hold| hold.miner);
-        let requested = self.requested_balances()?.into_iter().map(|(address, _)| address);
-        Ok(held.chain(requested).collect())
     }
 
     /// Returns the number of a miner's current workers.

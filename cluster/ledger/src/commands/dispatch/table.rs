@@ -27,10 +27,10 @@ use crate::commands::access::Access::*;
 use crate::commands::access::{self, Effect, Path, path_row};
 use crate::commands::{add_coin, archive, finalize, restore, rewind};
 use crate::mining::{bans, blocks, network, shares, strays, tokens};
-use crate::payments::funds::{self, opening, pool_fees, reversal};
+use crate::payments::funds::{self, opening, pool_fees, refund, reversal};
 use crate::payments::{
-    closure, differences, incentives, miner_settings, payouts, price, sales, settings_change,
-    wallet_move,
+    closure, differences, holds, incentives, miner_settings, payouts, price, sales,
+    settings_change, wallet_move,
 };
 use crate::people::operators::{self, revocation};
 use crate::people::payees::consent;
@@ -249,7 +249,7 @@ commands! { (draft, settings, it)
         case "reject" if it.from() == SaleState::Reserved => Operator(Cashier), Transfer;
         access: Operator(Owner), Payment;
         approvals: Cancellation.only_if(it.from() == SaleState::Reserved); credits: [];
-    SettleRefund(reason) "settle_refund" => sales::refund::settle(draft, settings, it);
+    SettleRefund(reason) "settle_refund" => refund::settle(draft, settings, it);
         rule: Refunds; scope: Coin; access: Node, Transfer; approvals: Usual; credits: [];
     RecordSale(reason) "record_sale" => sales::restore::record(draft, settings, it);
         rule: Sales; scope: Coin; access: Node, Payment; approvals: Usual; credits: [];
@@ -270,7 +270,7 @@ commands! { (draft, settings, it)
         rule: Sales; scope: Coin; access: Node, Routing; approvals: Usual; credits: [];
 
     // Lifting a hold that Support did not place needs a cashier, which the handler checks.
-    HoldAddress(reason) "hold_address" => miner_settings::hold(draft, it);
+    HoldAddress(reason) "hold_address" => holds::hold(draft, it);
         rule: Initial; scope: Coin; access: Operator(Support), Terms;
         approvals: SelectsPayees; credits: [];
     RequestPayout(reason) "request_payout" => payouts::request::create(draft, it);

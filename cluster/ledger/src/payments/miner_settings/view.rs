@@ -1,17 +1,12 @@
-//! Queries for per-miner settings and payable balances.
+//! Queries for per-miner settings.
 
-use std::cmp::Reverse;
-use std::ops::ControlFlow;
-
-use raftpool_proto::command::{Provider, Scheme, Settings};
+use raftpool_proto::command::{Scheme, Settings};
 use raftpool_proto::ledger as row;
 
-use crate::accounting::payout_order::PayoutOrder;
 use crate::payments::miner_settings::effective_scheme;
-use crate::storage::key::{self, Mark, Range};
+use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result};
-use crate::storage::record::{each_key, text};
-use crate::storage::state::Direction;
+use crate::storage::record::text;
 
 /// A miner's payout settings.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -50,7 +45,6 @@ impl Hold {
     pub const FORMER_WALLET_REASON: &str = "belongs to a former wallet of the pool";
 }
 
-/// Queries for preferences, holds and payees.
 impl LedgerView<'_> {
     /// Returns a miner's settings, falling back to the pool's defaults.
     pub fn miner_settings(&self, miner: &str) -> Result<MinerSettings> {
@@ -75,91 +69,6 @@ impl LedgerView<'_> {
     pub fn holds(&self, after: Option<&str>, limit: usize) -> Result<Vec<Hold>> {
         let range = key::holds_after(after);
         self.page(range, limit, |key, hold| Ok(read_hold(text(key::text_after_kind(key))?, hold)))
-    }
-
-    /// Returns the payable miners for the pool's threshold of `threshold_atomic`, in the order in
-    /// which their balances became due. Before command version 13, the largest comes first.
-    ///
-    /// A miner is payable if its balance is positive and reaches both the pool's threshold and its
-    /// own, and it is neither held nor paid in fiat. A request waives both thresholds.
-    pub fn payable(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
-        self.payable_without(&[], threshold_atomic, limit)
-    }
-
-    /// Returns whether an address is paid in fiat by a node that cannot use the `disabled`
-    /// providers, or its balance waits because those payments were stopped.
-    pub fn is_sold_without(&self, disabled: &[Provider], miner: &str) -> Result<bool> {
-        if !self.is_paid_in_fiat(miner)? {
-            return Ok(self.wallet_payouts_from_ms(miner)?.is_some());
-        }
-        let destination = self.destination(miner)?;
-        Ok(destination.is_some_and(|(_, it)| !disabled.contains(&it.provider())))
-    }
-
-    /// Like [`Self::payable`], for a node that cannot use the `disabled` providers.
-    pub fn payable_without(
-        &self,
-        disabled: &[Provider],
-        threshold_atomic: u64,
-        limit: usize,
-    ) -> Result<Vec<(String, u64)>> {
-        let mut fetch_limit = limit;
-        loop {
-            let candidates = match self.payout_order()? {
-                PayoutOrder::LargestFirst => self.largest(threshold_atomic, fetch_limit)?,
-                PayoutOrder::Queue { .. } => self.oldest_due(threshold_atomic, fetch_limit)?,
-            };
-            let is_complete = candidates.len() < fetch_limit;
-            let mut payable = Vec::new();
-            for candidate in candidates {
-                if payable.len() < limit && !self.is_sold_without(disabled, &candidate.0)? {
-                    payable.push(candidate);
-                }
-            }
-            if is_complete || payable.len() == limit {
-                return Ok(payable);
-            }
-            fetch_limit = fetch_limit.saturating_mul(2);
-        }
-    }
-
-    fn largest(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
-        let mut payable = self.read_balance_index(key::balances_from(threshold_atomic), limit)?;
-        let mut own = self.read_balance_index(key::own_balances_from(threshold_atomic), limit)?;
-        own.extend(self.requested_balances()?);
-        if !own.is_empty() {
-            payable.extend(own);
-            // Largest balance first. Ties are ordered as they would be in a single index.
-            payable
-                .sort_by(|a, b| (Reverse(a.1), Reverse(&a.0)).cmp(&(Reverse(b.1), Reverse(&b.0))));
-            payable.dedup();
-            payable.truncate(limit);
-        }
-        Ok(payable)
-    }
-
-    /// Reads addresses and balances from an index, largest first.
-    fn read_balance_index(&self, index: Range<Mark>, limit: usize) -> Result<Vec<(String, u64)>> {
-        let mut read_balance_index = Vec::new();
-        if limit == 0 {
-            return Ok(read_balance_index);
-        }
-        let mut failure = None;
-        each_key(self.state, index, Direction::Descending, |key| {
-            match text(key::text_after_number(key)) {
-                Ok(address) => {
-                    read_balance_index
-                        .push((address, key::number_after_kind(key).unwrap_or_default()));
-                }
-                Err(error) => failure = Some(error),
-            }
-            if failure.is_none() && read_balance_index.len() < limit {
-                ControlFlow::Continue(())
-            } else {
-                ControlFlow::Break(())
-            }
-        })?;
-        failure.map_or(Ok(read_balance_index), Err)
     }
 }
 

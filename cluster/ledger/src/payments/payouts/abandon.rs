@@ -12,11 +12,11 @@ use raftpool_proto::command::AbandonPayout;
 use raftpool_proto::ledger as row;
 use row::payout::End;
 
+use super::announce;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_hash, check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::payments::payouts::open::{find, open, refund_payout};
-use crate::recipients::events;
 use crate::storage::arithmetic::add;
 use crate::storage::error::CommandError;
 use crate::storage::key;
@@ -49,7 +49,7 @@ pub(crate) fn abandon(
         keeps_nonce: command.keeps_nonce,
         executed_tx_hash: Vec::new(),
     });
-    events::payout_failed(draft, &payout)?;
+    announce::payout_failed(draft, &payout)?;
     refund_payout(draft, payout, end, &command.reason)?;
     draft.put(key::abandoned(id), &row::Reference { number: id });
     if !command.keeps_nonce {

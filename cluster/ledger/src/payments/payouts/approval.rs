@@ -8,7 +8,7 @@ use raftpool_proto::command::{ApprovePayout, ChangeSettings, Payee, RejectPayout
 use raftpool_proto::ledger as row;
 use row::payout::End;
 
-use super::unapproved;
+use super::{announce, unapproved};
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_reason, invalid};
 use crate::accounting::draft::Draft;
@@ -17,7 +17,6 @@ use crate::payments::payouts::open::{all_open, open, refund_payout};
 use crate::payments::payouts::pause::pause_for;
 use crate::payments::payouts::view::Payout;
 use crate::payments::sales;
-use crate::recipients::events;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::user::UserRejection;
@@ -241,7 +240,7 @@ pub(crate) fn reject(
         reason: command.reason.clone(),
         released_at_ms: draft.time_ms,
     });
-    events::payout_failed(draft, &payout)?;
+    announce::payout_failed(draft, &payout)?;
     refund_payout(draft, payout, end, &command.reason)?;
     pause_for(draft, format!("payout {id} was rejected: {}", command.reason), false)?;
     let change = row::audit::Change::PayoutRejected(id);

@@ -5,6 +5,7 @@ use raftpool_proto::ledger as row;
 use row::EntryKind;
 use row::payout::End;
 
+use super::announce;
 use crate::accounting::check::check_hash;
 use crate::accounting::draft::Draft;
 use crate::accounting::invariant::broken;
@@ -12,7 +13,6 @@ use crate::accounting::journal::Subject;
 use crate::payments::payouts::open::{close, find, open_ids, split_fee, sums};
 use crate::payments::payouts::sign::find_variant;
 use crate::payments::payouts::{fee_budget, inputs, late, request};
-use crate::recipients::events;
 use crate::storage::arithmetic::{add, share_of, subtract};
 use crate::storage::error::CommandError;
 use crate::storage::key;
@@ -67,7 +67,7 @@ pub(crate) fn confirm(
     // A variant need not spend the other inputs.
     inputs::record_spent(draft, payout.inputs.get(..1).unwrap_or_default())?;
     request::fulfil(draft, &payout)?;
-    events::payout_sent(draft, &payout)?;
+    announce::payout_sent(draft, &payout)?;
     draft.change(key::payout_head(), |head| {
         head.nonce_floor = head.nonce_floor.max(add(payout.nonce, 1, "nonce")?);
         head.executable_abandoned_ids.retain(|other| *other != id);

@@ -13,6 +13,9 @@ use crate::accounting::draft::Draft;
 use crate::storage::arithmetic::subtract;
 use crate::storage::error::CommandError;
 
+/// The most of its debit that a payee is charged for the network fee.
+pub const FEE_SHARE_MAX_PERCENT: u32 = 10;
+
 /// Returns the pool fees of all schemes, including withheld ones, for a fee that was already signed.
 pub(crate) fn available_atomic(draft: &mut Draft<'_>) -> Result<u64, CommandError> {
     let mut sum = 0_u64;

@@ -13,6 +13,7 @@ use raftpool_proto::ledger as row;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_known, check_reason, invalid};
 use crate::accounting::draft::Draft;
+use crate::accounting::payout_order::PayoutOrder;
 use crate::payments::miner_settings::check_not_held;
 use crate::storage::error::CommandError;
 use crate::storage::key;
@@ -97,6 +98,19 @@ impl LedgerView<'_> {
             }
         }
         Ok(balances)
+    }
+
+    /// Returns the ledger time at which a balance became due or an operator requested it. Returns
+    /// `None` if it is not due, or command version 13 is not finalized.
+    pub fn due_since_ms(&self, miner: &str) -> ViewResult<Option<u64>> {
+        if let PayoutOrder::LargestFirst = self.payout_order()? {
+            return Ok(None);
+        }
+        let due = self.load(key::miner(miner))?.and_then(|record| record.due);
+        match due {
+            Some(due) => Ok(Some(due.time_ms)),
+            None => self.payout_requested_at_ms(miner),
+        }
     }
 
     /// Returns a miner's balance if it is positive and not on hold.

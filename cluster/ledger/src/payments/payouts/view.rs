@@ -17,6 +17,7 @@ use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::{damaged, each, hash};
 use crate::storage::state::Direction;
+use crate::storage::version::Rule;
 
 /// A signed transaction for a payout. All variants of a payout have the same nonce.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -194,6 +195,25 @@ impl LedgerView<'_> {
     /// Returns the reserved and signed payouts, oldest first.
     pub fn open_payouts(&self) -> Result<Vec<Payout>> {
         self.payouts_by_id(open_ids(&self.payout_head()?))
+    }
+
+    /// Returns whether an unsigned payout must be cancelled, because it has coins that were debited
+    /// since its reservation. A reopened payout keeps its slot, and is replanned instead.
+    pub fn is_payout_debited(&self, id: u64) -> Result<bool> {
+        let payout = self.load(key::payout(id))?.unwrap_or_default();
+        for payee in payout.payees.iter().filter(|_| !payout.is_reopened) {
+            if self.is_debited(&payee.address)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns whether an address's waiting payments have coins that it no longer owns. Only a
+    /// balance can be reserved, so any debt is newer than they are.
+    pub fn is_debited(&self, address: &str) -> Result<bool> {
+        Ok(self.load(key::miner(address))?.is_some_and(|miner| miner.debt_atomic > 0)
+            && self.has_rule(Rule::UndonePayments)?)
     }
 
     fn payouts_by_id(&self, ids: Vec<u64>) -> Result<Vec<Payout>> {

@@ -7,6 +7,7 @@
 use raftpool_proto::command::{RecordWalletHistory, Settings, WalletFunding, WalletStart};
 use raftpool_proto::ledger as row;
 
+use super::end::may_execute_late;
 use crate::accounting::check::{check_hash, invalid};
 use crate::accounting::draft::Draft;
 use crate::storage::error::CommandError;
@@ -122,5 +123,32 @@ impl LedgerView<'_> {
             funding: record.funding,
             rescan: record.rescan,
         })
+    }
+
+    /// Returns the pool's previous addresses, oldest first.
+    pub fn former_addresses(&self) -> ViewResult<Vec<String>> {
+        let former = self.load(key::former_wallets())?;
+        Ok(former.unwrap_or_default().addresses)
+    }
+
+    /// Returns the abandoned payouts that no reservation may declare defunct.
+    pub fn bound_abandoned_ids(&self) -> ViewResult<Vec<u64>> {
+        Ok(self.load(key::payout_head())?.unwrap_or_default().bound_abandoned_ids)
+    }
+
+    /// Returns the abandoned payouts whose nonce or anchor is not known to be spent, oldest first.
+    pub fn executable_abandoned_ids(&self) -> ViewResult<Vec<u64>> {
+        let head = self.load(key::payout_head())?.unwrap_or_default();
+        let mut ids = Vec::new();
+        for id in self.abandoned_payout_ids()? {
+            let payout = self.load(key::payout(id))?.unwrap_or_default();
+            let is_executable = if payout.inputs.is_empty() {
+                may_execute_late(&payout) && payout.nonce >= head.nonce_floor
+            } else {
+                head.executable_abandoned_ids.contains(&id)
+            };
+            ids.extend(is_executable.then_some(id));
+        }
+        Ok(ids)
     }
 }

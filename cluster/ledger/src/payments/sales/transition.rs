@@ -33,13 +33,13 @@ pub(super) enum Cause {
     Other,
 }
 
-pub(super) fn find(ledger: &Draft<'_>, id: u64) -> Result<Sale, CommandError> {
+pub(crate) fn find(ledger: &Draft<'_>, id: u64) -> Result<Sale, CommandError> {
     let missing = || invalid("sale_id", format!("sale {id} does not exist"));
     Ok(ledger.view().sale(id)?.ok_or_else(missing)?)
 }
 
 /// Writes a sale and updates the usage counts of the keys that seal destinations.
-pub(super) fn save(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
+pub(crate) fn save(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
     let before = ledger.get_or_default(&key::sale(sale.id))?;
     let keys = |it: &Sale| Vec::from_iter(sealing_key(&it.sealed_destination));
     recount_sealed(ledger, &keys(&before), &keys(sale))?;
@@ -255,7 +255,7 @@ fn update_open(
 }
 
 /// Notifies only the seller. Followers of the address must not learn the provider or the amount.
-pub(super) fn notify(
+pub(crate) fn notify(
     ledger: &mut Draft<'_>,
     sale: &Sale,
     kind: NotificationKind,

@@ -152,6 +152,16 @@ impl LedgerView<'_> {
         Ok(self.load(key::sales_head())?.unwrap_or_default())
     }
 
+    /// Returns whether an address is paid in fiat by a node that cannot use the `disabled`
+    /// providers, or its balance waits because those payments were stopped.
+    pub fn is_sold_without(&self, disabled: &[Provider], miner: &str) -> Result<bool> {
+        if !self.is_paid_in_fiat(miner)? {
+            return Ok(self.wallet_payouts_from_ms(miner)?.is_some());
+        }
+        let destination = self.destination(miner)?;
+        Ok(destination.is_some_and(|(_, it)| !disabled.contains(&it.provider())))
+    }
+
     fn indexed_sale(&self, id: u64) -> Result<Sale> {
         self.sale(id)?.ok_or_else(|| damaged("sale index"))
     }

@@ -12,7 +12,7 @@ use super::{LIFETIME_MS, is_open};
 use crate::accounting::audits::audit;
 use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
-use crate::payments::schedule::FEE_SHARE_MAX_PERCENT;
+use crate::payments::payouts::fee_budget::FEE_SHARE_MAX_PERCENT;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Rejection;
