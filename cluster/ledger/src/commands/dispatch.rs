@@ -1,6 +1,7 @@
 //! Dispatches commands, and looks up their properties in the [`table`].
 
 mod basis;
+mod panel;
 
 use raftpool_proto::command::Settings;
 use raftpool_proto::command::command::Body;

@@ -17,8 +17,8 @@ use raftpool_proto::ledger::User;
 
 use crate::accounting::check::require;
 use crate::accounting::draft::Draft;
-use crate::people::notifications::rules;
-use crate::people::users::links;
+use crate::recipients::outbox::settings;
+use crate::recipients::user_records;
 use crate::recipients::user_records::check::{check_count, check_id, check_label};
 use crate::recipients::user_records::following::check_followed;
 use crate::storage::error::CommandError;
@@ -68,13 +68,13 @@ pub(crate) fn delete(draft: &mut Draft<'_>, user: &mut User, id: u64) -> Result<
     let mut groups = draft.view().groups(user.id)?;
     groups.remove(group_position(&groups, id)?);
     save(draft, user.id, groups);
-    links::end_limited(user, |limit| limit.group_id == id);
+    user_records::end_limited(user, |limit| limit.group_id == id);
     for address in user.addresses.clone() {
         workers::change_all(draft, user, &address.miner, |choice| {
             choice.group_id.take_if(|group| *group == id);
         })?;
     }
-    rules::remove_matching(draft, user.id, |rule| rule.group_id == id)
+    settings::remove_matching(draft, user.id, |rule| rule.group_id == id)
 }
 
 pub(crate) fn remove_address(

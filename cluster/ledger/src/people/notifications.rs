@@ -6,6 +6,7 @@
 
 pub(crate) mod contacts;
 pub(crate) mod delivery;
+pub(crate) mod followers;
 pub(crate) mod reports;
 pub(crate) mod rules;
 pub(crate) mod verify;

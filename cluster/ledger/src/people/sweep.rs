@@ -6,9 +6,9 @@ use raftpool_proto::command::Sweep;
 use crate::accounting::draft::Draft;
 use crate::accounting::miners::queue;
 use crate::payments::sales;
-use crate::people::notifications::reports;
+use crate::people::notifications::{followers, reports};
 use crate::people::users;
-use crate::recipients::{events, outbox};
+use crate::recipients::outbox;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Outcome;
@@ -26,7 +26,7 @@ pub(crate) fn sweep(draft: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, Command
         draft.delete(count);
     }
     draft.in_each_coin(queue::continue_review)?;
-    events::process_events(draft)?;
+    followers::process_events(draft)?;
     users::lifecycle::review(draft)?;
     sales::inherited::step(draft)?;
     Ok(Outcome::Done)

@@ -9,6 +9,7 @@ pub(crate) mod addresses;
 mod changes;
 pub(crate) mod credentials;
 mod effects;
+mod first_factor;
 pub(crate) mod lifecycle;
 pub(crate) mod links;
 pub(crate) mod locks;
@@ -22,17 +23,19 @@ pub(crate) mod securing;
 pub(crate) mod setting_changes;
 pub(crate) mod verify;
 
+pub use crate::recipients::policy::check_wallet;
 pub use crate::recipients::policy::{DELAY_MS, pending_until_ms};
 pub use crate::recipients::user_records::check::{
     LABEL_BYTES_MAX, SEALED_BYTES_MAX, normalize_user_name,
 };
 pub use crate::recipients::user_records::following::{addresses_in, followed};
+pub use crate::recipients::user_records::is_open;
 pub use addresses::{ADDRESSES_MAX, FOLLOWERS_MAX, UNMINED_PER_USER_MAX};
 pub use changes::by_user;
 pub(crate) use changes::{change, concerns_destination, is_limited, limits_link};
 pub use credentials::{
     PANEL_SESSION_TIME_MAX_MS, SESSION_TIME_MAX_MS, SESSIONS_MAX, STEP_UP_MS, TOKENS_MAX,
-    credential_hash, credential_id, is_open, is_stepped_up,
+    credential_hash, credential_id, is_stepped_up,
 };
 pub(crate) use lifecycle::register;
 pub use lifecycle::{IDLE_GRACE_MS, IDLE_MS, IDLE_WITHOUT_ADDRESS_MS, USERS_MAX};
@@ -41,7 +44,7 @@ pub use locks::{code_locked_until_ms, latest_lock_end_ms, password_locked_until_
 pub use proof::has_second_factor;
 pub(crate) use proof::log_in;
 pub use raftpool_proto::ledger::{AccountPart, PartOutcome, SecuringEffect};
-pub use recovery_methods::{accepts_reset, check_wallet, factors_changed_at_ms, restore_factors};
+pub use recovery_methods::{accepts_reset, factors_changed_at_ms, restore_factors};
 pub use reseal::RESEALED_MAX;
 pub(crate) use secrets::reset_password;
 pub use secrets::{PASSKEYS_MAX, RECOVERY_CODES_MAX};

@@ -7,12 +7,13 @@
 use raftpool_base::time::HOUR_MS;
 use raftpool_proto::command::by_user::Change;
 use raftpool_proto::command::{ChangeByOwner, NotificationEvent};
-use raftpool_proto::ledger::{Contact, ContactState, Pending, User};
+use raftpool_proto::ledger::{Contact, ContactState, FormerAddress, Pending, User};
 
 use crate::accounting::draft::Draft;
 use crate::recipients::outbox::notify_user;
-use crate::recipients::user_records::following::{coin_of, owns};
+use crate::recipients::user_records::following::{coin_of, followed, owns};
 use crate::storage::error::CommandError;
+use crate::storage::outcome::user::UserRejection;
 use crate::storage::version::Rule;
 
 /// Waiting period for a new recovery method or payee, and the time for which a removed recovery
@@ -131,6 +132,24 @@ pub(crate) fn count_session(ledger: &Draft<'_>, user: &mut User) -> Result<(), C
         user.sessions_opened += 1;
     }
     Ok(())
+}
+
+/// Checks that an address's wallet may reset the password.
+///
+/// # Errors
+///
+/// Fails if the account does not own the address, or its ownership is still in the waiting period.
+pub fn check_wallet(user: &User, miner: &str, now_ms: u64) -> Result<(), UserRejection> {
+    let is_former = |it: &FormerAddress| it.miner == miner && now_ms < it.until_ms;
+    if user.former_addresses.iter().any(is_former) {
+        return Ok(());
+    }
+    let owned = followed(user, miner).filter(|it| it.is_owned);
+    let owned = owned.ok_or_else(|| UserRejection::NotOwned(miner.to_owned()))?;
+    match pending_until_ms(owned.pending, now_ms) {
+        Some(until_ms) => Err(UserRejection::NewRecoveryMethod { until_ms }),
+        None => Ok(()),
+    }
 }
 
 /// Returns whether the account is still being set up.

@@ -1,13 +1,12 @@
-//! User queries and credential lookup.
+//! Users' records: their queries, and the lookup of credentials.
 
 pub(crate) mod check;
 pub(crate) mod following;
 pub(crate) mod store;
 
-use raftpool_proto::command::UserState;
+use raftpool_proto::command::{LinkLimit, UserState};
 use raftpool_proto::ledger::{Credential, Reference, User, UserTotals};
 
-use crate::people::users::is_open;
 use crate::storage::key::{self, Key, Range};
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::damaged;
@@ -15,6 +14,18 @@ use crate::storage::version::Rule;
 
 /// Exceeds any increase of a user's secrets version that a restore could have lost.
 pub(crate) const VERSIONS_PER_GENERATION: u64 = 1 << 32;
+
+/// Returns whether a credential has neither expired nor exceeded its idle timeout.
+pub fn is_open(credential: &Credential, now_ms: u64) -> bool {
+    let idle_ms = now_ms.saturating_sub(credential.used_at_ms);
+    (credential.expires_at_ms == 0 || now_ms < credential.expires_at_ms)
+        && (credential.idle_ms == 0 || idle_ms < credential.idle_ms)
+}
+
+/// Ends the links whose group or address is being removed, so that its return cannot revive them.
+pub(crate) fn end_limited(user: &mut User, is_removed: impl Fn(&LinkLimit) -> bool) {
+    user.credentials.retain(|each| !each.limit.as_ref().is_some_and(&is_removed));
+}
 
 /// User queries.
 impl LedgerView<'_> {

@@ -19,7 +19,7 @@ use raftpool_proto::command::manage_user::Action;
 use raftpool_proto::command::{Account, ChangeSettings, PriceAction, SaleState, Settings};
 
 use super::Approvals::{self, Cancellation, Pause, Reversal, SelectsPayees, Usual};
-use super::{Scope, with_accounts};
+use super::{Scope, panel, with_accounts};
 use crate::accounting::draft::Draft;
 use crate::accounting::history::retention;
 use crate::accounting::settings;
@@ -352,7 +352,7 @@ commands! { (draft, settings, it)
             operators::invitations::accept(with_accounts(draft)?, it);
         rule: OperatorInvitations; scope: Pool; access: Recipient, Control;
         approvals: Usual; credits: [];
-    ByOperator "by_operator" => operators::run_as_operator(with_accounts(draft)?, settings, it);
+    ByOperator "by_operator" => panel::run_as_operator(with_accounts(draft)?, settings, it);
         // It only authenticates another command, whose own row applies.
         rule: Accounts,
             BoundPreviews if !it.basis.is_empty(),

@@ -91,18 +91,6 @@ pub(crate) fn set_quiet_hours(
     Ok(())
 }
 
-/// Removes the rules that refer to a deleted subject.
-pub(crate) fn remove_matching(
-    draft: &mut Draft<'_>,
-    user_id: u64,
-    is_obsolete: impl Fn(&NotificationRule) -> bool,
-) -> Result<(), CommandError> {
-    change_settings(draft, user_id, |_, settings| {
-        settings.rules.retain(|rule| !is_obsolete(rule));
-        Ok(())
-    })
-}
-
 /// A worker's public name can change, and its rule must last.
 fn with_whole_name(
     draft: &Draft<'_>,

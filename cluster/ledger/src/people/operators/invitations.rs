@@ -9,11 +9,11 @@ use raftpool_proto::command::{AcceptInvitation, ChangeInvitation, Role, UserStat
 use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::{Invitation, Invitations, UserAction};
 
-use super::manage::{audit_user_action, set_role};
+use super::manage::set_role;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_hash, check_reason, invalid};
 use crate::accounting::draft::Draft;
-use crate::people::users::lifecycle;
+use crate::people::users::lifecycle::{self, audit_user_action};
 use crate::recipients::user_records::check::{check_count, check_name};
 use crate::recipients::user_records::store;
 use crate::storage::error::CommandError;

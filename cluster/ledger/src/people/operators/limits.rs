@@ -1,31 +1,16 @@
 //! Limits on the actions of a single operator account (guarantee P13).
 
-use raftpool_base::time::HOUR_MS;
-use raftpool_proto::command::by_user::Change;
 use raftpool_proto::command::command::Body;
-use raftpool_proto::command::{
-    ChangeSettings, NotificationEvent, Role, SecondFactorRule, SecurityEvent, Settings,
-};
-use raftpool_proto::ledger::User;
+use raftpool_proto::command::{ChangeSettings, SecondFactorRule, Settings};
 
 use crate::accounting::check::invalid;
-use crate::accounting::draft::Draft;
 use crate::accounting::journal::moved::requires_two_approvals;
 use crate::accounting::settings::offered;
 use crate::payments::sales::{self, are_terms_worse};
-use crate::people::users::has_second_factor;
-use crate::recipients::outbox::kinds::security_payload;
-use crate::recipients::outbox::notify_user;
-use crate::recipients::policy::DELAY_MS;
-use crate::storage::error::CommandError;
 use crate::storage::outcome::Rejection;
 use crate::storage::outcome::user::UserRejection;
 use crate::storage::reader::{LedgerView, Result as ViewResult};
 use crate::storage::version::Rule;
-
-/// Time after its creation during which an operator account can add its first 2FA method without a
-/// delay.
-const ENROLMENT_MS: u64 = HOUR_MS;
 
 impl LedgerView<'_> {
     /// Returns a rejection if a command that the panel normally offers requires the admin socket
@@ -185,31 +170,4 @@ pub(super) fn any_coin_requires_two_approvals(view: &LedgerView<'_>) -> ViewResu
         }
     }
     Ok(false)
-}
-
-/// A password is enough to add a first 2FA method, so the other operators get time to react before
-/// that method unlocks the panel. The caller must save the user.
-pub(crate) fn delay_first_factor(
-    ledger: &mut Draft<'_>,
-    user: &mut User,
-    change: &Change,
-) -> Result<(), CommandError> {
-    let is_delayed = matches!(change, Change::SetTotp(_) | Change::AddPasskey(_))
-        && user.role() != Role::None
-        && !has_second_factor(user)
-        && ledger.time_ms.saturating_sub(user.registered_at_ms) >= ENROLMENT_MS
-        && ledger.has_rule(Rule::OperatorFactorDelay)?;
-    if !is_delayed {
-        return Ok(());
-    }
-    user.factor_counts_from_ms = ledger.time_ms.saturating_add(DELAY_MS);
-    let event = NotificationEvent {
-        name: user.name.clone(),
-        effective_at_ms: user.factor_counts_from_ms,
-        ..security_payload(SecurityEvent::OperatorFactorAdded)
-    };
-    for operator in ledger.view().operators()? {
-        notify_user(ledger, &operator, event.clone())?;
-    }
-    Ok(())
 }

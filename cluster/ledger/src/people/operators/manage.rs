@@ -4,24 +4,22 @@ use raftpool_proto::command::manage_user::Action;
 use raftpool_proto::command::{
     CreateUser, CredentialKind, ManageUser, NotificationEvent, Role, SecurityEvent, UserState,
 };
-use raftpool_proto::ledger as row;
 use raftpool_proto::ledger::{User, UserAction};
 
 use super::limits::any_coin_requires_two_approvals;
-use crate::accounting::audits::audit;
 use crate::accounting::check::{check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::payments::payouts::approval;
 use crate::payments::sales::destination;
 use crate::people::payees::consent;
 use crate::people::users::credentials::end_sessions;
-use crate::people::users::{is_open, lifecycle, locks, secrets, securing};
+use crate::people::users::lifecycle::{self, audit_user_action};
+use crate::people::users::{locks, secrets, securing};
 use crate::recipients::outbox::kinds::security_payload;
 use crate::recipients::outbox::notify_user;
 use crate::recipients::policy::DELAY_MS;
 use crate::recipients::user_records::check::check_total;
-use crate::recipients::user_records::store;
-use crate::storage::coin::CoinId;
+use crate::recipients::user_records::{is_open, store};
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Outcome;
@@ -182,28 +180,4 @@ pub(super) fn set_role(
     }
     user.set_role(role);
     Ok(())
-}
-
-/// Records a user action in the default coin's audit log.
-pub(crate) fn audit_user_action(
-    draft: &mut Draft<'_>,
-    user: &User,
-    role_before: Role,
-    action: UserAction,
-    reason: &str,
-) -> Result<(), CommandError> {
-    let name = match user.role().max(role_before) {
-        Role::None => String::new(),
-        _ => user.name.clone(),
-    };
-    let has_role_before = action == UserAction::RoleSet && draft.has_rule(Rule::NamedActions)?;
-    let managed = row::UserManaged {
-        user_id: user.id,
-        name,
-        action: action.into(),
-        role: user.role,
-        role_before: has_role_before.then_some(role_before.into()),
-    };
-    let change = row::audit::Change::UserManaged(managed);
-    draft.in_coin(CoinId::DEFAULT, |draft| Ok(audit(draft, reason, change)?))
 }

@@ -8,20 +8,20 @@ use raftpool_proto::command::{
 };
 use raftpool_proto::ledger::{FollowedAddress, FormerAddress, Pending, User};
 
-use super::recovery_methods::{check_wallet, remove_expired};
-use super::{credentials, links};
+use super::credentials;
+use super::recovery_methods::remove_expired;
 use crate::accounting::check::{check_address, check_known};
 use crate::accounting::draft::Draft;
-use crate::people::notifications::rules;
 use crate::people::{groups, payees};
 use crate::recipients::outbox::kinds::address_security_payload;
-use crate::recipients::policy::{self, Subject};
+use crate::recipients::outbox::{self, settings};
+use crate::recipients::policy::{self, Subject, check_wallet};
 use crate::recipients::user_records::check::{check_count, check_label, check_total};
 use crate::recipients::user_records::following::{
     check_coin, check_followed, coin_of, followed, owns,
 };
-use crate::recipients::user_records::store;
-use crate::recipients::{outbox, quota, wallet_sessions};
+use crate::recipients::user_records::{self, store};
+use crate::recipients::{quota, wallet_sessions};
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Rejection;
@@ -84,10 +84,10 @@ pub(super) fn unfollow(
 fn remove(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), CommandError> {
     let coin = coin_of(ledger, user, miner);
     user.addresses.retain(|each| each.miner != miner);
-    links::end_limited(user, |limit| limit.miner == miner);
+    user_records::end_limited(user, |limit| limit.miner == miner);
     ledger.in_coin(coin, |draft| payees::remove_address(draft, user, miner))?;
     groups::remove_address(ledger, user, miner)?;
-    rules::remove_matching(ledger, user.id, |rule| rule.miner == miner)
+    settings::remove_matching(ledger, user.id, |rule| rule.miner == miner)
 }
 
 pub(super) fn claim_ownership(

@@ -8,12 +8,12 @@ use raftpool_proto::ledger::{Credential, User, UserAction};
 use super::credentials::{self, is_session, is_stepped_up};
 use super::recovery_methods::snapshot_factors;
 use super::securing::{self, RecentFactors};
-use super::{addresses, lifecycle, new_factors, proof, secrets};
+use super::{addresses, first_factor, lifecycle, new_factors, proof, secrets};
 use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
 use crate::payments::sales::destination;
 use crate::people::notifications::{contacts, rules};
-use crate::people::{groups, operators, payees};
+use crate::people::{groups, payees};
 use crate::recipients::policy::Subject;
 use crate::recipients::quota::{CHANGES, SECURITY_CHANGES};
 use crate::recipients::user_records::check::check_label;
@@ -36,7 +36,7 @@ pub(crate) fn change(draft: &mut Draft<'_>, command: &ByUser) -> Result<Outcome,
     if subject == Some(Subject::SecondFactors) {
         snapshot_factors(draft, &mut user)?;
         new_factors::record_change(&mut user, change, credential.id);
-        operators::delay_first_factor(draft, &mut user, change)?;
+        first_factor::delay_first_factor(draft, &mut user, change)?;
     }
     apply_change(draft, &mut user, credential.id, change)?;
     audit_operator(draft, &user, subject)?;
@@ -122,7 +122,7 @@ fn audit_operator(
         _ => return Ok(()),
     };
     draft.author_id = user.id;
-    operators::audit_user_action(draft, user, user.role(), action, "by the account's holder")
+    lifecycle::audit_user_action(draft, user, user.role(), action, "by the account's holder")
 }
 
 fn apply_change(

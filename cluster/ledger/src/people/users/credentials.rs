@@ -12,6 +12,7 @@ use crate::mining::tokens::TOKEN_ENDING_BYTES_MAX;
 use crate::recipients::outbox::kinds::security_payload;
 use crate::recipients::policy;
 use crate::recipients::user_records::check::{check_count, check_label, check_sealed};
+use crate::recipients::user_records::is_open;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::user::UserRejection;
@@ -39,13 +40,6 @@ pub fn credential_hash(text: &str) -> [u8; 32] {
 /// Returns the ID of the credential with this hash.
 pub fn credential_id(hash: &[u8]) -> u64 {
     hash.first_chunk().copied().map_or(0, u64::from_be_bytes)
-}
-
-/// Returns whether a credential has neither expired nor exceeded its idle timeout.
-pub fn is_open(credential: &Credential, now_ms: u64) -> bool {
-    let idle_ms = now_ms.saturating_sub(credential.used_at_ms);
-    (credential.expires_at_ms == 0 || now_ms < credential.expires_at_ms)
-        && (credential.idle_ms == 0 || idle_ms < credential.idle_ms)
 }
 
 /// Returns whether the credential is a session that authenticated recently.

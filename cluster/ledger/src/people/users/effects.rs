@@ -7,12 +7,12 @@ use raftpool_proto::ledger::{
     AccountPart as Kind, Consent, ContactState, PartOutcome, SecuringEffect, User,
 };
 
-use super::{factors_changed_at_ms, is_open, new_factors};
+use super::{factors_changed_at_ms, new_factors};
 use crate::accounting::draft::Draft;
 use crate::mining::referred;
 use crate::payments::sales::provider_name;
 use crate::recipients::policy::pending_until_ms;
-use crate::recipients::user_records::store;
+use crate::recipients::user_records::{is_open, store};
 use crate::storage::coin::CoinId;
 use crate::storage::error::{CommandError, EntryContext};
 use crate::storage::names::scheme_name;

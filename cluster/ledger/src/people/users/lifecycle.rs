@@ -2,10 +2,12 @@
 
 use raftpool_base::time::DAY_MS;
 use raftpool_proto::command::{RegisterUser, Registration, Role, Settings, UserState};
-use raftpool_proto::ledger::User;
+use raftpool_proto::ledger as row;
+use raftpool_proto::ledger::{User, UserAction};
 
 use super::credentials;
 use super::recovery_methods::remove_expired;
+use crate::accounting::audits::audit;
 use crate::accounting::check::check_hash;
 use crate::accounting::draft::Draft;
 use crate::payments::incentives::referrals;
@@ -147,6 +149,30 @@ pub(crate) fn review(draft: &mut Draft<'_>) -> Result<(), CommandError> {
         change_settings(draft, user.id, |_, _| Ok(()))?;
     }
     Ok(())
+}
+
+/// Records a user action in the default coin's audit log.
+pub(crate) fn audit_user_action(
+    draft: &mut Draft<'_>,
+    user: &User,
+    role_before: Role,
+    action: UserAction,
+    reason: &str,
+) -> Result<(), CommandError> {
+    let name = match user.role().max(role_before) {
+        Role::None => String::new(),
+        _ => user.name.clone(),
+    };
+    let has_role_before = action == UserAction::RoleSet && draft.has_rule(Rule::NamedActions)?;
+    let managed = row::UserManaged {
+        user_id: user.id,
+        name,
+        action: action.into(),
+        role: user.role,
+        role_before: has_role_before.then_some(role_before.into()),
+    };
+    let change = row::audit::Change::UserManaged(managed);
+    draft.in_coin(CoinId::DEFAULT, |draft| Ok(audit(draft, reason, change)?))
 }
 
 fn idle_at_ms(draft: &Draft<'_>, user: &User) -> Result<u64, CommandError> {

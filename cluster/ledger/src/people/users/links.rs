@@ -1,6 +1,6 @@
 //! Read-only links that are limited to one group or address.
 
-use raftpool_proto::command::{CredentialKind, LinkLimit, NewCredential};
+use raftpool_proto::command::{CredentialKind, NewCredential};
 use raftpool_proto::ledger::User;
 
 use crate::accounting::check::require;
@@ -28,9 +28,4 @@ pub(super) fn check_limit(
         group_position(&draft.view().groups(user.id)?, limit.group_id)?;
     }
     Ok(())
-}
-
-/// Ends the links whose group or address is being removed, so that its return cannot revive them.
-pub(crate) fn end_limited(user: &mut User, is_removed: impl Fn(&LinkLimit) -> bool) {
-    user.credentials.retain(|each| !each.limit.as_ref().is_some_and(&is_removed));
 }

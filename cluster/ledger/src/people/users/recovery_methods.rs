@@ -1,13 +1,11 @@
 //! The wallets, second factors and reset links with which an account can be recovered.
 
-use raftpool_proto::ledger::{FormerAddress, FormerFactors, NewFactors, User};
+use raftpool_proto::ledger::{FormerFactors, NewFactors, User};
 
 use crate::accounting::draft::Draft;
-use crate::recipients::policy::{DELAY_MS, Subject, pending_until_ms};
+use crate::recipients::policy::{DELAY_MS, Subject};
 use crate::recipients::user_records::VERSIONS_PER_GENERATION;
-use crate::recipients::user_records::following::followed;
 use crate::storage::error::CommandError;
-use crate::storage::outcome::user::UserRejection;
 use crate::storage::version::Rule;
 
 /// Returns whether a reset requested at `secrets_version` is still valid. Only another reset
@@ -16,24 +14,6 @@ use crate::storage::version::Rule;
 pub fn accepts_reset(user: &User, secrets_version: u64) -> bool {
     let restored = user.generation.saturating_mul(VERSIONS_PER_GENERATION);
     (user.reset_floor.max(restored)..=user.secrets_version).contains(&secrets_version)
-}
-
-/// Checks that an address's wallet may reset the password.
-///
-/// # Errors
-///
-/// Fails if the account does not own the address, or its ownership is still in the waiting period.
-pub fn check_wallet(user: &User, miner: &str, now_ms: u64) -> Result<(), UserRejection> {
-    let is_former = |it: &FormerAddress| it.miner == miner && now_ms < it.until_ms;
-    if user.former_addresses.iter().any(is_former) {
-        return Ok(());
-    }
-    let owned = followed(user, miner).filter(|it| it.is_owned);
-    let owned = owned.ok_or_else(|| UserRejection::NotOwned(miner.to_owned()))?;
-    match pending_until_ms(owned.pending, now_ms) {
-        Some(until_ms) => Err(UserRejection::NewRecoveryMethod { until_ms }),
-        None => Ok(()),
-    }
 }
 
 /// Returns when the second factors last changed, if a reset can still revert that.

@@ -140,3 +140,15 @@ pub fn has_offline_alerts(settings: &NotificationSettings) -> bool {
 pub(crate) fn scope(rule: &NotificationRule) -> (&str, Option<&str>, u64) {
     (&rule.miner, rule.worker.as_deref(), rule.group_id)
 }
+
+/// Removes the rules that refer to a deleted subject.
+pub(crate) fn remove_matching(
+    draft: &mut Draft<'_>,
+    user_id: u64,
+    is_obsolete: impl Fn(&NotificationRule) -> bool,
+) -> Result<(), CommandError> {
+    change_settings(draft, user_id, |_, settings| {
+        settings.rules.retain(|rule| !is_obsolete(rule));
+        Ok(())
+    })
+}
