@@ -25,16 +25,15 @@ use crate::accounting::draft::Draft;
 use crate::accounting::journal::Subject;
 use crate::mining::shares::schemes::{AdmittedShare, SchemeSelector};
 use crate::mining::{luck, score, shares, strays};
-use crate::recipients::events;
 use crate::storage::arithmetic::add;
 use crate::storage::error::CommandError;
 use crate::storage::key;
-use crate::storage::outcome::Outcome;
 use crate::storage::record::encode_u128;
 use crate::storage::version::Rule;
 use weights::BLOCKS_KEPT;
 
-/// Records a found block and the share that found it.
+/// Records a found block and the share that found it. Returns the block, or `None` if it was
+/// recorded before.
 ///
 /// A block is too valuable to be subject to the rules for new work, so it is recorded even if its
 /// scheme is no longer offered.
@@ -42,10 +41,10 @@ pub(crate) fn record(
     draft: &mut Draft<'_>,
     settings: &Settings,
     command: &RecordBlock,
-) -> Result<Outcome, CommandError> {
+) -> Result<Option<row::Block>, CommandError> {
     check_hash("hash", &command.hash)?;
     if draft.get(&key::block_number(&command.hash))?.is_some() {
-        return Ok(Outcome::Done);
+        return Ok(None);
     }
     let Some(share) = &command.share else {
         return Err(invalid("share", "is missing").into());
@@ -83,8 +82,7 @@ pub(crate) fn record(
     }
     store_maturing(draft, &block)?;
     luck::count_found(draft, &block)?;
-    events::block_found(draft, &block)?;
-    Ok(Outcome::Done)
+    Ok(Some(block))
 }
 
 /// Stores a block that awaits settlement.

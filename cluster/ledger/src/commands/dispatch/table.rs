@@ -16,7 +16,9 @@ use raftpool_proto::command::Role::{Cashier, Owner, Support};
 use raftpool_proto::command::by_user::Change;
 use raftpool_proto::command::command::Body;
 use raftpool_proto::command::manage_user::Action;
-use raftpool_proto::command::{Account, ChangeSettings, PriceAction, SaleState, Settings};
+use raftpool_proto::command::{
+    Account, ChangeSettings, PriceAction, RecordBlock, SaleState, Settings,
+};
 
 use super::Approvals::{self, Cancellation, Pause, Reversal, SelectsPayees, Usual};
 use super::{Scope, panel, with_accounts};
@@ -36,7 +38,7 @@ use crate::people::operators::{self, revocation};
 use crate::people::payees::consent;
 use crate::people::{branding, node_invitations, notifications, owners, sweep, trust, users};
 use crate::recipients::outbox::kinds;
-use crate::recipients::wallet_sessions;
+use crate::recipients::{events, wallet_sessions};
 use crate::storage::error::CommandError;
 use crate::storage::outcome::Outcome;
 use crate::storage::version::Rule;
@@ -103,7 +105,7 @@ commands! { (draft, settings, it)
         scope: Coin; access: Node, Transfer;
         mining_node: it.batch.map_or(0, |batch| batch.node_id);
         approvals: Usual; credits: [];
-    RecordBlock "record_block" => blocks::record(draft, settings, it);
+    RecordBlock "record_block" => record_block(draft, settings, it);
         rule: Initial,
             LoginReferrals if it.share.iter().any(shares::has_referral_code),
             JobTerms if it.share.iter().any(|share| share.rates.is_some()),
@@ -388,4 +390,15 @@ commands! { (draft, settings, it)
 
 fn sets(change: &ChangeSettings, is_set: fn(&Settings) -> bool) -> bool {
     change.settings.as_ref().is_some_and(is_set)
+}
+
+fn record_block(
+    draft: &mut Draft<'_>,
+    settings: &Settings,
+    command: &RecordBlock,
+) -> Result<Outcome, CommandError> {
+    if let Some(block) = blocks::record(draft, settings, command)? {
+        events::block_found(draft, &block)?;
+    }
+    Ok(Outcome::Done)
 }
