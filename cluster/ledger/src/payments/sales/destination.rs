@@ -1,7 +1,9 @@
 //! Fiat payment destinations of addresses.
 //!
-//! A destination is part of the owner's account and is removed when the ownership or the account
-//! ends. Changing it moves no funds: the leader cancels any unsent sale.
+//! Sales own the destination, because it decides who is paid and each sale's result changes it.
+//! Commands of users and operators call this module. It is stored in the owner's account, and ends
+//! with the ownership or the account. Changing it moves no funds: the leader cancels any unsent
+//! sale.
 //!
 //! Guarantee P13: the account can only propose a destination. It takes effect once the address's
 //! wallet signs for it, and the signature lapses whenever the account may have been compromised.
@@ -146,6 +148,19 @@ pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), 
         }
     }
     Ok(())
+}
+
+/// Removes the destinations whose waiting period `is_cancelled`, and returns whether there were
+/// any. The caller saves the user.
+pub(crate) fn cancel_pending(
+    user: &mut User,
+    is_cancelled: impl Fn(Option<Pending>) -> bool,
+) -> bool {
+    let mut has_any = false;
+    for address in &mut user.addresses {
+        has_any |= address.destination.take_if(|it| is_cancelled(it.pending)).is_some();
+    }
+    has_any
 }
 
 /// Removes the destination of an address, whichever account owns it.

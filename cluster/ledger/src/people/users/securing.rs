@@ -188,9 +188,7 @@ pub(super) fn cancel_pending(
         has_any |= payees::cancel(draft, user.id, kept_session)?;
         Ok(())
     })?;
-    for address in &mut user.addresses {
-        has_any |= address.destination.take_if(|it| is_cancelled(it.pending)).is_some();
-    }
+    has_any |= destination::cancel_pending(user, is_cancelled);
     let owned = user.addresses.iter().filter(|it| it.is_owned);
     let pending = owned.filter(|it| is_cancelled(it.pending));
     for miner in pending.map(|it| it.miner.clone()).collect::<Vec<_>>() {
