@@ -26,7 +26,7 @@ use crate::payments::payouts::end::{confirmation, has_used_nonce};
 use crate::payments::payouts::fee_budget;
 use crate::payments::payouts::inputs::share_slot;
 use crate::payments::payouts::open::{
-    all_open, find, open_ids, refund_payout, set_open_ids, split_fee, sums, withdraw,
+    all_open, find, open_ids, refund_payout, refund_unexecutable, set_open_ids, split_fee, sums,
 };
 use crate::payments::payouts::sign::find_variant;
 use crate::storage::arithmetic::{add, subtract};
@@ -91,7 +91,7 @@ fn reverse_confirmation(
     }
     payout.is_reopened = true;
     if draft.has_rule(Rule::ReplannedPayouts)? && is_superseded(draft, &payout)? {
-        return withdraw(draft, payout, "another payout was executed in its slot");
+        return refund_unexecutable(draft, payout, "another payout was executed in its slot");
     }
     give_up_shared_inputs(draft, &mut payout)?;
     payout.end = None;

@@ -16,7 +16,7 @@ use super::announce;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_hash, check_reason, invalid};
 use crate::accounting::draft::Draft;
-use crate::payments::payouts::open::{find, open, refund_payout};
+use crate::payments::payouts::open::{find, find_open, refund_payout};
 use crate::storage::arithmetic::add;
 use crate::storage::error::CommandError;
 use crate::storage::key;
@@ -31,7 +31,7 @@ pub(crate) fn abandon(
     check_reason(&command.reason)?;
     let payout = match find(draft, id)?.end {
         Some(End::Abandoned(_)) => return Ok(Outcome::Done),
-        None | Some(End::Confirmed(_) | End::Released(_)) => open(draft, id)?,
+        None | Some(End::Confirmed(_) | End::Released(_)) => find_open(draft, id)?,
     };
     if payout.variants == 0 {
         let problem = format!("payout {id} has no signed transaction: cancel it instead");

@@ -13,7 +13,7 @@ use crate::accounting::audits::audit;
 use crate::accounting::check::{check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::accounting::journal::moved;
-use crate::payments::payouts::open::{all_open, open, refund_payout};
+use crate::payments::payouts::open::{all_open, find_open, refund_payout};
 use crate::payments::payouts::pause::pause_for;
 use crate::payments::payouts::view::Payout;
 use crate::payments::sales;
@@ -203,7 +203,7 @@ pub(crate) fn approve(
 ) -> Result<Outcome, CommandError> {
     let id = command.payout_id;
     check_reason(&command.reason)?;
-    let mut payout = open(draft, id)?;
+    let mut payout = find_open(draft, id)?;
     if !payout.needs_approval {
         let problem = format!("payout {id} does not require approval");
         return Err(invalid("payout_id", problem).into());
@@ -232,7 +232,7 @@ pub(crate) fn reject(
 ) -> Result<Outcome, CommandError> {
     let id = command.payout_id;
     check_reason(&command.reason)?;
-    let payout = open(draft, id)?;
+    let payout = find_open(draft, id)?;
     if payout.variants > 0 {
         return Err(Rejection::PayoutSigned(id).into());
     }

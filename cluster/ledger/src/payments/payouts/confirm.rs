@@ -10,7 +10,7 @@ use crate::accounting::check::check_hash;
 use crate::accounting::draft::Draft;
 use crate::accounting::invariant::broken;
 use crate::accounting::journal::Subject;
-use crate::payments::payouts::open::{close, find, open_ids, split_fee, sums};
+use crate::payments::payouts::open::{find, open_ids, split_fee, store_ended, sums};
 use crate::payments::payouts::sign::find_variant;
 use crate::payments::payouts::{fee_budget, inputs, late, request};
 use crate::storage::arithmetic::{add, share_of, subtract};
@@ -62,7 +62,7 @@ pub(crate) fn confirm(
     if is_abandoned {
         draft.put(key::payout(id), &payout)
     } else {
-        close(draft, &payout)?
+        store_ended(draft, &payout)?
     }
     // A variant need not spend the other inputs.
     inputs::record_spent(draft, payout.inputs.get(..1).unwrap_or_default())?;

@@ -18,7 +18,7 @@ use raftpool_proto::ledger as row;
 
 use crate::accounting::check::{check_hash, invalid};
 use crate::accounting::draft::Draft;
-use crate::payments::payouts::open::{all_open, find, withdraw};
+use crate::payments::payouts::open::{all_open, find, refund_unexecutable};
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Rejection;
@@ -183,7 +183,7 @@ pub(super) fn end_conflicting_payout(
     }
     if let Some(payout) = spent.pop() {
         let reason = format!("transaction {} has spent its anchor", hex::encode(&spend.tx_hash));
-        withdraw(draft, payout, &reason)?;
+        refund_unexecutable(draft, payout, &reason)?;
     }
     record_spent(draft, &spend.inputs)?;
     // An unsigned payout may have been cancelled in the lost history, and its amounts paid by this

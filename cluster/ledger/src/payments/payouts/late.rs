@@ -12,7 +12,7 @@ use crate::accounting::journal::Subject;
 use crate::payments::payouts::confirm::payee_fees;
 use crate::payments::payouts::fee_budget;
 use crate::payments::payouts::inputs::share_slot;
-use crate::payments::payouts::open::{all_open, split_fee, withdraw};
+use crate::payments::payouts::open::{all_open, refund_unexecutable, split_fee};
 use crate::storage::error::CommandError;
 use crate::storage::key;
 
@@ -56,5 +56,5 @@ fn withdraw_successor(draft: &mut Draft<'_>, executed: &row::Payout) -> Result<(
         return Ok(());
     };
     let reason = format!("abandoned payout {} was executed", executed.id);
-    withdraw(draft, successor, &reason)
+    refund_unexecutable(draft, successor, &reason)
 }

@@ -43,7 +43,7 @@ pub(crate) fn refund_payout(
     if !payout.inputs.is_empty() && may_execute_late(&payout) {
         inputs::track_abandoned(draft, payout.id)?;
     }
-    close(draft, &payout)?;
+    store_ended(draft, &payout)?;
     if !is_cancelled(&payout) {
         return Ok(());
     }
@@ -55,7 +55,7 @@ pub(crate) fn refund_payout(
 
 /// Ends an open payout that cannot execute, because it is unsigned or another transaction has used
 /// its nonce.
-pub(crate) fn withdraw(
+pub(crate) fn refund_unexecutable(
     draft: &mut Draft<'_>,
     payout: row::Payout,
     reason: &str,
@@ -109,7 +109,7 @@ pub(crate) fn all_open(draft: &Draft<'_>) -> Result<Vec<row::Payout>, CommandErr
 }
 
 /// Returns a payout, or rejects the command if the payout is not open.
-pub(super) fn open(draft: &Draft<'_>, id: u64) -> Result<row::Payout, CommandError> {
+pub(super) fn find_open(draft: &Draft<'_>, id: u64) -> Result<row::Payout, CommandError> {
     let head = draft.get_or_default(&key::payout_head())?;
     if !open_ids(&head).contains(&id) {
         return Err(Rejection::PayoutNotOpen(id).into());
@@ -118,7 +118,7 @@ pub(super) fn open(draft: &Draft<'_>, id: u64) -> Result<row::Payout, CommandErr
 }
 
 /// Stores a payout that has ended.
-pub(super) fn close(draft: &mut Draft<'_>, payout: &row::Payout) -> Result<(), CommandError> {
+pub(super) fn store_ended(draft: &mut Draft<'_>, payout: &row::Payout) -> Result<(), CommandError> {
     draft.put(key::payout(payout.id), payout);
     draft.change(key::payout_head(), |head| {
         let mut ids = open_ids(head);

@@ -29,7 +29,7 @@ use crate::accounting::journal::{Subject, remaining_supply_atomic};
 use crate::accounting::settings::pool_pays_network_fee;
 use crate::accounting::{losses, recovery};
 use crate::payments::payouts::confirm::confirm;
-use crate::payments::payouts::open::{all_open, withdraw};
+use crate::payments::payouts::open::{all_open, refund_unexecutable};
 use crate::payments::payouts::sign::find_variant;
 use crate::payments::payouts::{daily_limit, end, fee_budget, inputs, lost, wallet_history};
 use crate::payments::sales;
@@ -213,7 +213,7 @@ fn matching_payout(
         return Ok(Some(confirmation(payout.id)));
     }
     let reason = format!("transaction {} has used its nonce", hex::encode(&spend.tx_hash));
-    withdraw(draft, payout, &reason)?;
+    refund_unexecutable(draft, payout, &reason)?;
     Ok(None)
 }
 

@@ -6,7 +6,7 @@ use row::payout::End;
 
 use crate::accounting::audits::audit;
 use crate::accounting::draft::Draft;
-use crate::payments::payouts::open::{check_term, find, open, refund_payout};
+use crate::payments::payouts::open::{check_term, find, find_open, refund_payout};
 use crate::storage::error::CommandError;
 use crate::storage::outcome::{Outcome, Rejection};
 
@@ -18,7 +18,7 @@ pub(crate) fn release(
     check_term(draft, command.term)?;
     let id = command.payout_id;
     let payout = match find(draft, id)?.end {
-        None => open(draft, id)?,
+        None => find_open(draft, id)?,
         Some(End::Released(_)) => return Ok(Outcome::Done),
         Some(End::Confirmed(_) | End::Abandoned(_)) => {
             return Err(Rejection::PayoutNotOpen(id).into());

@@ -9,7 +9,7 @@ use raftpool_proto::command::{Account, Payee, ReplanPayout};
 use raftpool_proto::ledger as row;
 use row::EntryKind;
 
-use super::open::{all_open, check_term, find, open_ids, sums, withdraw};
+use super::open::{all_open, check_term, find, open_ids, refund_unexecutable, sums};
 use super::pause::check_not_paused;
 use super::reservation::add_open;
 use super::{daily_limit, fee_budget};
@@ -36,7 +36,11 @@ pub(crate) fn replan(
     let Some(debtor) = draft.view().debtor_of(&old)? else {
         return Ok(Outcome::Done);
     };
-    withdraw(draft, old.clone(), "planned again without the rewards that were reversed")?;
+    refund_unexecutable(
+        draft,
+        old.clone(),
+        "planned again without the rewards that were reversed",
+    )?;
     let mut payees = remaining_payees(draft, &old)?;
     let is_below_another =
         old.inputs.is_empty() && all_open(draft)?.iter().any(|other| other.nonce > old.nonce);

@@ -7,7 +7,7 @@ use crate::accounting::check::{check_hash, invalid};
 use crate::accounting::draft::Draft;
 use crate::payments::miner_settings::check_not_held;
 use crate::payments::payouts::approval;
-use crate::payments::payouts::open::{check_term, open, sums};
+use crate::payments::payouts::open::{check_term, find_open, sums};
 use crate::payments::payouts::pause::check_not_paused;
 use crate::storage::error::CommandError;
 use crate::storage::key;
@@ -28,7 +28,7 @@ pub const VARIANTS_MAX: u32 = 64;
 /// Appends a variant. Idempotent for a variant that is already stored.
 pub(crate) fn sign(draft: &mut Draft<'_>, command: &SignPayout) -> Result<Outcome, CommandError> {
     check_term(draft, command.term)?;
-    let mut payout = open(draft, command.payout_id)?;
+    let mut payout = find_open(draft, command.payout_id)?;
     check_hash("tx_hash", &command.tx_hash)?;
     if command.tx.is_empty() || command.tx.len() > TX_BYTES_MAX {
         return Err(invalid("tx", "must be 1 to 1048576 bytes long").into());
