@@ -24,29 +24,26 @@ use crate::storage::outcome::Outcome;
 use crate::storage::record::{Record, each};
 use crate::storage::state::{Direction, StateError};
 
-pub(crate) fn rewind(
-    ledger: &mut Draft<'_>,
-    command: &RewindTime,
-) -> Result<Outcome, CommandError> {
+pub(crate) fn rewind(draft: &mut Draft<'_>, command: &RewindTime) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let now = Now(command.time_ms);
-    if now.0 == 0 || now.0 >= ledger.time_ms {
+    if now.0 == 0 || now.0 >= draft.time_ms {
         return Err(invalid("time_ms", "must be earlier than the current ledger time").into());
     }
-    let by_ms = ledger.time_ms - now.0;
-    ledger.time_ms = now.0;
-    ledger.in_each_coin(|draft| rewind_coin(draft, now))?;
-    user_records::rewind_global(ledger, now)?;
-    rewrite_one(ledger, key::finalized_version(), |version| {
+    let by_ms = draft.time_ms - now.0;
+    draft.time_ms = now.0;
+    draft.in_each_coin(|draft| rewind_coin(draft, now))?;
+    user_records::rewind_global(draft, now)?;
+    rewrite_one(draft, key::finalized_version(), |version| {
         now.cap(&mut version.time_ms);
     })?;
-    rewrite_one(ledger, key::node_invitations(), |record| {
+    rewrite_one(draft, key::node_invitations(), |record| {
         for invitation in &mut record.invitations {
             now.shift(&mut invitation.created_at_ms, &mut invitation.expires_at_ms);
         }
     })?;
-    ledger.put(key::rewound(), &row::Reference { number: now.0 });
-    audit(ledger, &command.reason, row::audit::Change::TimeRewound(by_ms))?;
+    draft.put(key::rewound(), &row::Reference { number: now.0 });
+    audit(draft, &command.reason, row::audit::Change::TimeRewound(by_ms))?;
     Ok(Outcome::Done)
 }
 

@@ -95,13 +95,13 @@ impl LedgerView<'_> {
 
 /// Returns whether bought coins are being moved under the rules that make them cover a restore's
 /// losses.
-fn spends_bought(ledger: &Draft<'_>, from: Account) -> Result<bool, CommandError> {
-    Ok(from == Account::Bought && ledger.has_rule(Rule::BoughtCoinsCover)?)
+fn spends_bought(draft: &Draft<'_>, from: Account) -> Result<bool, CommandError> {
+    Ok(from == Account::Bought && draft.has_rule(Rule::BoughtCoinsCover)?)
 }
 
 /// A restored ledger may lack a withdrawal of its bought coins (guarantee P4).
-fn check_reconciled(ledger: &Draft<'_>) -> Result<(), CommandError> {
-    if ledger.view().must_reconcile_payouts()? {
+fn check_reconciled(draft: &Draft<'_>) -> Result<(), CommandError> {
+    if draft.view().must_reconcile_payouts()? {
         let problem = "cannot be taken from bought coins until the restored ledger is reconciled";
         return Err(invalid("amount_atomic", problem).into());
     }
@@ -114,21 +114,21 @@ pub(super) fn spends_own_funds(command: &MoveFunds) -> bool {
 
 /// Rejects an amount that the account holds, but that may have left the wallet (guarantee P4).
 pub(super) fn check_spendable(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &MoveFunds,
 ) -> Result<(), CommandError> {
-    let mut spendable_atomic = ledger.spendable_atomic(command.from())?;
-    if command.to() == Account::Mature && ledger.has_rule(Rule::CashOnly)? {
+    let mut spendable_atomic = draft.spendable_atomic(command.from())?;
+    if command.to() == Account::Mature && draft.has_rule(Rule::CashOnly)? {
         // The part that repays the miner's debt needs no coins, so a debt can be written off.
-        check_address(ledger, "miner", &command.miner)?;
-        let debt_atomic = ledger.get_or_default(&key::miner(&command.miner))?.debt_atomic;
+        check_address(draft, "miner", &command.miner)?;
+        let debt_atomic = draft.get_or_default(&key::miner(&command.miner))?.debt_atomic;
         spendable_atomic = spendable_atomic.saturating_add(debt_atomic);
     }
-    if spendable_atomic < command.amount_atomic.min(ledger.account(command.from())?) {
+    if spendable_atomic < command.amount_atomic.min(draft.account(command.from())?) {
         let problem = format!(
             "must be at most {}: the rest is retained until `reconciled` is covered and missing \
              funds are recorded, and for miners' debts",
-            ledger.coin.currency.amount(spendable_atomic)
+            draft.coin.currency.amount(spendable_atomic)
         );
         return Err(invalid("amount_atomic", problem).into());
     }

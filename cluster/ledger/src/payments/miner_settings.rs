@@ -95,38 +95,38 @@ pub(crate) fn prefer(
 
 /// Replaces a miner's threshold if it equals `expected_atomic`. Returns whether it did.
 pub(crate) fn replace_threshold(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     miner: &str,
     expected_atomic: u64,
     threshold_atomic: u64,
 ) -> Result<bool, CommandError> {
-    let before = ledger.get_or_default(&key::preferences(miner))?;
+    let before = draft.get_or_default(&key::preferences(miner))?;
     let is_expected = before.payout_threshold_atomic == expected_atomic;
     if is_expected {
-        store_preferences(ledger, miner, threshold_atomic, before.scheme())?;
+        store_preferences(draft, miner, threshold_atomic, before.scheme())?;
     }
     Ok(is_expected)
 }
 
 fn store_preferences(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     miner: &str,
     payout_threshold_atomic: u64,
     scheme: Scheme,
 ) -> Result<(), CommandError> {
     let record_key = key::preferences(miner);
     if payout_threshold_atomic == 0 && scheme == Scheme::Unspecified {
-        ledger.delete(record_key);
+        draft.delete(record_key);
     } else {
         let preferences = row::MinerPreferences {
             payout_threshold_atomic,
             scheme: scheme.into(),
-            changed_at_ms: ledger.time_ms,
-            author: ledger.author.to_owned(),
+            changed_at_ms: draft.time_ms,
+            author: draft.author.to_owned(),
         };
-        ledger.put(record_key, &preferences);
+        draft.put(record_key, &preferences);
     }
-    update_payable_index(ledger, miner)
+    update_payable_index(draft, miner)
 }
 
 /// Rejects a payee that is on hold.

@@ -117,7 +117,7 @@ fn check_provider(number: i32) -> Result<Provider, Rejection> {
 
 /// Records an action in the audit log, with the sale that it concerns, if any.
 pub(crate) fn record_audit(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     (command, event): (&str, GatewayEvent),
     sale: Option<&Sale>,
     summary: String,
@@ -125,13 +125,13 @@ pub(crate) fn record_audit(
 ) -> Result<(), CommandError> {
     let mut entry =
         row::GatewayAudit { action: command.to_owned(), summary, ..row::GatewayAudit::default() };
-    if ledger.has_rule(Rule::NamedActions)? {
+    if draft.has_rule(Rule::NamedActions)? {
         entry.set_event(event);
         if let Some(sale) = sale {
             (entry.miner, entry.amount_atomic) = (sale.miner.clone(), sale.amount_atomic);
         }
     }
-    Ok(audit(ledger, reason, row::audit::Change::Gateway(entry))?)
+    Ok(audit(draft, reason, row::audit::Change::Gateway(entry))?)
 }
 
 /// Describes a sale, such as "sale 7 (12.34 USD through PayPal)".

@@ -33,10 +33,10 @@ pub fn headline_of(branding: &Branding, coin: CoinId) -> &str {
     headline.map_or("", String::as_str)
 }
 
-pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outcome, CommandError> {
+pub(crate) fn set(draft: &mut Draft<'_>, command: &SetBranding) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     rules::check(command)?;
-    let before = ledger.get_or_default(&key::branding())?;
+    let before = draft.get_or_default(&key::branding())?;
     let mut after = before.clone();
     for (field, value) in [
         (&mut after.name, &command.name),
@@ -49,7 +49,7 @@ pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outco
     }
     if let Some(headline) = &command.headline {
         let coin = CoinId::new(command.headline_coin);
-        if ledger.view().coins()?.iter().all(|it| it.params.id != coin) {
+        if draft.view().coins()?.iter().all(|it| it.params.id != coin) {
             return Err(Rejection::UnknownCoin(coin).into());
         }
         set_headline(&mut after, coin, headline);
@@ -58,19 +58,19 @@ pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outco
         after.links.clone_from(&links.items);
     }
     if let Some(terms) = &command.terms {
-        after.terms_hash = store(ledger, key::branding_terms(), terms.as_bytes());
+        after.terms_hash = store(draft, key::branding_terms(), terms.as_bytes());
     }
     if let Some(logo) = &command.logo {
-        after.logo_hash = store(ledger, key::branding_logo(), logo);
+        after.logo_hash = store(draft, key::branding_logo(), logo);
     }
     if after != before {
-        ledger.put(key::branding(), &after);
-        notify_operators(ledger, &before, &after)?;
+        draft.put(key::branding(), &after);
+        notify_operators(draft, &before, &after)?;
         let change = row::audit::Change::BrandingChanged(BrandingChanged {
             before: Some(Box::new(before)),
             after: Some(Box::new(after)),
         });
-        audit(ledger, &command.reason, change)?;
+        audit(draft, &command.reason, change)?;
     }
     Ok(Outcome::Done)
 }
@@ -78,7 +78,7 @@ pub(crate) fn set(ledger: &mut Draft<'_>, command: &SetBranding) -> Result<Outco
 /// One owner could otherwise send the miners elsewhere unnoticed. The notification omits the new
 /// texts, so that it cannot be used to mislead the other operators as well.
 fn notify_operators(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     before: &Branding,
     after: &Branding,
 ) -> Result<(), CommandError> {
@@ -102,16 +102,16 @@ fn notify_operators(
     ];
     let changed: Vec<_> =
         parts.into_iter().filter_map(|(part, differs)| differs.then_some(part)).collect();
-    if changed.is_empty() || !ledger.has_rule(Rule::BrandingNotification)? {
+    if changed.is_empty() || !draft.has_rule(Rule::BrandingNotification)? {
         return Ok(());
     }
     let event = NotificationEvent {
-        name: ledger.author.to_owned(),
+        name: draft.author.to_owned(),
         text: changed.join(", "),
         ..security_payload(SecurityEvent::BrandingChanged)
     };
-    for operator in ledger.view().operators()? {
-        notify_user(ledger, &operator, event.clone())?;
+    for operator in draft.view().operators()? {
+        notify_user(draft, &operator, event.clone())?;
     }
     Ok(())
 }
@@ -128,12 +128,12 @@ fn set_headline(branding: &mut Branding, coin: CoinId, headline: &str) {
 }
 
 /// Stores the content and returns its hash; empty content is deleted and has an empty hash.
-fn store(ledger: &mut Draft<'_>, key: Key<BrandingContent>, content: &[u8]) -> Vec<u8> {
+fn store(draft: &mut Draft<'_>, key: Key<BrandingContent>, content: &[u8]) -> Vec<u8> {
     if content.is_empty() {
-        ledger.delete(key);
+        draft.delete(key);
         return Vec::new();
     }
     let record = BrandingContent { content: content.to_vec() };
-    ledger.put(key, &record);
+    draft.put(key, &record);
     blake3::hash(content).as_bytes().to_vec()
 }

@@ -149,9 +149,9 @@ pub(super) fn load(draft: &Draft<'_>, user_id: u64) -> Result<Option<Referrer>, 
     Ok(stored.map(|referrer| as_of(referrer, draft.time_ms)))
 }
 
-fn remove_payee(ledger: &Draft<'_>, referrer: &mut Referrer) -> Result<(), CommandError> {
+fn remove_payee(draft: &Draft<'_>, referrer: &mut Referrer) -> Result<(), CommandError> {
     let removed = std::mem::take(&mut referrer.payee);
-    if !removed.is_empty() && ledger.has_rule(Rule::PayeeSignatures)? {
+    if !removed.is_empty() && draft.has_rule(Rule::PayeeSignatures)? {
         referrer.removed_payee = removed;
     }
     Ok(())
@@ -159,22 +159,22 @@ fn remove_payee(ledger: &Draft<'_>, referrer: &mut Referrer) -> Result<(), Comma
 
 /// Returns whether this payee needs consent in the draft's coin.
 pub(super) fn needs_consent(
-    ledger: &Draft<'_>,
+    draft: &Draft<'_>,
     user_id: u64,
     payee: &str,
 ) -> Result<bool, CommandError> {
-    if !ledger.has_rule(Rule::PayeeSignatures)? {
+    if !draft.has_rule(Rule::PayeeSignatures)? {
         return Ok(false);
     }
-    let signer = ledger.view().payee_signer(user_id, ledger.coin.id)?;
+    let signer = draft.view().payee_signer(user_id, draft.coin.id)?;
     Ok(signer.is_some_and(|(_, signer)| signer != payee))
 }
 
 pub(super) fn report_awaited(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &User,
     payee: &str,
 ) -> Result<(), CommandError> {
-    let event = address_security_payload(SecurityEvent::PayeeAwaited, ledger.coin.id, payee, None);
-    policy::report(ledger, user, event)
+    let event = address_security_payload(SecurityEvent::PayeeAwaited, draft.coin.id, payee, None);
+    policy::report(draft, user, event)
 }

@@ -176,8 +176,8 @@ pub(super) fn subscribed_contacts<'a>(
 
 /// Rejects a change that must be reported while the outbox is full. This leaves the reserved
 /// capacity for changes that cannot be rejected.
-pub(crate) fn check_capacity(ledger: &Draft<'_>) -> Result<(), CommandError> {
-    if ledger.view().outbox()?.waiting < NOTIFICATIONS_MAX {
+pub(crate) fn check_capacity(draft: &Draft<'_>) -> Result<(), CommandError> {
+    if draft.view().outbox()?.waiting < NOTIFICATIONS_MAX {
         return Ok(());
     }
     let problem = "cannot be changed while the pool's notification queue is full; try again later";
@@ -185,7 +185,7 @@ pub(crate) fn check_capacity(ledger: &Draft<'_>) -> Result<(), CommandError> {
 }
 
 pub(crate) fn is_guaranteed(
-    ledger: &Draft<'_>,
+    draft: &Draft<'_>,
     event: &NotificationEvent,
 ) -> Result<bool, CommandError> {
     use SecurityEvent as E;
@@ -201,25 +201,25 @@ pub(crate) fn is_guaranteed(
     );
     Ok(is_about_destination
         && event.kind() == NotificationKind::Security
-        && ledger.has_rule(Rule::DestinationNotifications)?)
+        && draft.has_rule(Rule::DestinationNotifications)?)
 }
 
 /// Queues a notification without recording it as the contact's newest, so that nothing is merged
 /// into it.
 fn enqueue_unmerged(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user_id: u64,
     contact: &Contact,
     event: &NotificationEvent,
 ) -> Result<(), CommandError> {
-    let Some(id) = allocate_id(ledger, NOTIFICATIONS_MAX + RESERVED_MAX)? else {
-        return count_dropped(ledger);
+    let Some(id) = allocate_id(draft, NOTIFICATIONS_MAX + RESERVED_MAX)? else {
+        return count_dropped(draft);
     };
     let notification = Notification {
         coin: event.coin,
-        ..new_notification(ledger, id, user_id, contact, event.kind())
+        ..new_notification(draft, id, user_id, contact, event.kind())
     };
-    merge(ledger, notification, event)
+    merge(draft, notification, event)
 }
 
 pub(crate) fn may_receive(user: &User, kind: NotificationKind) -> bool {

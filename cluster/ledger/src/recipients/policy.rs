@@ -126,9 +126,9 @@ pub(crate) fn changes_other_settings(change: &ChangeByOwner) -> bool {
 }
 
 /// Counts a new session towards the end of the account's setup.
-pub(crate) fn count_session(ledger: &Draft<'_>, user: &mut User) -> Result<(), CommandError> {
-    let is_new = ledger.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS;
-    if is_new && user.sessions_opened < 2 && ledger.has_rule(Rule::AccountSetup)? {
+pub(crate) fn count_session(draft: &Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+    let is_new = draft.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS;
+    if is_new && user.sessions_opened < 2 && draft.has_rule(Rule::AccountSetup)? {
         user.sessions_opened += 1;
     }
     Ok(())

@@ -145,7 +145,7 @@ pub(crate) fn close(
 
 /// Consumes a signed challenge by recording it as an already closed session.
 pub(crate) fn use_challenge(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     miner: &str,
     challenge: &[u8],
 ) -> Result<(), CommandError> {
@@ -155,11 +155,11 @@ pub(crate) fn use_challenge(
         miner: miner.clone(),
         session_hash: session_hash.clone(),
         challenge: challenge.to_vec(),
-        expires_at_ms: ledger.time_ms.saturating_add(SESSION_TIME_MAX_MS),
+        expires_at_ms: draft.time_ms.saturating_add(SESSION_TIME_MAX_MS),
     };
-    open(ledger, &opening)?;
+    open(draft, &opening)?;
     let closing = CloseOwnerSession { miner, session_hash };
-    close(ledger, &closing).map(drop)
+    close(draft, &closing).map(drop)
 }
 
 pub(crate) fn is_open(owner: &row::Owner, session_hash: &[u8], now_ms: u64) -> bool {

@@ -68,11 +68,11 @@ pub(crate) fn track_miner(
 
 /// Updates the marks of the pool's accounts for a transfer that an operator has caused.
 pub(crate) fn track_pool(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     (from, to): (Account, Account),
     amount_atomic: u64,
 ) -> Result<(), CommandError> {
-    change(ledger, |funds| {
+    change(draft, |funds| {
         if let Some(marked_atomic) = marked_in(funds, from) {
             *marked_atomic = marked_atomic.saturating_sub(amount_atomic);
         }
@@ -87,12 +87,12 @@ pub(crate) fn track_pool(
 /// `undistributed_atomic` includes this credit. The part is rounded up, so that no mark is left
 /// over.
 pub(crate) fn take_share(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     from: Account,
     credit_atomic: u64,
     undistributed_atomic: u64,
 ) -> Result<u64, CommandError> {
-    change(ledger, |funds| {
+    change(draft, |funds| {
         let Some(marked_atomic) = marked_in(funds, from) else {
             return 0;
         };
@@ -114,14 +114,14 @@ fn marked_in(funds: &mut MovedFunds, account: Account) -> Option<&mut u64> {
 
 /// Writes the record only if it changed, so that a ledger without marks has no record.
 pub(crate) fn change<T>(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     edit: impl FnOnce(&mut MovedFunds) -> T,
 ) -> Result<T, CommandError> {
-    let before = ledger.get_or_default(&key::moved_funds())?;
+    let before = draft.get_or_default(&key::moved_funds())?;
     let mut funds = before.clone();
     let result = edit(&mut funds);
     if funds != before {
-        ledger.put(key::moved_funds(), &funds);
+        draft.put(key::moved_funds(), &funds);
     }
     Ok(result)
 }

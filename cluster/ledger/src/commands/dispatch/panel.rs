@@ -69,15 +69,15 @@ pub(crate) fn run_as_operator(
 }
 
 fn check_second_factor(
-    ledger: &Draft<'_>,
+    draft: &Draft<'_>,
     settings: &Settings,
     operator: &User,
 ) -> Result<(), CommandError> {
-    if !ledger.view().operators_need_second_factor(settings)? {
+    if !draft.view().operators_need_second_factor(settings)? {
         Ok(())
     } else if !has_second_factor(operator) {
         Err(UserRejection::OperatorFactorNeeded.into())
-    } else if ledger.time_ms < operator.factor_counts_from_ms {
+    } else if draft.time_ms < operator.factor_counts_from_ms {
         Err(UserRejection::OperatorFactorPending.into())
     } else {
         Ok(())

@@ -9,8 +9,8 @@ use crate::recipients::policy::DELAY_MS;
 use crate::storage::error::CommandError;
 use crate::storage::key;
 
-pub(super) fn rewind(ledger: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
-    rewrite(ledger, key::sales_below(None), |sale| {
+pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError> {
+    rewrite(draft, key::sales_below(None), |sale| {
         // The real age of the idempotency key is unknown, so another attempt could pay twice.
         if sale.state() == SaleState::Sending && sale.first_attempt_ms > now.0 {
             sale.set_state(SaleState::Unknown);
@@ -33,13 +33,13 @@ pub(super) fn rewind(ledger: &mut Draft<'_>, now: Now) -> Result<(), CommandErro
         now.cap(&mut sale.changed_at_ms);
         now.cap(&mut sale.paid_at_ms);
     })?;
-    rewrite_one(ledger, key::sales_head(), |head| {
+    rewrite_one(draft, key::sales_head(), |head| {
         now.cap_day(&mut head.day);
         now.cap(&mut head.lost_at_ms);
         head.terms_apply_from_ms = head.terms_apply_from_ms.min(now.0 + DELAY_MS);
     })?;
     for provider in PROVIDERS {
-        rewrite_one(ledger, key::gateway_of(provider), |gateway| {
+        rewrite_one(draft, key::gateway_of(provider), |gateway| {
             now.cap(&mut gateway.paused_at_ms);
             now.cap(&mut gateway.lost_since_ms);
             now.cap(&mut gateway.lost_until_ms);

@@ -93,14 +93,14 @@ pub(crate) fn settle(
 }
 
 /// Audits a manual confirmation. Only an operator's command has a reason.
-fn audit_confirmation(ledger: &mut Draft<'_>, command: &SettleBlock) -> Result<(), CommandError> {
+fn audit_confirmation(draft: &mut Draft<'_>, command: &SettleBlock) -> Result<(), CommandError> {
     if !command.reason.is_empty() {
         check_reason(&command.reason)?;
         let confirmed = row::BlockConfirmed {
             hash: command.hash.clone(),
             amount_atomic: command.amount_atomic,
         };
-        audit(ledger, &command.reason, Change::BlockConfirmed(confirmed))?;
+        audit(draft, &command.reason, Change::BlockConfirmed(confirmed))?;
     }
     Ok(())
 }

@@ -27,7 +27,7 @@ pub const IMPORTED_MAX: usize = 1_000;
 /// Credits or undoes opening balances. The ledger cannot see the wallet, so the proposer must check
 /// that the wallet covers them.
 pub(crate) fn import(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &ImportBalances,
 ) -> Result<Outcome, CommandError> {
@@ -35,15 +35,15 @@ pub(crate) fn import(
     if command.balances.len() > IMPORTED_MAX {
         return Err(invalid("balances", format!("must be at most {IMPORTED_MAX}")).into());
     }
-    ledger.begin_entry(EntryKind::OpeningBalance, Subject::Pool, &command.reason);
+    draft.begin_entry(EntryKind::OpeningBalance, Subject::Pool, &command.reason);
     let mut summary =
         row::BalancesImported { is_undone: command.is_undo, ..row::BalancesImported::default() };
     for balance in &command.balances {
-        check_address(ledger, "miner", &balance.miner)?;
+        check_address(draft, "miner", &balance.miner)?;
         let changed_atomic = if command.is_undo {
-            undo(ledger, &balance.miner)?
+            undo(draft, &balance.miner)?
         } else {
-            credit(ledger, settings, balance)?
+            credit(draft, settings, balance)?
         };
         if let Some(amount_atomic) = changed_atomic {
             summary.miners += 1;
@@ -52,14 +52,14 @@ pub(crate) fn import(
     }
     if summary.miners > 0 {
         let change = row::audit::Change::BalancesImported(summary);
-        audit(ledger, &command.reason, change)?;
+        audit(draft, &command.reason, change)?;
     }
     Ok(Outcome::Done)
 }
 
 /// Returns the amount credited, or `None` if the address already has this opening balance.
 fn credit(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     balance: &OpeningBalance,
 ) -> Result<Option<u64>, CommandError> {
@@ -68,10 +68,10 @@ fn credit(
     if *miner == settings.pool_address {
         return Err(invalid("miner", "must not be the pool's own address").into());
     }
-    if balance.threshold_atomic > ledger.coin.supply_max_atomic {
+    if balance.threshold_atomic > draft.coin.supply_max_atomic {
         return Err(invalid("threshold_atomic", "must not exceed the supply").into());
     }
-    let mut record = match ledger.get(&key::opening_balance(miner))? {
+    let mut record = match draft.get(&key::opening_balance(miner))? {
         Some(known) if known.amount_atomic == amount_atomic => return Ok(None),
         Some(known) if known.amount_atomic > 0 => {
             let problem = format!("{miner} already has a different opening balance");
@@ -79,37 +79,37 @@ fn credit(
         }
         known => known.unwrap_or_default(),
     };
-    let currency = ledger.coin.currency;
-    check_amount(Account::Deposits, remaining_supply_atomic(ledger)?, amount_atomic, currency)?;
-    let mut open = ledger.open_miner(miner)?;
-    ledger.transfer_for(&mut open, Account::Deposits, Account::Mature, amount_atomic)?;
+    let currency = draft.coin.currency;
+    check_amount(Account::Deposits, remaining_supply_atomic(draft)?, amount_atomic, currency)?;
+    let mut open = draft.open_miner(miner)?;
+    draft.transfer_for(&mut open, Account::Deposits, Account::Mature, amount_atomic)?;
     // A restored ledger may have lost an import whose balances were paid.
-    recovery::offset(ledger, &mut open, amount_atomic)?;
-    ledger.close_miner(open)?;
+    recovery::offset(draft, &mut open, amount_atomic)?;
+    draft.close_miner(open)?;
     record.amount_atomic = amount_atomic;
     let is_higher = balance.threshold_atomic > settings.payout_threshold_atomic;
-    if is_higher && miner_settings::replace_threshold(ledger, miner, 0, balance.threshold_atomic)? {
+    if is_higher && miner_settings::replace_threshold(draft, miner, 0, balance.threshold_atomic)? {
         record.threshold_atomic = balance.threshold_atomic;
     }
-    ledger.put(key::opening_balance(miner), &record);
+    draft.put(key::opening_balance(miner), &record);
     Ok(Some(amount_atomic))
 }
 
 /// Returns the amount taken back, or `None` if the address has no opening balance. Any part that
 /// was already paid out becomes debt.
-fn undo(ledger: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, CommandError> {
-    let Some(record) = ledger.get(&key::opening_balance(miner))? else {
+fn undo(draft: &mut Draft<'_>, miner: &str) -> Result<Option<u64>, CommandError> {
+    let Some(record) = draft.get(&key::opening_balance(miner))? else {
         return Ok(None);
     };
-    let deposits_atomic = ledger.account(Account::Deposits)?;
-    let currency = ledger.coin.currency;
+    let deposits_atomic = draft.account(Account::Deposits)?;
+    let currency = draft.coin.currency;
     check_amount(Account::Deposits, deposits_atomic, record.amount_atomic, currency)?;
-    let open = ledger.open_miner(miner)?;
-    debit(ledger, open, Account::Deposits, record.amount_atomic)?;
+    let open = draft.open_miner(miner)?;
+    debit(draft, open, Account::Deposits, record.amount_atomic)?;
     if record.threshold_atomic > 0 {
-        miner_settings::replace_threshold(ledger, miner, record.threshold_atomic, 0)?;
+        miner_settings::replace_threshold(draft, miner, record.threshold_atomic, 0)?;
     }
-    ledger.delete(key::opening_balance(miner));
+    draft.delete(key::opening_balance(miner));
     Ok(Some(record.amount_atomic))
 }
 

@@ -67,25 +67,25 @@ fn check_payable(settings: &Settings, field: &'static str, address: &str) -> Res
 
 /// Shares are rounded down; the remainder stays in the fee accounts for the next day.
 pub(crate) fn pay_recipients(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     _: &PayFeeRecipients,
 ) -> Result<Outcome, CommandError> {
-    if !ledger.view().are_fee_recipients_due(ledger.time_ms)? {
+    if !draft.view().are_fee_recipients_due(draft.time_ms)? {
         return Ok(Outcome::Done);
     }
-    let available_atomic = ledger.view().finalized_pool_fees()?.available_atomic;
-    ledger.begin_entry(EntryKind::FeesPaid, Subject::Pool, "");
+    let available_atomic = draft.view().finalized_pool_fees()?.available_atomic;
+    draft.begin_entry(EntryKind::FeesPaid, Subject::Pool, "");
     let mut remaining_atomic = available_atomic;
     for (address, share_bps) in &settings.fee_recipients_bps {
         let amount_atomic = basis_points(available_atomic, *share_bps);
         let moved_atomic =
-            moved::take_share(ledger, Account::FeesPplns, amount_atomic, remaining_atomic)?;
-        credit(ledger, address, amount_atomic, moved_atomic)?;
+            moved::take_share(draft, Account::FeesPplns, amount_atomic, remaining_atomic)?;
+        credit(draft, address, amount_atomic, moved_atomic)?;
         remaining_atomic = subtract(remaining_atomic, amount_atomic, "available fees")?;
     }
-    let next_day = day_of(ledger.time_ms) + 1;
-    ledger.change(key::fee_payments(), |payments| {
+    let next_day = day_of(draft.time_ms) + 1;
+    draft.change(key::fee_payments(), |payments| {
         payments.next_day = next_day;
         Ok(Outcome::Done)
     })
@@ -93,29 +93,29 @@ pub(crate) fn pay_recipients(
 
 /// The audit log records a move from each debited account, so `ReverseMove` undoes a withdrawal.
 pub(crate) fn withdraw(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &WithdrawFees,
 ) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    check_address(ledger, "miner", &command.miner)?;
+    check_address(draft, "miner", &command.miner)?;
     check_payable(settings, "miner", &command.miner)?;
-    if ledger.view().must_reconcile_payouts()? {
+    if draft.view().must_reconcile_payouts()? {
         let problem = "cannot be withdrawn until the restored ledger is reconciled";
         return Err(invalid("amount_atomic", problem).into());
     }
-    let fees = ledger.view().finalized_pool_fees()?;
+    let fees = draft.view().finalized_pool_fees()?;
     if command.number != fees.next_withdrawal {
         let problem = "another withdrawal was made in the meantime: check the audit log";
         return Err(invalid("number", problem).into());
     }
     if !(1..=fees.available_atomic).contains(&command.amount_atomic) {
-        let available = ledger.coin.currency.amount(fees.available_atomic);
+        let available = draft.coin.currency.amount(fees.available_atomic);
         let problem = format!("must be above 0 and at most the available fees ({available})");
         return Err(invalid("amount_atomic", problem).into());
     }
-    ledger.begin_entry(EntryKind::FeesPaid, Subject::Pool, &command.reason);
-    for (source, amount_atomic) in credit(ledger, &command.miner, command.amount_atomic, 0)? {
+    draft.begin_entry(EntryKind::FeesPaid, Subject::Pool, &command.reason);
+    for (source, amount_atomic) in credit(draft, &command.miner, command.amount_atomic, 0)? {
         let moved = row::audit::Change::FundsMoved(MoveFunds {
             from: source.into(),
             to: Account::Mature.into(),
@@ -125,15 +125,15 @@ pub(crate) fn withdraw(
             allows_debt: false,
             number: 0,
         });
-        audit(ledger, &command.reason, moved)?;
+        audit(draft, &command.reason, moved)?;
     }
-    if ledger.has_rule(Rule::NamedActions)? {
-        ledger.change(key::audit(ledger.entry.index), |entry| {
+    if draft.has_rule(Rule::NamedActions)? {
+        draft.change(key::audit(draft.entry.index), |entry| {
             entry.is_fee_withdrawal = true;
             Ok(())
         })?;
     }
-    ledger.change(key::fee_payments(), |payments| {
+    draft.change(key::fee_payments(), |payments| {
         payments.withdrawals = command.number;
         Ok(Outcome::Done)
     })
@@ -145,7 +145,7 @@ pub(crate) fn withdraw(
 ///
 /// `moved_atomic` is the part that an operator has moved into the fee accounts.
 fn credit(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     address: &str,
     amount_atomic: u64,
     moved_atomic: u64,
@@ -154,20 +154,20 @@ fn credit(
     if amount_atomic == 0 {
         return Ok(parts);
     }
-    let mut open = ledger.open_miner(address)?;
+    let mut open = draft.open_miner(address)?;
     let mut remaining_atomic = amount_atomic;
     for source in SOURCES {
-        let part_atomic = ledger.account(source)?.min(remaining_atomic);
+        let part_atomic = draft.account(source)?.min(remaining_atomic);
         if part_atomic > 0 {
-            ledger.transfer_for(&mut open, source, Account::Mature, part_atomic)?;
+            draft.transfer_for(&mut open, source, Account::Mature, part_atomic)?;
             parts.push((source, part_atomic));
             remaining_atomic -= part_atomic;
         }
     }
     subtract(0, remaining_atomic, "pool fees")?;
     moved::mark(&mut open.miner, moved_atomic);
-    recovery::offset(ledger, &mut open, amount_atomic)?;
-    ledger.close_miner(open)?;
+    recovery::offset(draft, &mut open, amount_atomic)?;
+    draft.close_miner(open)?;
     Ok(parts)
 }
 

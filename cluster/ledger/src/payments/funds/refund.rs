@@ -17,12 +17,12 @@ use crate::storage::key;
 use crate::storage::outcome::Outcome;
 
 pub(crate) fn settle(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &SettleRefund,
 ) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let mut sale = find(ledger, command.sale_id)?;
+    let mut sale = find(draft, command.sale_id)?;
     let Some(mut refund) = sale.refunds.pop() else {
         return Err(invalid("sale_id", "the sale has no refund").into());
     };
@@ -35,16 +35,16 @@ pub(crate) fn settle(
         return Ok(Outcome::Done);
     }
     if command.source != i32::from(Account::Unspecified) {
-        refund.credited_atomic = credit(ledger, settings, &sale, command)?;
+        refund.credited_atomic = credit(draft, settings, &sale, command)?;
     }
-    refund.settled_at_ms = ledger.time_ms;
-    let credited = ledger.coin.currency.amount(refund.credited_atomic);
+    refund.settled_at_ms = draft.time_ms;
+    let credited = draft.coin.currency.amount(refund.credited_atomic);
     let summary = format!("refund of {amount} of {} settled with {credited}", describe(&sale));
     sale.refunds.push(refund);
-    save(ledger, &sale)?;
-    ledger.delete(key::refunded_sale(sale.id));
+    save(draft, &sale)?;
+    draft.delete(key::refunded_sale(sale.id));
     record_audit(
-        ledger,
+        draft,
         ("settle_refund", GatewayEvent::RefundSettled),
         Some(&sale),
         summary,
@@ -56,7 +56,7 @@ pub(crate) fn settle(
 /// Credits the refund as an ordinary funds move, which an operator can reverse. Returns the amount
 /// credited.
 fn credit(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     sale: &Sale,
     command: &SettleRefund,
@@ -67,7 +67,7 @@ fn credit(
         "source",
         "must be bought, the reserve or a fee account",
     )?;
-    let amount_atomic = value_atomic(ledger, sale, command.amount_minor)?;
+    let amount_atomic = value_atomic(draft, sale, command.amount_minor)?;
     if amount_atomic == 0 {
         return Ok(0);
     }
@@ -80,23 +80,23 @@ fn credit(
         allows_debt: false,
         number: 0,
     };
-    move_funds(ledger, settings, &movement)?;
+    move_funds(draft, settings, &movement)?;
     // A restore may have lost the same credit and its payout. `move_funds` only offsets bought
     // coins.
     if source != Account::Bought {
-        let mut open = ledger.open_miner(&sale.miner)?;
-        recovery::offset(ledger, &mut open, amount_atomic)?;
-        ledger.close_miner(open)?;
+        let mut open = draft.open_miner(&sale.miner)?;
+        recovery::offset(draft, &mut open, amount_atomic)?;
+        draft.close_miner(open)?;
     }
     let amounts = (amount_atomic, command.amount_minor);
-    notify(ledger, sale, NotificationKind::PayoutFailed, amounts)?;
+    notify(draft, sale, NotificationKind::PayoutFailed, amounts)?;
     Ok(amount_atomic)
 }
 
 /// Converts a refund to coins at the current price, capped at the coins originally sold for that
 /// amount. Both are rounded down, so the pool keeps the remainder.
-fn value_atomic(ledger: &Draft<'_>, sale: &Sale, amount_minor: u64) -> Result<u64, CommandError> {
-    let price = ledger.view().current_price(ledger.time_ms)?;
+fn value_atomic(draft: &Draft<'_>, sale: &Sale, amount_minor: u64) -> Result<u64, CommandError> {
+    let price = draft.view().current_price(draft.time_ms)?;
     let price = price.filter(|it| it.currency == sale.currency && it.price_nano > 0);
     let Some(price) = price else {
         let problem = format!("there is no current price in {}", sale.currency);
@@ -104,7 +104,7 @@ fn value_atomic(ledger: &Draft<'_>, sale: &Sale, amount_minor: u64) -> Result<u6
     };
     let amount_minor = u128::from(amount_minor);
     let nano_per_minor = NANO / 10_u64.pow(fiat_decimals(&sale.currency));
-    let scale = u128::from(ledger.coin.currency.one_atomic()) * u128::from(nano_per_minor);
+    let scale = u128::from(draft.coin.currency.one_atomic()) * u128::from(nano_per_minor);
     let bought = amount_minor.saturating_mul(scale) / u128::from(price.price_nano);
     let sold = amount_minor * u128::from(sale.amount_atomic) / u128::from(sale.net_minor.max(1));
     Ok(u64::try_from(bought.min(sold)).unwrap_or(sale.amount_atomic))

@@ -20,16 +20,13 @@ use crate::storage::reader::{LedgerView, Result as ViewResult};
 const UNAPPROVED_MAX: usize = 1_024;
 
 /// Counts the marked funds of a new payment that needs no approval against the limit.
-pub(crate) fn count(
-    ledger: &mut Draft<'_>,
-    payment: UnapprovedPayment,
-) -> Result<(), CommandError> {
+pub(crate) fn count(draft: &mut Draft<'_>, payment: UnapprovedPayment) -> Result<(), CommandError> {
     if payment.moved_atomic == 0 {
         return Ok(());
     }
-    let mut unapproved = ledger.view().unapproved_payments(ledger.time_ms)?;
+    let mut unapproved = draft.view().unapproved_payments(draft.time_ms)?;
     unapproved.push(payment);
-    change(ledger, |funds| funds.unapproved = unapproved)
+    change(draft, |funds| funds.unapproved = unapproved)
 }
 
 impl LedgerView<'_> {

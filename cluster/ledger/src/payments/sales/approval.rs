@@ -32,26 +32,26 @@ pub struct ApprovedSale {
 }
 
 pub(crate) fn approve(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &ApproveSale,
 ) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let mut sale = find(ledger, command.sale_id)?;
-    let is_waiting = sale.state() == SaleState::Reserved && ledger.time_ms < sale.expires_at_ms;
+    let mut sale = find(draft, command.sale_id)?;
+    let is_waiting = sale.state() == SaleState::Reserved && draft.time_ms < sale.expires_at_ms;
     require(
         sale.needs_approval && (is_waiting || sale.approval.is_some()),
         "sale_id",
         "the sale is not awaiting approval",
     )?;
     let slots = (&mut sale.first_approval, &mut sale.approval);
-    if approval::add_approval(ledger, sale.needs_two_approvals, slots, &command.reason)? {
-        save(ledger, &sale)?;
-        if sale.approval.is_some() && ledger.has_rule(Rule::SaleSchedule)? {
-            remember(ledger, &sale)?;
+    if approval::add_approval(draft, sale.needs_two_approvals, slots, &command.reason)? {
+        save(draft, &sale)?;
+        if sale.approval.is_some() && draft.has_rule(Rule::SaleSchedule)? {
+            remember(draft, &sale)?;
         }
         let summary = format!("{} approved", describe(&sale));
         record_audit(
-            ledger,
+            draft,
             ("approve_sale", GatewayEvent::SaleApproved),
             Some(&sale),
             summary,
@@ -62,38 +62,38 @@ pub(crate) fn approve(
 }
 
 /// Removes an operator's approvals from unsent sales, and keeps them from passing to others.
-pub(crate) fn withdraw(ledger: &mut Draft<'_>, name: &str) -> Result<(), CommandError> {
-    let open = ledger.view().open_sales()?;
+pub(crate) fn withdraw(draft: &mut Draft<'_>, name: &str) -> Result<(), CommandError> {
+    let open = draft.view().open_sales()?;
     for mut sale in open {
         if sale.state() == SaleState::Reserved {
             approval::remove_approval((&mut sale.first_approval, &mut sale.approval), name);
-            save(ledger, &sale)?;
+            save(draft, &sale)?;
         }
     }
-    retain(ledger, |mut sale| {
+    retain(draft, |mut sale| {
         approval::remove_approval((&mut sale.first_approval, &mut sale.approval), name);
         sale.approval.is_some()
     })
 }
 
 /// Keeps an address's approval from passing to another sale.
-pub(crate) fn forget(ledger: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
-    let mut head = ledger.view().sales_head()?;
+pub(crate) fn forget(draft: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
+    let mut head = draft.view().sales_head()?;
     if head.approved_ids.remove(miner).is_some() {
-        ledger.put(key::sales_head(), &head);
+        draft.put(key::sales_head(), &head);
     }
     Ok(())
 }
 
 /// Forgets the unused approvals of all sales but those that `is_kept` accepts.
 pub(super) fn retain(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     is_kept: impl Fn(Sale) -> bool,
 ) -> Result<(), CommandError> {
-    let approved = ledger.view().sales_head()?.approved_ids;
+    let approved = draft.view().sales_head()?.approved_ids;
     for (miner, id) in approved {
-        if !is_kept(find(ledger, id)?) {
-            forget(ledger, &miner)?;
+        if !is_kept(find(draft, id)?) {
+            forget(draft, &miner)?;
         }
     }
     Ok(())
@@ -147,10 +147,10 @@ impl LedgerView<'_> {
     }
 }
 
-fn remember(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
-    let now_ms = ledger.time_ms;
-    retain(ledger, |earlier| is_valid(&earlier, now_ms))?;
-    ledger.change(key::sales_head(), |head| {
+fn remember(draft: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
+    let now_ms = draft.time_ms;
+    retain(draft, |earlier| is_valid(&earlier, now_ms))?;
+    draft.change(key::sales_head(), |head| {
         head.approved_ids.insert(sale.miner.clone(), sale.id);
         Ok(())
     })

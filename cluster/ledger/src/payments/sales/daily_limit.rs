@@ -99,18 +99,18 @@ impl LedgerView<'_> {
 }
 
 /// Charges a new sale to the half of the limit that large balances share.
-pub(super) fn count_large(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
-    let recent = ledger.view().recent_large_sales(ledger.time_ms)?;
-    ledger.change(key::sales_head(), |head| {
+pub(super) fn count_large(draft: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
+    let recent = draft.view().recent_large_sales(draft.time_ms)?;
+    draft.change(key::sales_head(), |head| {
         head.large_ids = recent.iter().chain([sale]).map(|it| it.id).collect();
         Ok(())
     })
 }
 
 /// Adds a sale to the total of the day of `time_ms`, unless a later day has started.
-pub(super) fn count(ledger: &mut Draft<'_>, sale: &Sale, time_ms: u64) -> Result<(), CommandError> {
+pub(super) fn count(draft: &mut Draft<'_>, sale: &Sale, time_ms: u64) -> Result<(), CommandError> {
     let day = day_of(time_ms);
-    ledger.change(key::sales_head(), |head| {
+    draft.change(key::sales_head(), |head| {
         if day > head.day {
             (head.day, head.day_minor) = (day, 0);
         }
@@ -123,8 +123,8 @@ pub(super) fn count(ledger: &mut Draft<'_>, sale: &Sale, time_ms: u64) -> Result
 
 /// Removes a sale that the provider has not paid from its day's total. An operator's word does not
 /// suffice for that (guarantee P13).
-pub(super) fn refund(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
-    ledger.change(key::sales_head(), |head| {
+pub(super) fn refund(draft: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
+    draft.change(key::sales_head(), |head| {
         if sale.attempts > 0 && head.day == day_of(sale.first_attempt_ms) {
             head.day_minor = head.day_minor.saturating_sub(gross_minor(sale));
         }

@@ -52,7 +52,7 @@ pub(super) fn slot<'u>(user: &'u mut User, miner: &str) -> Option<&'u mut Option
 }
 
 pub(crate) fn set(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     command: &SetDestination,
     session_id: u64,
@@ -64,12 +64,12 @@ pub(crate) fn set(
     let provider = check_provider(command.provider)?;
     check_id("destination_id", command.destination_id)?;
     check_bytes("sealed", &command.sealed, SEALED_BYTES_MAX)?;
-    let coin = coin_of(ledger, user, miner);
-    let gateway_settings = ledger.view().in_coin(coin, |it| it.gateway_settings())?;
+    let coin = coin_of(draft, user, miner);
+    let gateway_settings = draft.view().in_coin(coin, |it| it.gateway_settings())?;
     require(is_offered(&gateway_settings, provider), "provider", "is not offered by this pool")?;
-    let effective_at_ms = Subject::Payee.effective_at_ms(ledger, user)?;
+    let effective_at_ms = Subject::Payee.effective_at_ms(draft, user)?;
     let user_id = user.id;
-    let needs_signature = ledger.has_rule(Rule::DestinationSignatures)?;
+    let needs_signature = draft.has_rule(Rule::DestinationSignatures)?;
     let is_same = |known: &Destination| known.id == command.destination_id;
     let Some(entry) = slot(user, miner).filter(|it| !it.as_ref().is_some_and(is_same)) else {
         return Ok(());
@@ -80,44 +80,44 @@ pub(crate) fn set(
         provider: command.provider,
         sealed: command.sealed.clone(),
         pending: effective_at_ms.map(|until_ms| Pending { until_ms, session_id }),
-        set_at_ms: ledger.time_ms,
+        set_at_ms: draft.time_ms,
         wallet_payouts_from_ms,
         ..Destination::default()
     });
     if !needs_signature {
         let event = SecurityEvent::DestinationChanged;
-        return report(ledger, user, event, miner, effective_at_ms);
+        return report(draft, user, event, miner, effective_at_ms);
     }
     destination.set_consent(Consent::Awaited);
-    DESTINATIONS.take(ledger, &user_id.to_be_bytes())?;
-    outbox::check_capacity(ledger)?;
-    report(ledger, user, SecurityEvent::DestinationAwaited, miner, None)
+    DESTINATIONS.take(draft, &user_id.to_be_bytes())?;
+    outbox::check_capacity(draft)?;
+    report(draft, user, SecurityEvent::DestinationAwaited, miner, None)
 }
 
 pub(crate) fn sign(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &SignDestination,
 ) -> Result<Outcome, CommandError> {
     let miner = &command.miner;
-    let (mut user, destination) = current(ledger, miner, command.destination_id)?;
+    let (mut user, destination) = current(draft, miner, command.destination_id)?;
     store::check_active(&user)?;
-    match wallet_sessions::use_challenge(ledger, miner, &command.challenge) {
+    match wallet_sessions::use_challenge(draft, miner, &command.challenge) {
         // Also covers a retry after a lost response.
         Ok(()) | Err(CommandError::Rejected(_)) if destination.consent() == Consent::Signed => {
             return Ok(Outcome::Done);
         }
         used => used?,
     }
-    DESTINATION_SIGNATURES.take(ledger, &user.id.to_be_bytes())?;
-    outbox::check_capacity(ledger)?;
+    DESTINATION_SIGNATURES.take(draft, &user.id.to_be_bytes())?;
+    outbox::check_capacity(draft)?;
     if let Some(Some(stored)) = slot(&mut user, miner) {
         stored.set_consent(Consent::Signed);
         stored.wallet_payouts_from_ms = 0;
     }
-    store::save(ledger, &user)?;
+    store::save(draft, &user)?;
     let event = SecurityEvent::DestinationSigned;
-    let effective_at_ms = pending_until_ms(destination.pending, ledger.time_ms);
-    report(ledger, &user, event, miner, effective_at_ms)?;
+    let effective_at_ms = pending_until_ms(destination.pending, draft.time_ms);
+    report(draft, &user, event, miner, effective_at_ms)?;
     Ok(Outcome::Done)
 }
 
@@ -125,25 +125,25 @@ pub(crate) fn sign(
 ///
 /// Destinations that were never signed are removed, so the owner cannot confirm an intruder's by
 /// mistake. The caller saves the user.
-pub(crate) fn stop_sales(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
-    if !ledger.has_rule(Rule::DestinationSignatures)? {
+pub(crate) fn stop_sales(draft: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+    if !draft.has_rule(Rule::DestinationSignatures)? {
         return Ok(());
     }
     for miner in Vec::from_iter(user.addresses.iter().map(|it| it.miner.clone())) {
-        let coin = coin_of(ledger, user, &miner);
+        let coin = coin_of(draft, user, &miner);
         let Some(Some(destination)) = slot(user, &miner) else {
             continue;
         };
         match destination.consent() {
             Consent::Lapsed => {}
-            Consent::Awaited => remove(ledger, user, &miner)?,
+            Consent::Awaited => remove(draft, user, &miner)?,
             Consent::Inherited | Consent::Signed => {
                 destination.set_consent(Consent::Lapsed);
-                let waits = ledger.has_rule(Rule::StoppedSalesWait)?
-                    && ledger.view().in_coin(coin, |it| it.is_paid_in_fiat(&miner))?;
-                let from_ms = waits.then(|| ledger.time_ms.saturating_add(WALLET_DELAY_MS));
+                let waits = draft.has_rule(Rule::StoppedSalesWait)?
+                    && draft.view().in_coin(coin, |it| it.is_paid_in_fiat(&miner))?;
+                let from_ms = waits.then(|| draft.time_ms.saturating_add(WALLET_DELAY_MS));
                 destination.wallet_payouts_from_ms = from_ms.unwrap_or(0);
-                report(ledger, user, SecurityEvent::DestinationStopped, &miner, from_ms)?;
+                report(draft, user, SecurityEvent::DestinationStopped, &miner, from_ms)?;
             }
         }
     }
@@ -164,75 +164,75 @@ pub(crate) fn cancel_pending(
 }
 
 /// Removes the destination of an address, whichever account owns it.
-pub(crate) fn remove_by_owner(ledger: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
-    let Some(mut user) = ledger.view().owning_user(miner)? else {
+pub(crate) fn remove_by_owner(draft: &mut Draft<'_>, miner: &str) -> Result<(), CommandError> {
+    let Some(mut user) = draft.view().owning_user(miner)? else {
         return Ok(());
     };
-    remove(ledger, &mut user, miner)?;
-    store::save(ledger, &user)
+    remove(draft, &mut user, miner)?;
+    store::save(draft, &user)
 }
 
 /// Removes an address's destination. The caller saves the user.
 pub(crate) fn remove(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     miner: &str,
 ) -> Result<(), CommandError> {
     check_followed(user, miner)?;
     match slot(user, miner).and_then(Option::take) {
-        Some(_) => report(ledger, user, SecurityEvent::DestinationRemoved, miner, None),
+        Some(_) => report(draft, user, SecurityEvent::DestinationRemoved, miner, None),
         None => Ok(()),
     }
 }
 
 pub(super) fn report(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &User,
     event: SecurityEvent,
     miner: &str,
     effective_at_ms: Option<u64>,
 ) -> Result<(), CommandError> {
     let payload =
-        address_security_payload(event, coin_of(ledger, user, miner), miner, effective_at_ms);
-    policy::report(ledger, user, payload)
+        address_security_payload(event, coin_of(draft, user, miner), miner, effective_at_ms);
+    policy::report(draft, user, payload)
 }
 
 /// Returns an address's destination and its account, if the destination is still the one that the
 /// proposer saw.
-fn current(ledger: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destination), CommandError> {
-    let found = ledger.view().destination(miner)?;
+fn current(draft: &Draft<'_>, miner: &str, id: u64) -> Result<(User, Destination), CommandError> {
+    let found = draft.view().destination(miner)?;
     let Some((user_id, destination)) = found.filter(|it| it.1.id == id) else {
         let problem = "is not the address's current destination: check it again";
         return Err(invalid("destination_id", problem).into());
     };
-    Ok((store::find(ledger, user_id)?, destination))
+    Ok((store::find(draft, user_id)?, destination))
 }
 
 /// Ends the waiting period early. An operator's confirmation does not replace the wallet's
 /// signature.
 pub(crate) fn confirm(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &ConfirmDestination,
 ) -> Result<Outcome, CommandError> {
     let miner = &command.miner;
     check_reason(&command.reason)?;
-    let (mut user, destination) = current(ledger, miner, command.destination_id)?;
-    if pending_until_ms(destination.pending, ledger.time_ms).is_none() {
+    let (mut user, destination) = current(draft, miner, command.destination_id)?;
+    if pending_until_ms(destination.pending, draft.time_ms).is_none() {
         return Ok(Outcome::Done);
     }
     if let Some(Some(stored)) = slot(&mut user, miner) {
         stored.pending = None;
     }
-    store::save(ledger, &user)?;
+    store::save(draft, &user)?;
     let event = if awaits_signature(&destination) {
         SecurityEvent::DestinationAwaited
     } else {
         SecurityEvent::DestinationChanged
     };
-    report(ledger, &user, event, miner, None)?;
+    report(draft, &user, event, miner, None)?;
     let summary = format!("destination of {miner} confirmed");
     record_audit(
-        ledger,
+        draft,
         ("confirm_destination", GatewayEvent::DestinationConfirmed),
         None,
         summary,
@@ -243,19 +243,19 @@ pub(crate) fn confirm(
 
 /// Updates the destination of a sale that was just closed, if the address still has it.
 pub(super) fn record_sale_result(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     sale: &Sale,
     cause: Cause,
 ) -> Result<(), CommandError> {
-    let Some(mut user) = ledger.view().user(sale.user_id)? else {
+    let Some(mut user) = draft.view().user(sale.user_id)? else {
         return Ok(());
     };
     let present = slot(&mut user, &sale.miner).and_then(Option::as_mut);
     let Some(destination) = present.filter(|it| it.id == sale.destination_id) else {
         return Ok(());
     };
-    let has_causes = ledger.has_rule(Rule::SaleCauses)?;
-    destination.next_sale_ms = next_sale_ms(ledger, sale, cause)?;
+    let has_causes = draft.has_rule(Rule::SaleCauses)?;
+    destination.next_sale_ms = next_sale_ms(draft, sale, cause)?;
     if sale.state() == SaleState::Paid {
         destination.has_been_paid = true;
         if has_causes {
@@ -267,21 +267,21 @@ pub(super) fn record_sale_result(
     if destination.returns >= RETURNS_MAX {
         slot(&mut user, &sale.miner).and_then(Option::take);
         let event = SecurityEvent::DestinationRemoved;
-        let coin = coin_of(ledger, &user, &sale.miner);
+        let coin = coin_of(draft, &user, &sale.miner);
         let mut payload = address_security_payload(event, coin, &sale.miner, None);
         if has_causes {
             payload.provider = sale.provider;
         }
-        policy::report(ledger, &user, payload)?;
+        policy::report(draft, &user, payload)?;
     }
-    store::save(ledger, &user)
+    store::save(draft, &user)
 }
 
 /// Returns the earliest time of the sale that follows one that was just closed.
-fn next_sale_ms(ledger: &Draft<'_>, sale: &Sale, cause: Cause) -> Result<u64, CommandError> {
-    let now_ms = ledger.time_ms;
+fn next_sale_ms(draft: &Draft<'_>, sale: &Sale, cause: Cause) -> Result<u64, CommandError> {
+    let now_ms = draft.time_ms;
     Ok(match sale.state() {
-        SaleState::Paid if sale.is_part || !ledger.has_rule(Rule::SaleSchedule)? => now_ms,
+        SaleState::Paid if sale.is_part || !draft.has_rule(Rule::SaleSchedule)? => now_ms,
         SaleState::Paid => sale.first_attempt_ms.saturating_add(SALE_INTERVAL_MS),
         _ if cause == Cause::Temporary => now_ms,
         _ => now_ms.saturating_add(SALE_INTERVAL_MS),
@@ -294,24 +294,24 @@ fn next_sale_ms(ledger: &Draft<'_>, sale: &Sale, cause: Cause) -> Result<u64, Co
 /// Destinations that were pending at backup time are removed. All others restart their waiting
 /// period so that their owners can check them.
 pub(super) fn review_restored(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     kept_until_ms: u64,
 ) -> Result<(), CommandError> {
-    let restarts_wait = ledger.has_rule(Rule::RestoredDestinations)?;
-    let addresses = ledger.view().addresses_with_destination()?;
+    let restarts_wait = draft.has_rule(Rule::RestoredDestinations)?;
+    let addresses = draft.view().addresses_with_destination()?;
     for miner in addresses {
-        let Some((user_id, destination)) = ledger.view().destination(&miner)? else {
+        let Some((user_id, destination)) = draft.view().destination(&miner)? else {
             continue;
         };
-        let mut user = store::find(ledger, user_id)?;
-        if ledger.view().is_new_destination(&destination, kept_until_ms)? {
-            remove(ledger, &mut user, &miner)?;
+        let mut user = store::find(draft, user_id)?;
+        if draft.view().is_new_destination(&destination, kept_until_ms)? {
+            remove(draft, &mut user, &miner)?;
         } else if restarts_wait {
-            restart_waiting_period(ledger, &mut user, &miner)?;
+            restart_waiting_period(draft, &mut user, &miner)?;
         } else {
             continue;
         }
-        store::save(ledger, &user)?;
+        store::save(draft, &user)?;
     }
     Ok(())
 }
@@ -319,14 +319,14 @@ pub(super) fn review_restored(
 /// Restarts the waiting period. It is tied to no session, so securing the account or changing its
 /// password cancels it.
 fn restart_waiting_period(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     miner: &str,
 ) -> Result<(), CommandError> {
-    let until_ms = ledger.time_ms.saturating_add(policy::DELAY_MS);
+    let until_ms = draft.time_ms.saturating_add(policy::DELAY_MS);
     if let Some(Some(destination)) = slot(user, miner) {
         destination.pending = Some(Pending { until_ms, session_id: 0 });
     }
     let event = SecurityEvent::DestinationRestored;
-    report(ledger, user, event, miner, Some(until_ms))
+    report(draft, user, event, miner, Some(until_ms))
 }

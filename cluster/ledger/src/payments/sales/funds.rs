@@ -53,35 +53,35 @@ impl LedgerView<'_> {
     }
 }
 
-pub(super) fn record_shortage(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
-    set_unfunded(ledger, sale.provider(), sale.id)
+pub(super) fn record_shortage(draft: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
+    set_unfunded(draft, sale.provider(), sale.id)
 }
 
 /// Ends a shortage if this payment shows new funds. A smaller one may have used what was left.
-pub(super) fn record_payment(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
-    let Some(unfunded) = ledger.view().unfunded_sale(sale.provider())? else {
+pub(super) fn record_payment(draft: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
+    let Some(unfunded) = draft.view().unfunded_sale(sale.provider())? else {
         return Ok(());
     };
-    let is_outdated = ledger.has_rule(Rule::LastingShortage)?
-        && ledger.time_ms.saturating_sub(unfunded.changed_at_ms) >= REJECTION_VALID_MS;
+    let is_outdated = draft.has_rule(Rule::LastingShortage)?
+        && draft.time_ms.saturating_sub(unfunded.changed_at_ms) >= REJECTION_VALID_MS;
     let is_refilled = sale.first_attempt_ms > unfunded.last_attempt_ms
         && (is_outdated || sale.miner == unfunded.miner || sale.net_minor >= unfunded.net_minor);
-    if is_refilled { set_unfunded(ledger, sale.provider(), 0) } else { Ok(()) }
+    if is_refilled { set_unfunded(draft, sale.provider(), 0) } else { Ok(()) }
 }
 
 /// Forgets the shortages that have ended, so that the next due balance does not revive them.
-pub(crate) fn forget_ended(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
+pub(crate) fn forget_ended(draft: &mut Draft<'_>) -> Result<(), CommandError> {
     for provider in PROVIDERS {
-        let view = ledger.view();
-        if view.unfunded_sale(provider)?.is_some() && !view.lacks_funds(provider, ledger.time_ms)? {
-            set_unfunded(ledger, provider, 0)?;
+        let view = draft.view();
+        if view.unfunded_sale(provider)?.is_some() && !view.lacks_funds(provider, draft.time_ms)? {
+            set_unfunded(draft, provider, 0)?;
         }
     }
     Ok(())
 }
 
-fn set_unfunded(ledger: &mut Draft<'_>, provider: Provider, id: u64) -> Result<(), CommandError> {
-    ledger.change(key::gateway_of(provider), |gateway| {
+fn set_unfunded(draft: &mut Draft<'_>, provider: Provider, id: u64) -> Result<(), CommandError> {
+    draft.change(key::gateway_of(provider), |gateway| {
         gateway.unfunded_sale_id = id;
         Ok(())
     })

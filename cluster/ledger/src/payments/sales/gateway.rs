@@ -52,13 +52,13 @@ impl State {
 /// All coins share one provider account, so a pause applies to every coin that sells through it.
 /// Coins are resumed individually, because each may have been paused for a different reason.
 pub(crate) fn pause(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &PauseGateway,
 ) -> Result<Outcome, CommandError> {
-    pause_in_coin(ledger, command)?;
-    if command.paused && !command.until_reconciled && ledger.has_rule(Rule::UrgentGatewayPause)? {
+    pause_in_coin(draft, command)?;
+    if command.paused && !command.until_reconciled && draft.has_rule(Rule::UrgentGatewayPause)? {
         let provider = command.provider();
-        ledger.in_each_coin(|coin| {
+        draft.in_each_coin(|coin| {
             let open = coin.view().open_sales()?;
             let gateway_settings = coin.view().gateway_settings()?;
             if is_offered(&gateway_settings, provider)
@@ -72,21 +72,21 @@ pub(crate) fn pause(
     Ok(Outcome::Done)
 }
 
-fn pause_in_coin(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, CommandError> {
+fn pause_in_coin(draft: &mut Draft<'_>, command: &PauseGateway) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let provider = check_provider(command.provider)?;
-    let mut gateway = ledger.view().gateway(provider)?;
+    let mut gateway = draft.view().gateway(provider)?;
     match (State::of(&gateway), command.paused) {
         (State::Running | State::Paused, true) if command.until_reconciled => {
-            let kept_until_ms = ledger.view().last_restore()?.map(|it| it.kept_until_ms);
+            let kept_until_ms = draft.view().last_restore()?.map(|it| it.kept_until_ms);
             let since_ms =
-                kept_until_ms.unwrap_or(ledger.time_ms.saturating_sub(DEFAULT_LOOKBACK_MS));
-            require_reconciliation(ledger, provider, since_ms, &command.reason)?;
+                kept_until_ms.unwrap_or(draft.time_ms.saturating_sub(DEFAULT_LOOKBACK_MS));
+            require_reconciliation(draft, provider, since_ms, &command.reason)?;
         }
         (State::Running, true) | (State::Paused, false) => {
             let reason = command.paused.then_some(command.reason.as_str());
-            set_pause(&mut gateway, reason, ledger.time_ms);
-            ledger.put(key::gateway_of(provider), &gateway);
+            set_pause(&mut gateway, reason, draft.time_ms);
+            draft.put(key::gateway_of(provider), &gateway);
         }
         (State::Running, false) | (State::Paused | State::Unreconciled, true) => {
             return Ok(Outcome::Done);
@@ -103,7 +103,7 @@ fn pause_in_coin(ledger: &mut Draft<'_>, command: &PauseGateway) -> Result<Outco
         (GatewayEvent::Resumed, "resumed")
     };
     let summary = format!("{} {done}", provider_title(provider));
-    record_audit(ledger, ("pause_gateway", event), None, summary, &command.reason)?;
+    record_audit(draft, ("pause_gateway", event), None, summary, &command.reason)?;
     Ok(Outcome::Done)
 }
 
@@ -116,30 +116,30 @@ fn set_pause(gateway: &mut Gateway, reason: Option<&str>, now_ms: u64) {
 /// Pauses the provider's sales and on-chain payouts until reconciliation. A lost sale may have paid
 /// any balance, because its destination may also have been set during the lost period.
 pub(super) fn require_reconciliation(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     provider: Provider,
     since_ms: u64,
     reason: &str,
 ) -> Result<(), CommandError> {
-    let mut gateway = ledger.view().gateway(provider)?;
+    let mut gateway = draft.view().gateway(provider)?;
     // A second restore extends a lost period that is not reconciled yet.
     gateway.lost_since_ms =
         if gateway.must_reconcile { gateway.lost_since_ms.min(since_ms) } else { since_ms };
-    (gateway.lost_until_ms, gateway.waived_until_ms) = (ledger.time_ms, 0);
+    (gateway.lost_until_ms, gateway.waived_until_ms) = (draft.time_ms, 0);
     (gateway.must_reconcile, gateway.holds_payouts) = (true, true);
-    set_pause(&mut gateway, Some(reason), ledger.time_ms);
-    ledger.put(key::gateway_of(provider), &gateway);
-    if ledger.view().payouts_paused()?.is_none() {
+    set_pause(&mut gateway, Some(reason), draft.time_ms);
+    draft.put(key::gateway_of(provider), &gateway);
+    if draft.view().payouts_paused()?.is_none() {
         let reason = "the ledger must be reconciled with the payment gateways";
-        pause_for(ledger, reason.to_owned(), false)?;
+        pause_for(draft, reason.to_owned(), false)?;
     }
     Ok(())
 }
 
 /// Rejects resuming on-chain payouts while they wait for any provider's reconciliation.
-pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), CommandError> {
+pub(crate) fn check_payouts_may_resume(draft: &Draft<'_>) -> Result<(), CommandError> {
     for provider in PROVIDERS {
-        if ledger.view().gateway(provider)?.holds_payouts {
+        if draft.view().gateway(provider)?.holds_payouts {
             let problem = format!(
                 "the restored ledger may be missing sales that {} has paid: reconcile that gateway \
                  first, or waive its reconciliation",
@@ -154,11 +154,11 @@ pub(crate) fn check_payouts_may_resume(ledger: &Draft<'_>) -> Result<(), Command
 /// Records a comparison with the provider's records. Differences pause a running provider, and
 /// agreement about the whole lost period allows an unreconciled one to be resumed.
 pub(crate) fn reconcile(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &ReconcileGateway,
 ) -> Result<Outcome, CommandError> {
     let provider = check_provider(command.provider)?;
-    let now_ms = ledger.time_ms;
+    let now_ms = draft.time_ms;
     let title = provider_title(provider);
     let is_past = command.since_ms <= command.until_ms && command.until_ms <= now_ms;
     require(is_past, "until_ms", "must be between since_ms and the present")?;
@@ -169,7 +169,7 @@ pub(crate) fn reconcile(
         text[..text.floor_char_boundary(REASON_BYTES_MAX)].to_owned()
     };
     let differences = Vec::from_iter(command.differences.iter().take(DIFFERENCES_MAX).map(line));
-    let mut gateway = ledger.view().gateway(provider)?;
+    let mut gateway = draft.view().gateway(provider)?;
     let state = State::of(&gateway);
     let covers_lost_period =
         command.since_ms <= gateway.lost_since_ms && gateway.lost_until_ms <= command.until_ms;
@@ -177,7 +177,7 @@ pub(crate) fn reconcile(
         let reason = "the ledger and the provider's records differ";
         set_pause(&mut gateway, Some(reason), now_ms);
         record_audit(
-            ledger,
+            draft,
             ("reconcile_gateway", GatewayEvent::Paused),
             None,
             format!("{title} paused"),
@@ -189,7 +189,7 @@ pub(crate) fn reconcile(
         gateway.waived_until_ms = 0;
         let reason = "the ledger and the provider's records agree";
         record_audit(
-            ledger,
+            draft,
             ("reconcile_gateway", GatewayEvent::Reconciled),
             None,
             format!("{title} reconciled"),
@@ -198,9 +198,9 @@ pub(crate) fn reconcile(
     }
     gateway.reconciliation = Some(ReconcileGateway { differences, ..*command });
     gateway.reconciled_at_ms = now_ms;
-    ledger.put(key::gateway_of(provider), &gateway);
-    if ledger.has_rule(Rule::LastingShortage)? {
-        funds::forget_ended(ledger)?;
+    draft.put(key::gateway_of(provider), &gateway);
+    if draft.has_rule(Rule::LastingShortage)? {
+        funds::forget_ended(draft)?;
     }
     Ok(Outcome::Done)
 }
@@ -208,12 +208,12 @@ pub(crate) fn reconcile(
 /// Lets on-chain payouts resume without the provider's reconciliation, and accepts the differences
 /// that were reported last. The provider remains unreconciled.
 pub(crate) fn waive(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &WaiveReconciliation,
 ) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let provider = check_provider(command.provider)?;
-    let mut gateway = ledger.view().gateway(provider)?;
+    let mut gateway = draft.view().gateway(provider)?;
     let title = provider_title(provider);
     let until_ms = waivable_until_ms(&gateway);
     let accepts_differences = until_ms > gateway.waived_until_ms;
@@ -226,9 +226,9 @@ pub(crate) fn waive(
     };
     gateway.holds_payouts = false;
     gateway.waived_until_ms = gateway.waived_until_ms.max(until_ms);
-    ledger.put(key::gateway_of(provider), &gateway);
+    draft.put(key::gateway_of(provider), &gateway);
     record_audit(
-        ledger,
+        draft,
         ("waive_reconciliation", GatewayEvent::ReconciliationWaived),
         None,
         summary,

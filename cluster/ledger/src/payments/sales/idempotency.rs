@@ -34,10 +34,10 @@ fn address_tag(address: &[u8]) -> String {
 
 /// Derives the key for a new sale. It includes the ledger digest because sale IDs repeat after a
 /// restore, whereas the digest covers the restore itself.
-pub(super) fn new_key(ledger: &Draft<'_>, sale: &Sale) -> Result<String> {
-    let input = [&ledger.view().digest()?[..], &sale.encode_to_vec()[..]].concat();
+pub(super) fn new_key(draft: &Draft<'_>, sale: &Sale) -> Result<String> {
+    let input = [&draft.view().digest()?[..], &sale.encode_to_vec()[..]].concat();
     let unique = hex::encode(&blake3::derive_key("raftpool sale key: unique", &input)[..8]);
-    let prefix = ledger.view().sale_key_prefix()?;
+    let prefix = draft.view().sale_key_prefix()?;
     let address = address_tag(sale.miner.as_bytes());
     Ok(format!("{prefix}{address}-{:x}-{unique}", sale.amount_atomic))
 }

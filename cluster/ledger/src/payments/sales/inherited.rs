@@ -18,41 +18,41 @@ use crate::storage::record::{damaged, text};
 pub const REVIEW_BATCH_MAX: usize = 32;
 
 /// Starts the review, unless there is nothing to review.
-pub(crate) fn start(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
+pub(crate) fn start(draft: &mut Draft<'_>) -> Result<(), CommandError> {
     let review = DestinationReview::default();
-    if !next(ledger, &review)?.is_empty() {
-        ledger.put(key::destination_review(), &review);
+    if !next(draft, &review)?.is_empty() {
+        draft.put(key::destination_review(), &review);
     }
     Ok(())
 }
 
 /// Continues the review, if one is in progress.
-pub(crate) fn step(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
-    let Some(review) = ledger.get(&key::destination_review())? else {
+pub(crate) fn step(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let Some(review) = draft.get(&key::destination_review())? else {
         return Ok(());
     };
-    let found = next(ledger, &review)?;
+    let found = next(draft, &review)?;
     for (position, user_id) in &found {
-        let mut user = store::find(ledger, *user_id)?;
-        if let Some(event) = classify(&mut user, &position.miner, ledger.time_ms) {
-            store::save(ledger, &user)?;
-            report(ledger, &user, event, &position.miner, None)?;
+        let mut user = store::find(draft, *user_id)?;
+        if let Some(event) = classify(&mut user, &position.miner, draft.time_ms) {
+            store::save(draft, &user)?;
+            report(draft, &user, event, &position.miner, None)?;
         }
     }
     match found.get(REVIEW_BATCH_MAX - 1) {
-        Some((last, _)) => ledger.put(key::destination_review(), last),
-        None => ledger.delete(key::destination_review()),
+        Some((last, _)) => draft.put(key::destination_review(), last),
+        None => draft.delete(key::destination_review()),
     }
     Ok(())
 }
 
 /// Returns the next batch of destinations, each with its account ID.
 fn next(
-    ledger: &Draft<'_>,
+    draft: &Draft<'_>,
     after: &DestinationReview,
 ) -> Result<Vec<(DestinationReview, u64)>, CommandError> {
     let range = key::destination_users_after(after.coin, &after.miner);
-    Ok(ledger.view().page(range, REVIEW_BATCH_MAX, |found, owner| {
+    Ok(draft.view().page(range, REVIEW_BATCH_MAX, |found, owner| {
         let coin = key::number_after_kind(found).ok_or_else(|| damaged("destination index"))?;
         let miner = text(key::text_after_number(found))?;
         Ok((DestinationReview { coin, miner }, owner.number))

@@ -132,29 +132,29 @@ impl LedgerView<'_> {
 }
 
 pub(crate) fn attempt(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &AttemptSale,
 ) -> Result<Outcome, CommandError> {
-    check_term(ledger, command.term)?;
-    let mut sale = find(ledger, command.sale_id)?;
+    check_term(draft, command.term)?;
+    let mut sale = find(draft, command.sale_id)?;
     let is_sending = sale.state() == SaleState::Sending;
     if is_sending && (sale.attempts, sale.attempt_term) == (command.attempt, command.term) {
         return Ok(Outcome::Done);
     }
-    let step = ledger.view().sale_step(&sale, ledger.time_ms)?;
+    let step = draft.view().sale_step(&sale, draft.time_ms)?;
     let is_allowed = step == SaleStep::Attempt(command.attempt);
     require(is_allowed, "attempt", "the sale must not be sent now")?;
     sale.attempts = command.attempt;
     sale.attempt_term = command.term;
-    sale.last_attempt_ms = ledger.time_ms;
+    sale.last_attempt_ms = draft.time_ms;
     if is_sending {
-        save(ledger, &sale)?;
+        save(draft, &sale)?;
     } else {
-        sale.first_attempt_ms = ledger.time_ms;
-        if ledger.has_rule(Rule::SaleSchedule)? {
-            daily_limit::count(ledger, &sale, sale.first_attempt_ms)?;
+        sale.first_attempt_ms = draft.time_ms;
+        if draft.has_rule(Rule::SaleSchedule)? {
+            daily_limit::count(draft, &sale, sale.first_attempt_ms)?;
         }
-        enter_state(ledger, &mut sale, SaleState::Sending, "", Cause::Other)?;
+        enter_state(draft, &mut sale, SaleState::Sending, "", Cause::Other)?;
     }
     Ok(Outcome::Done)
 }
@@ -167,18 +167,18 @@ pub(crate) fn uses_refunds_or_retries(command: &RecordSaleResult) -> bool {
 }
 
 pub(crate) fn record_result(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &RecordSaleResult,
 ) -> Result<Outcome, CommandError> {
     use {SaleResult as R, SaleState as S};
-    check_term(ledger, command.term)?;
-    let mut sale = find(ledger, command.sale_id)?;
+    check_term(draft, command.term)?;
+    let mut sale = find(draft, command.sale_id)?;
     let from = sale.state();
     let result = command.result();
     // An earlier attempt that got no response may still have been executed.
     let is_only_attempt = sale.attempts == sale.attempts_without_effect.saturating_add(1)
         && sale.attempt_term == command.term;
-    let has_refunds = ledger.has_rule(Rule::Refunds)?;
+    let has_refunds = draft.has_rule(Rule::Refunds)?;
     let is_refunded = matches!(
         (from, result),
         (S::Sending | S::Sent | S::Paid, R::Reversed) | (S::Paid, R::Failed)
@@ -202,7 +202,7 @@ pub(crate) fn record_result(
     let is_identified = !cites_payment || !sale.provider_id.is_empty();
     require(is_identified, "provider_id", "must not be empty")?;
     if is_refunded && has_refunds {
-        refund::report(ledger, &mut sale, command.refunded_minor);
+        refund::report(draft, &mut sale, command.refunded_minor);
     }
     if result == R::Retrying && is_only_attempt && command.attempt_without_effect == sale.attempts {
         sale.attempts_without_effect = sale.attempts;
@@ -212,50 +212,50 @@ pub(crate) fn record_result(
         if has_refunds && matches!(to, S::Sending | S::Sent) {
             set_reason(&mut sale, &command.reason);
         }
-        save(ledger, &sale)?;
+        save(draft, &sale)?;
     } else {
-        apply_result(ledger, &mut sale, to, command)?;
+        apply_result(draft, &mut sale, to, command)?;
     }
     let is_unclaimed = to == S::Sent && command.is_destination_at_fault;
-    if is_unclaimed && sale.reason != known_reason && ledger.has_rule(Rule::SaleCauses)? {
+    if is_unclaimed && sale.reason != known_reason && draft.has_rule(Rule::SaleCauses)? {
         let amounts = (sale.amount_atomic, sale.net_minor);
-        notify(ledger, &sale, NotificationKind::PayoutHeld, amounts)?;
+        notify(draft, &sale, NotificationKind::PayoutHeld, amounts)?;
     }
     Ok(Outcome::Done)
 }
 
 /// Moves a sale to the state that the leader's finding implies.
 fn apply_result(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     sale: &mut Sale,
     to: SaleState,
     command: &RecordSaleResult,
 ) -> Result<(), CommandError> {
     let mut cause = if command.is_destination_at_fault { Cause::Destination } else { Cause::Other };
-    if to == SaleState::Returned && ledger.has_rule(Rule::SaleSchedule)? {
-        daily_limit::refund(ledger, sale)?;
+    if to == SaleState::Returned && draft.has_rule(Rule::SaleSchedule)? {
+        daily_limit::refund(draft, sale)?;
         let is_stale =
-            sale.state() == SaleState::Reserved && ledger.view().objection(sale)?.is_none();
+            sale.state() == SaleState::Reserved && draft.view().objection(sale)?.is_none();
         if is_stale || command.lacks_funds {
             cause = Cause::Temporary;
         }
     }
     if to == SaleState::Paid {
-        funds::record_payment(ledger, sale)?;
+        funds::record_payment(draft, sale)?;
     } else if to == SaleState::Returned && command.lacks_funds {
-        funds::record_shortage(ledger, sale)?;
+        funds::record_shortage(draft, sale)?;
     }
-    enter_state(ledger, sale, to, &command.reason, cause)
+    enter_state(draft, sale, to, &command.reason, cause)
 }
 
 /// Applies an operator's decision on a sale. Guarantee P12: the opposite decision can undo it.
 pub(crate) fn resolve(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &ResolveSale,
 ) -> Result<Outcome, CommandError> {
     use SaleState as S;
     check_reason(&command.reason)?;
-    let mut sale = find(ledger, command.sale_id)?;
+    let mut sale = find(draft, command.sale_id)?;
     let (from, to) = (command.from(), command.to());
     let is_allowed = match (from, to) {
         (S::Reserved | S::Unknown | S::Paid, S::Returned)
@@ -269,8 +269,8 @@ pub(crate) fn resolve(
         let problem = format!("the sale cannot be changed from {before} to {after}");
         return Err(invalid("to", problem).into());
     }
-    if from == S::Reserved && ledger.has_rule(Rule::UndonePayments)? {
-        return rejection::reject(ledger, sale, &command.reason);
+    if from == S::Reserved && draft.has_rule(Rule::UndonePayments)? {
+        return rejection::reject(draft, sale, &command.reason);
     }
     if sale.state() == to {
         return Ok(Outcome::Done);
@@ -283,11 +283,11 @@ pub(crate) fn resolve(
         sale.provider_id.clear();
     }
     record_provider_info(&mut sale, &command.provider_id, 0)?;
-    refund::discard(ledger, &mut sale)?;
-    enter_state(ledger, &mut sale, to, &command.reason, Cause::Other)?;
+    refund::discard(draft, &mut sale)?;
+    enter_state(draft, &mut sale, to, &command.reason, Cause::Other)?;
     let summary = format!("{} changed from {before} to {after}", describe(&sale));
     record_audit(
-        ledger,
+        draft,
         ("resolve_sale", GatewayEvent::SaleResolved),
         Some(&sale),
         summary,

@@ -39,7 +39,7 @@ impl LedgerView<'_> {
 
 /// Records a cumulative refund of `total_minor`, where 0 means the whole payment. The caller saves
 /// the sale.
-pub(super) fn report(ledger: &mut Draft<'_>, sale: &mut Sale, total_minor: u64) {
+pub(super) fn report(draft: &mut Draft<'_>, sale: &mut Sale, total_minor: u64) {
     let total_minor = match total_minor {
         0 => sale.net_minor,
         part_minor => part_minor.min(sale.net_minor),
@@ -53,22 +53,22 @@ pub(super) fn report(ledger: &mut Draft<'_>, sale: &mut Sale, total_minor: u64) 
         Some(refund) => refund.amount_minor += new_minor,
         None => sale.refunds.push(Refund {
             amount_minor: new_minor,
-            reported_at_ms: ledger.time_ms,
+            reported_at_ms: draft.time_ms,
             ..Refund::default()
         }),
     }
-    ledger.put(key::refunded_sale(sale.id), &Reference { number: sale.id });
+    draft.put(key::refunded_sale(sale.id), &Reference { number: sale.id });
 }
 
 /// Drops the unsettled refund of a sale that an operator reverts. The caller saves the sale.
-pub(super) fn discard(ledger: &mut Draft<'_>, sale: &mut Sale) -> Result<(), CommandError> {
+pub(super) fn discard(draft: &mut Draft<'_>, sale: &mut Sale) -> Result<(), CommandError> {
     require(
         sale.refunds.iter().all(|it| it.settled_at_ms == 0),
         "from",
         "a refund of the sale has been settled: correct the balance with `raftpool pool move`",
     )?;
     if sale.refunds.pop().is_some() {
-        ledger.delete(key::refunded_sale(sale.id));
+        draft.delete(key::refunded_sale(sale.id));
     }
     Ok(())
 }

@@ -19,31 +19,31 @@ const SEARCHED_MAX: usize = 512;
 
 /// Returns the coins if they are still reserved, ends the approval, and delays the next sale.
 pub(super) fn reject(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     named: Sale,
     reason: &str,
 ) -> Result<Outcome, CommandError> {
-    let mut sale = newest_unsent(ledger, named)?;
+    let mut sale = newest_unsent(draft, named)?;
     if sale.is_rejected {
         return Ok(Outcome::Done);
     }
     sale.is_rejected = true;
-    if ledger.has_rule(Rule::NamedActions)? {
-        ledger.author.clone_into(&mut sale.rejected_by);
+    if draft.has_rule(Rule::NamedActions)? {
+        draft.author.clone_into(&mut sale.rejected_by);
     }
     if sale.state() == SaleState::Reserved {
-        enter_state(ledger, &mut sale, SaleState::Returned, reason, Cause::Other)?;
+        enter_state(draft, &mut sale, SaleState::Returned, reason, Cause::Other)?;
     } else {
-        if ledger.has_rule(Rule::FinalSaleFailures)? {
+        if draft.has_rule(Rule::FinalSaleFailures)? {
             sale.is_replaced = Some(false);
         }
         set_reason(&mut sale, reason);
-        conclude(ledger, &sale, Cause::Other, true)?;
-        save(ledger, &sale)?;
+        conclude(draft, &sale, Cause::Other, true)?;
+        save(draft, &sale)?;
     }
     let summary = format!("{} rejected", describe(&sale));
     record_audit(
-        ledger,
+        draft,
         ("resolve_sale", GatewayEvent::SaleRejected),
         Some(&sale),
         summary,
@@ -52,11 +52,11 @@ pub(super) fn reject(
     Ok(Outcome::Done)
 }
 
-fn newest_unsent(ledger: &Draft<'_>, named: Sale) -> Result<Sale, CommandError> {
+fn newest_unsent(draft: &Draft<'_>, named: Sale) -> Result<Sale, CommandError> {
     let named_id = named.id;
     let mut later = Vec::new();
     if named.state() == SaleState::Returned {
-        later = ledger.view().miner_sales(&named.miner, None, SEARCHED_MAX)?;
+        later = draft.view().miner_sales(&named.miner, None, SEARCHED_MAX)?;
         later.retain(|sale| sale.id > named_id);
     }
     let mut sale = named;
@@ -68,7 +68,7 @@ fn newest_unsent(ledger: &Draft<'_>, named: Sale) -> Result<Sale, CommandError> 
     }
     let problem = match sale.state() {
         SaleState::Reserved => return Ok(sale),
-        SaleState::Returned if sale.is_rejected || !has_failed(ledger, &sale)? => return Ok(sale),
+        SaleState::Returned if sale.is_rejected || !has_failed(draft, &sale)? => return Ok(sale),
         SaleState::Returned => "has already failed, so its coins are back in the balance and \
                                 nothing was changed; to prevent the next sale, hold the address"
             .to_owned(),
@@ -83,8 +83,8 @@ fn newest_unsent(ledger: &Draft<'_>, named: Sale) -> Result<Sale, CommandError> 
 }
 
 /// Returns whether a returned sale has been concluded, instead of waiting for its replacement.
-fn has_failed(ledger: &Draft<'_>, sale: &Sale) -> Result<bool, CommandError> {
-    if !ledger.has_rule(Rule::FinalSaleFailures)? {
+fn has_failed(draft: &Draft<'_>, sale: &Sale) -> Result<bool, CommandError> {
+    if !draft.has_rule(Rule::FinalSaleFailures)? {
         return Ok(false);
     }
     if let Some(is_replaced) = sale.is_replaced {
@@ -92,7 +92,7 @@ fn has_failed(ledger: &Draft<'_>, sale: &Sale) -> Result<bool, CommandError> {
     }
     // A return before the rule shows in its effects: a failure ends the approval, and delays the
     // next sale.
-    let view = ledger.view();
+    let view = draft.view();
     let is_approved = view.sales_head()?.approved_ids.contains_key(&sale.miner);
     let next_sale_ms = view.destination(&sale.miner)?.map(|(_, it)| it.next_sale_ms);
     Ok(!is_approved && next_sale_ms != Some(sale.changed_at_ms))

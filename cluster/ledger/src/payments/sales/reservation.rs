@@ -21,15 +21,15 @@ use crate::storage::version::Rule;
 const VALID_MS: u64 = DAY_MS;
 
 pub(crate) fn reserve(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &ReserveSale,
 ) -> Result<Outcome, CommandError> {
-    check_term(ledger, command.term)?;
+    check_term(draft, command.term)?;
     let id = command.sale_id;
     let miner = &command.miner;
-    let now_ms = ledger.time_ms;
-    let view = ledger.view();
+    let now_ms = draft.time_ms;
+    let view = draft.view();
     if view.sale(id)?.is_some_and(|known| known.miner == *miner) {
         return Ok(Outcome::Done);
     }
@@ -64,24 +64,24 @@ pub(crate) fn reserve(
         sale.first_approval = approved.first_approval;
         sale.approval = approved.approval;
     } else {
-        approval::forget(ledger, miner)?;
+        approval::forget(draft, miner)?;
         let payment = UnapprovedPayment { payout_id: 0, sale_id: id, moved_atomic };
         // A sale must not bypass the approval limit for payouts.
         sale.needs_approval = gross_minor(&sale) > gateway_settings.approval_above_minor
-            || decide(ledger, settings, quote.amount_atomic, payment)?;
+            || decide(draft, settings, quote.amount_atomic, payment)?;
     }
     sale.needs_two_approvals = sale.needs_approval && settings.payout_two_approvals;
-    let has_schedule = ledger.has_rule(Rule::SaleSchedule)?;
+    let has_schedule = draft.has_rule(Rule::SaleSchedule)?;
     if has_schedule {
         sale.moved_atomic = moved_atomic;
     }
-    sale.key = new_key(ledger, &sale)?;
-    register(ledger, &sale)?;
+    sale.key = new_key(draft, &sale)?;
+    register(draft, &sale)?;
     if !has_schedule {
-        daily_limit::count(ledger, &sale, now_ms)?;
+        daily_limit::count(draft, &sale, now_ms)?;
     } else if is_large {
-        daily_limit::count_large(ledger, &sale)?;
+        daily_limit::count_large(draft, &sale)?;
     }
-    enter_state(ledger, &mut sale, SaleState::Reserved, "", Cause::Other)?;
+    enter_state(draft, &mut sale, SaleState::Reserved, "", Cause::Other)?;
     Ok(Outcome::Done)
 }

@@ -39,49 +39,49 @@ const OPEN_WITH_RECORDED_MAX: usize = 4_096;
 /// Prepares a restored ledger's sales for reconciliation. Does nothing for a coin that never had a
 /// gateway.
 pub(crate) fn begin(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     kept_until_ms: u64,
     reason: &str,
 ) -> Result<(), CommandError> {
-    let gateway_settings = ledger.view().gateway_settings()?;
-    let open = ledger.view().open_sales()?;
+    let gateway_settings = draft.view().gateway_settings()?;
+    let open = draft.view().open_sales()?;
     for provider in PROVIDERS {
         if is_offered(&gateway_settings, provider)
-            || ledger.get(&key::gateway_of(provider))?.is_some()
+            || draft.get(&key::gateway_of(provider))?.is_some()
         {
             let own = open.iter().filter(|sale| sale.provider() == provider);
             let since_ms = own.map(|it| it.reserved_at_ms).fold(kept_until_ms, u64::min);
-            require_reconciliation(ledger, provider, since_ms, reason)?;
+            require_reconciliation(draft, provider, since_ms, reason)?;
         }
     }
     for mut sale in open {
         sale.is_restored = true;
         if matches!(sale.state(), SaleState::Reserved | SaleState::Sending) {
             let reason = "it was open when the ledger was restored";
-            enter_state(ledger, &mut sale, SaleState::Unknown, reason, Cause::Other)?;
+            enter_state(draft, &mut sale, SaleState::Unknown, reason, Cause::Other)?;
         } else {
-            save(ledger, &sale)?;
+            save(draft, &sale)?;
         }
     }
     // The lost period may have used or withdrawn them.
-    approval::retain(ledger, |_| false)?;
-    destination::review_restored(ledger, kept_until_ms)
+    approval::retain(draft, |_| false)?;
+    destination::review_restored(draft, kept_until_ms)
 }
 
 pub(crate) fn record(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     settings: &Settings,
     command: &RecordSale,
 ) -> Result<Outcome, CommandError> {
-    check(ledger, command)?;
-    let prefix = ledger.view().sale_key_prefix()?;
+    check(draft, command)?;
+    let prefix = draft.view().sale_key_prefix()?;
     let Some(amount_atomic) = amount_of(&command.key, &prefix, &command.miner) else {
         return Err(invalid("key", "is not a key of this pool for this address").into());
     };
-    let known = ledger.view().sale_by_key(&command.key)?;
+    let known = draft.view().sale_by_key(&command.key)?;
     let mut sale = match known {
         Some(sale) => sale,
-        None => lost_sale(ledger, command, amount_atomic)?,
+        None => lost_sale(draft, command, amount_atomic)?,
     };
     require(
         (sale.provider, sale.net_minor) == (command.provider, command.net_minor)
@@ -97,16 +97,16 @@ pub(crate) fn record(
     let is_charged =
         sale.state() == SaleState::Unspecified && command.state() != SaleState::Returned;
     if is_charged {
-        record_excess(ledger, &sale)?;
+        record_excess(draft, &sale)?;
     }
-    enter_state(ledger, &mut sale, command.state(), &command.reason, Cause::Other)?;
-    if !ledger.view().must_reconcile_payouts()? && prepay_excess(ledger, &command.reason)? {
-        recovery::cover(ledger, settings, true, &command.reason)?;
+    enter_state(draft, &mut sale, command.state(), &command.reason, Cause::Other)?;
+    if !draft.view().must_reconcile_payouts()? && prepay_excess(draft, &command.reason)? {
+        recovery::cover(draft, settings, true, &command.reason)?;
     }
     let state = state_name(command.state());
     let summary = format!("{} recorded as {state}", describe(&sale));
     record_audit(
-        ledger,
+        draft,
         ("record_sale", GatewayEvent::SaleRecorded),
         Some(&sale),
         summary,
@@ -117,44 +117,44 @@ pub(crate) fn record(
 
 /// Turns the debt that remains from lost sales into prepaid amounts, and returns whether there were
 /// such sales. The caller covers the amounts.
-pub(crate) fn prepay_excess(ledger: &mut Draft<'_>, reason: &str) -> Result<bool, CommandError> {
-    let mut head = ledger.view().sales_head()?;
+pub(crate) fn prepay_excess(draft: &mut Draft<'_>, reason: &str) -> Result<bool, CommandError> {
+    let mut head = draft.view().sales_head()?;
     let excesses = take(&mut head.lost_excess_atomic);
     if excesses.is_empty() {
         return Ok(false);
     }
     let sold_at_ms = take(&mut head.lost_at_ms);
-    ledger.put(key::sales_head(), &head);
-    ledger.begin_entry(EntryKind::PayoutReconciled, Subject::Pool, reason);
+    draft.put(key::sales_head(), &head);
+    draft.begin_entry(EntryKind::PayoutReconciled, Subject::Pool, reason);
     for (miner, excess_atomic) in excesses {
-        let mut open = ledger.open_miner(&miner)?;
+        let mut open = draft.open_miner(&miner)?;
         let amount_atomic = excess_atomic.min(open.miner.debt_atomic);
         open.miner.prepaid_atomic =
             add(open.miner.prepaid_atomic, amount_atomic, "prepaid amount")?;
-        ledger.transfer_for(&mut open, Account::Reconciled, Account::Mature, amount_atomic)?;
-        ledger.close_miner(open)?;
-        recovery::record_advance(ledger, amount_atomic, 0, sold_at_ms)?;
+        draft.transfer_for(&mut open, Account::Reconciled, Account::Mature, amount_atomic)?;
+        draft.close_miner(open)?;
+        recovery::record_advance(draft, amount_atomic, 0, sold_at_ms)?;
     }
     Ok(true)
 }
 
 /// Notes what a lost sale is about to take beyond the balance. A balance that is missing because the
 /// restored ledger has paid it again is owed instead.
-fn record_excess(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
-    let view = ledger.view();
+fn record_excess(draft: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError> {
+    let view = draft.view();
     let Some(restore) = view.last_restore()? else {
         return Ok(());
     };
     if !view.has_rule(Rule::PrepaidSales)? || !view.gateway(sale.provider())?.must_reconcile {
         return Ok(());
     }
-    let balance_atomic = ledger.get_or_default(&key::miner(&sale.miner))?.balance_atomic;
-    let owed_atomic = lost::paid_again_atomic(ledger, &sale.miner, sale.amount_atomic)?;
+    let balance_atomic = draft.get_or_default(&key::miner(&sale.miner))?.balance_atomic;
+    let owed_atomic = lost::paid_again_atomic(draft, &sale.miner, sale.amount_atomic)?;
     let excess_atomic = sale.amount_atomic.saturating_sub(balance_atomic) - owed_atomic;
     if excess_atomic == 0 {
         return Ok(());
     }
-    ledger.change(key::sales_head(), |head| {
+    draft.change(key::sales_head(), |head| {
         let sum_atomic = head.lost_excess_atomic.entry(sale.miner.clone()).or_default();
         *sum_atomic = add(*sum_atomic, excess_atomic, "excess")?;
         head.lost_at_ms = head.lost_at_ms.max(sale.reserved_at_ms.min(restore.time_ms));
@@ -162,12 +162,12 @@ fn record_excess(ledger: &mut Draft<'_>, sale: &Sale) -> Result<(), CommandError
     })
 }
 
-fn check(ledger: &Draft<'_>, command: &RecordSale) -> Result<(), CommandError> {
+fn check(draft: &Draft<'_>, command: &RecordSale) -> Result<(), CommandError> {
     use SaleState::{Paid, Returned, Sent};
     check_reason(&command.reason)?;
-    check_address(ledger, "miner", &command.miner)?;
-    let gateway = ledger.view().gateway(check_provider(command.provider)?)?;
-    let open = ledger.view().sales_head()?.open_ids.len();
+    check_address(draft, "miner", &command.miner)?;
+    let gateway = draft.view().gateway(check_provider(command.provider)?)?;
+    let open = draft.view().sales_head()?.open_ids.len();
     for (is_valid, field, problem) in [
         (gateway.is_paused, "provider", "must be paused first"),
         (is_currency(&command.currency), "currency", "must be a three-letter code"),
@@ -192,11 +192,11 @@ fn check(ledger: &Draft<'_>, command: &RecordSale) -> Result<(), CommandError> {
 /// Creates the record of a lost sale. Its price and fee are unknown, and it has a seller only if
 /// the backup contains the destination.
 fn lost_sale(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &RecordSale,
     amount_atomic: u64,
 ) -> Result<Sale, CommandError> {
-    let view = ledger.view();
+    let view = draft.view();
     let seller = view.destination(&command.miner)?;
     let seller = seller.filter(|it| it.1.provider == command.provider);
     let sale = Sale {
@@ -208,11 +208,11 @@ fn lost_sale(
         amount_atomic,
         currency: command.currency.clone(),
         net_minor: command.net_minor,
-        reserved_at_ms: command.created_at_ms.min(ledger.time_ms),
+        reserved_at_ms: command.created_at_ms.min(draft.time_ms),
         is_restored: true,
         ..Sale::default()
     };
-    register(ledger, &sale)?;
-    daily_limit::count(ledger, &sale, sale.reserved_at_ms)?;
+    register(draft, &sale)?;
+    daily_limit::count(draft, &sale, sale.reserved_at_ms)?;
     Ok(sale)
 }

@@ -39,31 +39,31 @@ pub fn highest_charge_bps(terms: &GatewaySettings) -> u64 {
 /// If the new terms are worse, notifies the owners of destinations and delays sales, giving them
 /// time to switch back to on-chain payouts. Must be called before the settings are replaced.
 pub(crate) fn announce_worse_terms(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     proposed: &Settings,
 ) -> Result<(), CommandError> {
     let Some(after) = proposed.gateway.as_deref() else {
         return Ok(());
     };
-    if !ledger.has_rule(Rule::DestinationNotifications)?
-        || !are_terms_worse(&ledger.view().gateway_settings()?, after)
+    if !draft.has_rule(Rule::DestinationNotifications)?
+        || !are_terms_worse(&draft.view().gateway_settings()?, after)
     {
         return Ok(());
     }
-    let addresses = ledger.view().addresses_with_destination()?;
+    let addresses = draft.view().addresses_with_destination()?;
     if addresses.is_empty() {
         return Ok(());
     }
-    let from_ms = ledger.time_ms.saturating_add(DELAY_MS);
+    let from_ms = draft.time_ms.saturating_add(DELAY_MS);
     for miner in addresses {
-        if let Some((user_id, _)) = ledger.view().destination(&miner)? {
-            let holder = store::find(ledger, user_id)?;
+        if let Some((user_id, _)) = draft.view().destination(&miner)? {
+            let holder = store::find(draft, user_id)?;
             let event = SecurityEvent::SaleTermsChanged;
-            let payload = address_security_payload(event, ledger.coin.id, &miner, Some(from_ms));
-            notify_user(ledger, &holder, payload)?;
+            let payload = address_security_payload(event, draft.coin.id, &miner, Some(from_ms));
+            notify_user(draft, &holder, payload)?;
         }
     }
-    ledger.change(key::sales_head(), |head| {
+    draft.change(key::sales_head(), |head| {
         head.terms_apply_from_ms = from_ms;
         Ok(())
     })

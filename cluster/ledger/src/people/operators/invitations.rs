@@ -30,11 +30,11 @@ pub const INVITATIONS_MAX: usize = 20;
 const UNKNOWN: UserRejection = UserRejection::Unknown("invitation");
 
 pub(crate) fn change(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &ChangeInvitation,
 ) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let mut open = ledger.view().invitations(ledger.time_ms)?;
+    let mut open = draft.view().invitations(draft.time_ms)?;
     let position = open.iter().position(|each| each.name == command.name);
     let earlier = position.map(|position| open.remove(position));
     let (action, role) = match earlier {
@@ -42,12 +42,12 @@ pub(crate) fn change(
         Some(earlier) if command.hash.is_empty() => (UserAction::InvitationRevoked, earlier.role),
         None if command.hash.is_empty() => return Err(UNKNOWN.into()),
         _ => {
-            open.push(new(ledger, command)?);
+            open.push(new(draft, command)?);
             check_count("open invitations", open.len(), INVITATIONS_MAX)?;
             (UserAction::Invited, command.role)
         }
     };
-    save(ledger, open);
+    save(draft, open);
     let managed = row::UserManaged {
         name: command.name.clone(),
         action: action.into(),
@@ -55,31 +55,31 @@ pub(crate) fn change(
         ..row::UserManaged::default()
     };
     let change = row::audit::Change::UserManaged(managed);
-    audit(ledger, &command.reason, change)?;
+    audit(draft, &command.reason, change)?;
     Ok(Outcome::Done)
 }
 
 pub(crate) fn accept(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     command: &AcceptInvitation,
 ) -> Result<Outcome, CommandError> {
     let id = command.user_id;
     let password = &command.sealed_password;
-    let known = ledger.get(&key::user(id))?;
+    let known = draft.get(&key::user(id))?;
     if known.is_some_and(|user| user.sealed_password == *password) {
         return Ok(Outcome::Done);
     }
-    let mut open = ledger.view().invitations(ledger.time_ms)?;
+    let mut open = draft.view().invitations(draft.time_ms)?;
     let position = open.iter().position(|each| each.hash == command.hash);
     let invitation = open.remove(position.ok_or(UNKNOWN)?);
-    if let Some(mut user) = lifecycle::new(ledger, id, &invitation.name, password)? {
+    if let Some(mut user) = lifecycle::new(draft, id, &invitation.name, password)? {
         // The role was granted in the panel, so the delay for new approvers starts now.
-        set_role(ledger, &mut user, invitation.role, true)?;
-        store::save(ledger, &user)?;
+        set_role(draft, &mut user, invitation.role, true)?;
+        store::save(draft, &user)?;
         let reason = format!("accepted an invitation from {}", invitation.inviter_name);
-        audit_user_action(ledger, &user, Role::None, UserAction::Created, &reason)?;
+        audit_user_action(draft, &user, Role::None, UserAction::Created, &reason)?;
     }
-    save(ledger, open);
+    save(draft, open);
     Ok(Outcome::Done)
 }
 
@@ -102,33 +102,33 @@ impl LedgerView<'_> {
     }
 }
 
-fn new(ledger: &Draft<'_>, command: &ChangeInvitation) -> Result<Invitation, CommandError> {
+fn new(draft: &Draft<'_>, command: &ChangeInvitation) -> Result<Invitation, CommandError> {
     check_name(&command.name)?;
     check_hash("hash", &command.hash)?;
     // An unknown role decodes as `Role::None`.
     if command.role() == Role::None {
         return Err(invalid("role", "must be viewer, support, cashier or owner").into());
     }
-    if ledger.view().user_by_name(&command.name)?.is_some() {
+    if draft.view().user_by_name(&command.name)?.is_some() {
         return Err(UserRejection::NameTaken.into());
     }
-    let inviter = store::find(ledger, ledger.author_id)?;
+    let inviter = store::find(draft, draft.author_id)?;
     Ok(Invitation {
         name: command.name.clone(),
         hash: command.hash.clone(),
         role: command.role,
-        created_at_ms: ledger.time_ms,
-        expires_at_ms: ledger.time_ms.saturating_add(INVITATION_TIME_MS),
+        created_at_ms: draft.time_ms,
+        expires_at_ms: draft.time_ms.saturating_add(INVITATION_TIME_MS),
         inviter_id: inviter.id,
         inviter_name: inviter.name,
         inviter_secrets_version: inviter.secrets_version,
     })
 }
 
-fn save(ledger: &mut Draft<'_>, invitations: Vec<Invitation>) {
+fn save(draft: &mut Draft<'_>, invitations: Vec<Invitation>) {
     if invitations.is_empty() {
-        ledger.delete(key::invitations())
+        draft.delete(key::invitations())
     } else {
-        ledger.put(key::invitations(), &Invitations { invitations })
+        draft.put(key::invitations(), &Invitations { invitations })
     }
 }

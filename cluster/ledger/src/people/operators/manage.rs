@@ -41,30 +41,27 @@ pub(crate) fn create(draft: &mut Draft<'_>, command: &CreateUser) -> Result<Outc
     Ok(Outcome::Done)
 }
 
-pub(crate) fn manage(
-    ledger: &mut Draft<'_>,
-    command: &ManageUser,
-) -> Result<Outcome, CommandError> {
+pub(crate) fn manage(draft: &mut Draft<'_>, command: &ManageUser) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
-    let mut user = store::find(ledger, command.user_id)?;
+    let mut user = store::find(draft, command.user_id)?;
     let role_before = user.role();
-    let has_policy = ledger.has_rule(Rule::SensitiveChanges)?;
+    let has_policy = draft.has_rule(Rule::SensitiveChanges)?;
     let action = match &command.action {
         None => return Err(invalid("action", "is missing").into()),
         Some(Action::SetRole(role)) => {
-            let is_from_panel = ledger.author_id > 0;
-            set_role(ledger, &mut user, *role, is_from_panel)?;
+            let is_from_panel = draft.author_id > 0;
+            set_role(draft, &mut user, *role, is_from_panel)?;
             UserAction::RoleSet
         }
         Some(Action::Activate(_)) => {
             user.set_state(UserState::Active);
             // The user could not log in until now, so that time does not count as inactivity.
-            user.active_at_ms = ledger.time_ms;
+            user.active_at_ms = draft.time_ms;
             UserAction::Activated
         }
         Some(Action::Suspend(_)) => {
             user.set_state(UserState::Suspended);
-            destination::stop_sales(ledger, &mut user)?;
+            destination::stop_sales(draft, &mut user)?;
             end_sessions(&mut user, None);
             UserAction::Suspended
         }
@@ -75,61 +72,61 @@ pub(crate) fn manage(
         }
         Some(Action::RemoveFactors(_)) => {
             user.passkeys.clear();
-            secrets::remove_totp(ledger, &mut user)?;
+            secrets::remove_totp(draft, &mut user)?;
             end_sessions(&mut user, None);
             if has_policy {
                 user.former_factors = None;
-                revoke_credentials(ledger, &mut user)?;
+                revoke_credentials(draft, &mut user)?;
             }
             UserAction::FactorsRemoved
         }
         Some(Action::EndCredentials(_)) => {
-            revoke_credentials(ledger, &mut user)?;
+            revoke_credentials(draft, &mut user)?;
             UserAction::CredentialsEnded
         }
         Some(Action::SetPassword(sealed)) => {
             if has_policy {
-                let factors = securing::RecentFactors::of_operator(&ledger.view())?;
-                securing::recover(ledger, &mut user, sealed, factors)?
+                let factors = securing::RecentFactors::of_operator(&draft.view())?;
+                securing::recover(draft, &mut user, sealed, factors)?
             } else {
-                secrets::set_password(ledger, &mut user, sealed, None)?
+                secrets::set_password(draft, &mut user, sealed, None)?
             }
             UserAction::PasswordSet
         }
         Some(Action::ConfirmPayee(payee)) => {
-            consent::confirm(ledger, &user, payee)?;
+            consent::confirm(draft, &user, payee)?;
             UserAction::PayeeConfirmed
         }
         Some(Action::Delete(_)) => UserAction::Deleted,
     };
     match action {
-        UserAction::Deleted => lifecycle::delete(ledger, &user)?,
-        _ => store::save(ledger, &user)?,
+        UserAction::Deleted => lifecycle::delete(draft, &user)?,
+        _ => store::save(draft, &user)?,
     }
     let may_approve = user.role() >= Role::Cashier && user.state() == UserState::Active;
-    if ledger.has_rule(Rule::StrictApprovals)?
+    if draft.has_rule(Rule::StrictApprovals)?
         && role_before >= Role::Cashier
         && (!may_approve || action == UserAction::Deleted)
     {
-        ledger.in_each_coin(|draft| approval::withdraw(draft, &user.name))?;
+        draft.in_each_coin(|draft| approval::withdraw(draft, &user.name))?;
     }
-    audit_user_action(ledger, &user, role_before, action, &command.reason)?;
+    audit_user_action(draft, &user, role_before, action, &command.reason)?;
     Ok(Outcome::Done)
 }
 
 /// Ends all of a user's credentials. The user is notified, because tokens and links fail silently.
-fn revoke_credentials(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+fn revoke_credentials(draft: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     let revoked = std::mem::take(&mut user.credentials)
         .iter()
         .filter(|it| matches!(it.kind(), CredentialKind::ApiToken | CredentialKind::ReadLink))
-        .filter(|it| is_open(it, ledger.time_ms))
+        .filter(|it| is_open(it, draft.time_ms))
         .count();
-    if revoked > 0 && ledger.has_rule(Rule::StaffChanges)? {
+    if revoked > 0 && draft.has_rule(Rule::StaffChanges)? {
         let event = NotificationEvent {
             number: revoked as u64,
             ..security_payload(SecurityEvent::TokensRevoked)
         };
-        notify_user(ledger, user, event)?;
+        notify_user(draft, user, event)?;
     }
     Ok(())
 }

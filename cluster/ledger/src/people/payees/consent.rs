@@ -75,27 +75,23 @@ impl LedgerView<'_> {
     }
 }
 
-pub(crate) fn sign(ledger: &mut Draft<'_>, command: &SignPayee) -> Result<Outcome, CommandError> {
-    let user = store::find(ledger, command.user_id)?;
+pub(crate) fn sign(draft: &mut Draft<'_>, command: &SignPayee) -> Result<Outcome, CommandError> {
+    let user = store::find(draft, command.user_id)?;
     store::check_active(&user)?;
-    let awaited = ledger.view().awaited_payees(user.id)?;
+    let awaited = draft.view().awaited_payees(user.id)?;
     if let Some(awaited) = awaited.iter().find(|it| it.payee == command.payee) {
-        let is_signer = awaited.signer == command.signer && awaited.signer_coin == ledger.coin.id;
+        let is_signer = awaited.signer == command.signer && awaited.signer_coin == draft.coin.id;
         require(is_signer, "signer", "is not the previous commission address")?;
-        wallet_sessions::use_challenge(ledger, &command.signer, &command.challenge)?;
+        wallet_sessions::use_challenge(draft, &command.signer, &command.challenge)?;
     }
-    confirm(ledger, &user, &command.payee)?;
+    confirm(draft, &user, &command.payee)?;
     Ok(Outcome::Done)
 }
 
 /// Records consent to an awaited payee. Its delay still applies. Idempotent.
-pub(crate) fn confirm(
-    ledger: &mut Draft<'_>,
-    user: &User,
-    payee: &str,
-) -> Result<(), CommandError> {
-    let coin = coin_of(ledger, user, payee);
-    ledger.in_coin(coin, |draft| {
+pub(crate) fn confirm(draft: &mut Draft<'_>, user: &User, payee: &str) -> Result<(), CommandError> {
+    let coin = coin_of(draft, user, payee);
+    draft.in_coin(coin, |draft| {
         let is_chosen = |it: &Referrer| it.payee == payee || it.next_payee == payee;
         let referrer = load(draft, user.id)?.filter(|it| !payee.is_empty() && is_chosen(it));
         let problem = "is not the commission address that the account has chosen";
@@ -116,9 +112,9 @@ pub(crate) fn confirm(
 
 /// Migrates existing records when `Rule::PayeeSignatures` is finalized: a pending change now needs
 /// consent, and a previously removed payee is recovered from its last commission.
-pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
+pub(crate) fn upgrade(draft: &mut Draft<'_>) -> Result<(), CommandError> {
     let mut pending = Vec::new();
-    ledger.in_each_coin(|draft| {
+    draft.in_each_coin(|draft| {
         let now_ms = draft.time_ms;
         let view = draft.view();
         let referrers = view.page(key::referrers(), usize::MAX, |key, referrer| {
@@ -139,7 +135,7 @@ pub(crate) fn upgrade(ledger: &mut Draft<'_>) -> Result<(), CommandError> {
         Ok(())
     })?;
     for (coin, user_id, mut referrer) in pending {
-        ledger.in_coin(coin, |draft| {
+        draft.in_coin(coin, |draft| {
             referrer.awaits_consent = needs_consent(draft, user_id, &referrer.next_payee)?;
             if !referrer.awaits_consent {
                 return Ok(());

@@ -81,13 +81,13 @@ pub(super) fn unfollow(
 }
 
 /// Removes an address and all of the user's data that refers to it.
-fn remove(ledger: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), CommandError> {
-    let coin = coin_of(ledger, user, miner);
+fn remove(draft: &mut Draft<'_>, user: &mut User, miner: &str) -> Result<(), CommandError> {
+    let coin = coin_of(draft, user, miner);
     user.addresses.retain(|each| each.miner != miner);
     user_records::end_limited(user, |limit| limit.miner == miner);
-    ledger.in_coin(coin, |draft| payees::remove_address(draft, user, miner))?;
-    groups::remove_address(ledger, user, miner)?;
-    settings::remove_matching(ledger, user.id, |rule| rule.miner == miner)
+    draft.in_coin(coin, |draft| payees::remove_address(draft, user, miner))?;
+    groups::remove_address(draft, user, miner)?;
+    settings::remove_matching(draft, user.id, |rule| rule.miner == miner)
 }
 
 pub(super) fn claim_ownership(
@@ -160,17 +160,17 @@ pub(crate) fn disown(
 /// Ends a pending ownership. Tracking needs no proof, so the address keeps its groups and alerts if
 /// the follower limit allows.
 pub(super) fn cancel_ownership(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     miner: &str,
 ) -> Result<(), CommandError> {
-    if !ledger.has_rule(Rule::SparingRecovery)?
-        || non_owner_followers(ledger, miner)? >= FOLLOWERS_MAX
+    if !draft.has_rule(Rule::SparingRecovery)?
+        || non_owner_followers(draft, miner)? >= FOLLOWERS_MAX
     {
-        return remove(ledger, user, miner);
+        return remove(draft, user, miner);
     }
-    demote(entry(ledger, user, miner)?);
-    ledger.in_coin(coin_of(ledger, user, miner), |draft| payees::remove_recent(draft, user, miner))
+    demote(entry(draft, user, miner)?);
+    draft.in_coin(coin_of(draft, user, miner), |draft| payees::remove_recent(draft, user, miner))
 }
 
 fn demote(address: &mut FollowedAddress) {

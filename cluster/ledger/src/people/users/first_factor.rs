@@ -20,26 +20,26 @@ const ENROLMENT_MS: u64 = HOUR_MS;
 /// A password is enough to add a first 2FA method, so the other operators get time to react before
 /// that method unlocks the panel. The caller must save the user.
 pub(crate) fn delay_first_factor(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     change: &Change,
 ) -> Result<(), CommandError> {
     let is_delayed = matches!(change, Change::SetTotp(_) | Change::AddPasskey(_))
         && user.role() != Role::None
         && !has_second_factor(user)
-        && ledger.time_ms.saturating_sub(user.registered_at_ms) >= ENROLMENT_MS
-        && ledger.has_rule(Rule::OperatorFactorDelay)?;
+        && draft.time_ms.saturating_sub(user.registered_at_ms) >= ENROLMENT_MS
+        && draft.has_rule(Rule::OperatorFactorDelay)?;
     if !is_delayed {
         return Ok(());
     }
-    user.factor_counts_from_ms = ledger.time_ms.saturating_add(DELAY_MS);
+    user.factor_counts_from_ms = draft.time_ms.saturating_add(DELAY_MS);
     let event = NotificationEvent {
         name: user.name.clone(),
         effective_at_ms: user.factor_counts_from_ms,
         ..security_payload(SecurityEvent::OperatorFactorAdded)
     };
-    for operator in ledger.view().operators()? {
-        notify_user(ledger, &operator, event.clone())?;
+    for operator in draft.view().operators()? {
+        notify_user(draft, &operator, event.clone())?;
     }
     Ok(())
 }

@@ -104,11 +104,11 @@ pub(crate) fn new(
 }
 
 /// Deletes a user and all of its data. Its addresses are unaffected.
-pub(crate) fn delete(ledger: &mut Draft<'_>, user: &User) -> Result<(), CommandError> {
-    store::replace(ledger, user.id, None)?;
-    groups::remove_user(ledger, user)?;
-    ledger.in_each_coin(|draft| referrals::remove_user(draft, user.id))?;
-    notifications::remove_user(ledger, user.id)
+pub(crate) fn delete(draft: &mut Draft<'_>, user: &User) -> Result<(), CommandError> {
+    store::replace(draft, user.id, None)?;
+    groups::remove_user(draft, user)?;
+    draft.in_each_coin(|draft| referrals::remove_user(draft, user.id))?;
+    notifications::remove_user(draft, user.id)
 }
 
 /// Deletes a user at their own request and sends a final message to their contacts.

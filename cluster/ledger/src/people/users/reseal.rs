@@ -29,8 +29,8 @@ pub(crate) fn reseal(draft: &mut Draft<'_>, command: &Reseal) -> Result<Outcome,
     Ok(Outcome::Done)
 }
 
-fn reseal_user(ledger: &mut Draft<'_>, value: &Resealed) -> Result<(), CommandError> {
-    let Some(mut user) = ledger.view().user(value.user_id)? else {
+fn reseal_user(draft: &mut Draft<'_>, value: &Resealed) -> Result<(), CommandError> {
+    let Some(mut user) = draft.view().user(value.user_id)? else {
         return Ok(());
     };
     let origins = user.credentials.iter_mut().map(|it| &mut it.sealed_origin);
@@ -43,11 +43,11 @@ fn reseal_user(ledger: &mut Draft<'_>, value: &Resealed) -> Result<(), CommandEr
             sealed.clone_from(&value.after);
         }
     }
-    remove_expired(&mut user, ledger.time_ms);
-    store::save(ledger, &user)?;
-    ledger.in_each_coin(|draft| transition::reseal(draft, user.id, &value.before, &value.after))?;
+    remove_expired(&mut user, draft.time_ms);
+    store::save(draft, &user)?;
+    draft.in_each_coin(|draft| transition::reseal(draft, user.id, &value.before, &value.after))?;
     // Drop expired former contacts, which would otherwise still count as users of their key.
-    change_settings(ledger, user.id, |_, _| Ok(()))
+    change_settings(draft, user.id, |_, _| Ok(()))
 }
 
 fn reseal_contact(draft: &mut Draft<'_>, value: &Resealed) -> Result<(), CommandError> {

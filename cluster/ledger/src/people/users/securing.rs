@@ -146,11 +146,11 @@ fn lock_out(
     Ok(())
 }
 
-fn restore_addresses(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+fn restore_addresses(draft: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     for FormerAddress { miner, coin, .. } in std::mem::take(&mut user.former_addresses) {
-        let owner = ledger.get(&key::owning_user(&miner))?;
+        let owner = draft.get(&key::owning_user(&miner))?;
         if owner.is_none_or(|owner| owner.number == user.id) {
-            ledger.in_coin(CoinId::new(coin), |draft| addresses::restore(draft, user, &miner))?;
+            draft.in_coin(CoinId::new(coin), |draft| addresses::restore(draft, user, &miner))?;
         }
     }
     Ok(())
@@ -171,20 +171,20 @@ pub(crate) fn recover(
 /// Removes pending contacts, ownerships, payees and destinations, except those added by
 /// `kept_session`. Returns whether any were removed.
 pub(super) fn cancel_pending(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     user: &mut User,
     kept_session: Option<u64>,
 ) -> Result<bool, CommandError> {
-    let now_ms = ledger.time_ms;
+    let now_ms = draft.time_ms;
     let is_cancelled = |pending: Option<Pending>| {
         pending_until_ms(pending, now_ms).is_some()
             && pending.map(|it| it.session_id) != kept_session
     };
-    let spares_setup = ledger.has_rule(Rule::SparingRecovery)?;
-    let mut has_any = contacts::cancel(ledger, user.id, |contact| {
+    let spares_setup = draft.has_rule(Rule::SparingRecovery)?;
+    let mut has_any = contacts::cancel(draft, user.id, |contact| {
         is_cancelled(contact.pending) && !(spares_setup && policy::is_from_setup(user, contact))
     })?;
-    ledger.in_each_coin(|draft| {
+    draft.in_each_coin(|draft| {
         has_any |= payees::cancel(draft, user.id, kept_session)?;
         Ok(())
     })?;
@@ -192,7 +192,7 @@ pub(super) fn cancel_pending(
     let owned = user.addresses.iter().filter(|it| it.is_owned);
     let pending = owned.filter(|it| is_cancelled(it.pending));
     for miner in pending.map(|it| it.miner.clone()).collect::<Vec<_>>() {
-        addresses::cancel_ownership(ledger, user, &miner)?;
+        addresses::cancel_ownership(draft, user, &miner)?;
         has_any = true;
     }
     Ok(has_any)

@@ -26,16 +26,16 @@ use crate::storage::version::Rule;
 const REASON: &str = "reverted by securing the account";
 
 /// Records a change before it is applied, if it comes from an account session.
-pub(crate) fn record(ledger: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), CommandError> {
-    if Subject::of_owner_change(command).is_none() || !ledger.has_rule(Rule::SecuredAccounts)? {
+pub(crate) fn record(draft: &mut Draft<'_>, command: &ChangeByOwner) -> Result<(), CommandError> {
+    if Subject::of_owner_change(command).is_none() || !draft.has_rule(Rule::SecuredAccounts)? {
         return Ok(());
     }
     let miner = &command.miner;
-    let now_ms = ledger.time_ms;
-    let Some((mut user, _)) = ledger.view().authenticate(&command.session_hash, now_ms)? else {
+    let now_ms = draft.time_ms;
+    let Some((mut user, _)) = draft.view().authenticate(&command.session_hash, now_ms)? else {
         return Ok(());
     };
-    let before = current_settings(ledger, miner)?;
+    let before = current_settings(draft, miner)?;
     let threshold_atomic = command.payout_threshold_atomic;
     let after = AddressTerms {
         payout_threshold_atomic: threshold_atomic.unwrap_or(before.payout_threshold_atomic),
@@ -44,14 +44,14 @@ pub(crate) fn record(ledger: &mut Draft<'_>, command: &ChangeByOwner) -> Result<
     };
     let token = command.token.as_ref();
     let created_token_id = match token.and_then(|it| it.token_hash.get(..TOKEN_ID_BYTES)) {
-        Some(id) if ledger.get(&key::token(miner, id))?.is_none() => id.to_vec(),
+        Some(id) if draft.get(&key::token(miner, id))?.is_none() => id.to_vec(),
         _ => Vec::new(),
     };
-    let revoked = ledger.get(&key::token(miner, &command.revoked_token_id))?;
+    let revoked = draft.get(&key::token(miner, &command.revoked_token_id))?;
     remove_expired(&mut user, now_ms);
     user.terms_changes.push(TermsChange {
         miner: miner.clone(),
-        coin: ledger.coin.id.field(),
+        coin: draft.coin.id.field(),
         until_ms: now_ms.saturating_add(DELAY_MS),
         before: Some(before),
         after: Some(after),
@@ -66,24 +66,24 @@ pub(crate) fn record(ledger: &mut Draft<'_>, command: &ChangeByOwner) -> Result<
             reason: REASON.into(),
         }),
     });
-    store::save(ledger, &user)
+    store::save(draft, &user)
 }
 
 /// Reverts the recorded changes in every coin. An address is skipped if its wallet has since evicted the
 /// account or signed for another one.
-pub(super) fn revert(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
+pub(super) fn revert(draft: &mut Draft<'_>, user: &mut User) -> Result<(), CommandError> {
     let mut by_address: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for change in std::mem::take(&mut user.terms_changes).into_iter().rev() {
         let address = (change.coin, change.miner.clone());
         by_address.entry(address).or_default().push(change);
     }
     for ((coin, miner), changes) in by_address {
-        let is_own = match ledger.get(&key::owning_user(&miner))? {
+        let is_own = match draft.get(&key::owning_user(&miner))? {
             Some(owner) => owner.number == user.id,
             None => user.former_addresses.iter().any(|it| it.miner == miner),
         };
         if is_own {
-            ledger.in_coin(CoinId::new(coin), |draft| revert_address(draft, &miner, &changes))?;
+            draft.in_coin(CoinId::new(coin), |draft| revert_address(draft, &miner, &changes))?;
         }
     }
     Ok(())
@@ -91,11 +91,11 @@ pub(super) fn revert(ledger: &mut Draft<'_>, user: &mut User) -> Result<(), Comm
 
 /// `changes` are ordered newest first.
 fn revert_address(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     miner: &str,
     changes: &[TermsChange],
 ) -> Result<(), CommandError> {
-    let current = current_settings(ledger, miner)?;
+    let current = current_settings(draft, miner)?;
     let mut target = current;
     for change in changes {
         undo(&mut target, change);
@@ -105,10 +105,10 @@ fn revert_address(
                 token_id: change.created_token_id.clone(),
                 reason: REASON.into(),
             };
-            ignore_rejection(tokens::revoke(ledger, &revoke))?;
+            ignore_rejection(tokens::revoke(draft, &revoke))?;
         }
         if let Some(token) = &change.revoked_token {
-            ignore_rejection(tokens::create(ledger, token))?;
+            ignore_rejection(tokens::create(draft, token))?;
         }
     }
     if target.is_token_required != current.is_token_required {
@@ -117,11 +117,11 @@ fn revert_address(
             is_required: target.is_token_required,
             reason: REASON.into(),
         };
-        tokens::require(ledger, &rule)?;
+        tokens::require(draft, &rule)?;
     }
     let preferences = |it: AddressTerms| (it.payout_threshold_atomic, it.scheme);
     if preferences(target) != preferences(current) {
-        set_preferences(ledger, miner, target)?;
+        set_preferences(draft, miner, target)?;
     }
     Ok(())
 }
@@ -143,11 +143,11 @@ fn undo(terms: &mut AddressTerms, change: &TermsChange) {
 
 /// Restores preferences, substituting the pool's default for any value that is no longer allowed.
 fn set_preferences(
-    ledger: &mut Draft<'_>,
+    draft: &mut Draft<'_>,
     miner: &str,
     target: AddressTerms,
 ) -> Result<(), CommandError> {
-    let settings = ledger.get_or_default(&key::settings())?;
+    let settings = draft.get_or_default(&key::settings())?;
     let threshold_atomic = Some(target.payout_threshold_atomic)
         .filter(|atomic| *atomic >= settings.payout_threshold_atomic);
     let scheme = Some(target.scheme()).filter(|scheme| is_offered(&settings, *scheme));
@@ -158,7 +158,7 @@ fn set_preferences(
         reason: REASON.into(),
         ..SetMinerPreferences::default()
     };
-    ignore_rejection(miner_settings::prefer(ledger, &settings, &preferences))
+    ignore_rejection(miner_settings::prefer(draft, &settings, &preferences))
 }
 
 /// Ignores a rejection, so that a step that is no longer possible, such as restoring an expired
@@ -170,11 +170,11 @@ fn ignore_rejection(result: Result<Outcome, CommandError>) -> Result<(), Command
     }
 }
 
-fn current_settings(ledger: &Draft<'_>, miner: &str) -> Result<AddressTerms, CommandError> {
-    let preferences = ledger.get_or_default(&key::preferences(miner))?;
+fn current_settings(draft: &Draft<'_>, miner: &str) -> Result<AddressTerms, CommandError> {
+    let preferences = draft.get_or_default(&key::preferences(miner))?;
     Ok(AddressTerms {
         payout_threshold_atomic: preferences.payout_threshold_atomic,
         scheme: preferences.scheme,
-        is_token_required: ledger.get_or_default(&key::token_rule(miner))?.is_required,
+        is_token_required: draft.get_or_default(&key::token_rule(miner))?.is_required,
     })
 }
