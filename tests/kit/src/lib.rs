@@ -14,6 +14,7 @@
 //! | Reproducible randomness | [`seed`], [`Random`], [`fuzz()`] |
 //! | A slow property that is smaller in `make test` | [`cases`], [`is_full_size`] |
 //! | A generated file that is committed | [`assert_up_to_date`] |
+//! | The order of a crate's modules | [`Layers`] |
 //!
 //! `raftpool-xelis-testkit` has a mining server with scripted miners, and `raftpool-tests` runs
 //! nodes and commands as processes.
@@ -25,6 +26,7 @@ mod clock;
 mod cluster;
 mod files;
 mod fuzz;
+mod layers;
 mod port;
 mod random;
 mod wait;
@@ -33,6 +35,7 @@ pub use clock::{TestClock, hide_stalls};
 pub use cluster::ClusterHooks;
 pub use files::{assert_contains, assert_up_to_date, copy_all, is_updating, repository_file};
 pub use fuzz::fuzz;
+pub use layers::Layers;
 pub use port::free_address;
 pub use random::{Random, cases, is_full_size, seed, setting};
 pub use wait::{DEADLINE, eventually, eventually_async, eventually_within, with_timeout};
