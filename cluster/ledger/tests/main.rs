@@ -11,7 +11,6 @@ mod coins;
 mod distribution;
 mod earnings;
 mod golden;
-mod imports;
 mod incentives;
 mod integrity;
 mod memory_cluster;

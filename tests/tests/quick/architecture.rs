@@ -1,5 +1,5 @@
-//! Checks the workspace structure: crates, dependency edges, transitive dependencies and source
-//! file conventions.
+//! Checks the workspace structure: crates, dependency edges, transitive dependencies, the ledger's
+//! layers and source file conventions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -8,6 +8,7 @@ use cargo_metadata::DependencyKind::Development;
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 use raftpool_ledger::invariant::INVARIANTS;
 use raftpool_ledger::{COMMAND_VERSION_MIN, Rule};
+use raftpool_testkit::Layers;
 use raftpool_tests::files::{files_containing, files_under, repository};
 
 /// Allowed dependencies of each crate. The node and the tests,
@@ -200,6 +201,97 @@ const UNREACHABLE: &[(&str, &[&str])] = &[
     ("raftpool-monero-randomx", &["tokio"]),
 ];
 
+/// The ledger's layers with their rows, from the bottom up. A module may use only those in earlier
+/// rows.
+const LEDGER_LAYERS: &[(&str, &[&str])] = &[
+    (
+        "storage",
+        &[
+            "archive coin names period step text",
+            "key outcome",
+            "state",
+            "record",
+            "reader scan",
+            "version",
+            "error",
+            "arithmetic",
+        ],
+    ),
+    (
+        "accounting",
+        &[
+            "accounts coins",
+            "invariant payout_order",
+            "draft",
+            "audits check",
+            "history settings",
+            "journal",
+            "losses miners",
+            "fees spendable",
+            "recovery",
+        ],
+    ),
+    (
+        "mining",
+        &[
+            "meter network password_names referred reserve score tokens",
+            "bans series window workers",
+            "luck retirement worker_state",
+            "shares",
+            "blocks",
+            "reserve_forecast strays",
+        ],
+    ),
+    ("recipients", &["quota user_records wallet_sessions", "outbox", "events policy"]),
+    (
+        "payments",
+        &[
+            "blocker incentives miner_settings price",
+            "large",
+            "payouts",
+            "sales",
+            "schedule undo",
+            "funds holds",
+            "actions differences settings_change",
+            "closure wallet_move",
+        ],
+    ),
+    (
+        "people",
+        &[
+            "branding groups node_invitations payees trust",
+            "notifications",
+            "users",
+            "operators owners sweep",
+        ],
+    ),
+    (
+        "commands",
+        &[
+            "access add_coin cluster finalize search",
+            "archive restore view",
+            "rewind verify",
+            "dispatch",
+            "apply",
+            "testing",
+        ],
+    ),
+];
+
+/// The modules of the ledger that use each other. Only the first of a pair uses a later row.
+const LEDGER_PAIRS: &[(&str, &str)] = &[
+    // A draft holds the command's pending entries and writes them last; transfers are its methods.
+    ("accounting::draft", "accounting::journal"),
+    // A transfer changes a miner's record, and storing that record repays debt with a transfer.
+    ("accounting::journal", "accounting::miners"),
+    // An adopted stray becomes a block, whose settlement repays what a restore advanced for it.
+    ("mining::blocks", "mining::strays"),
+    // Both pay the same balances, under one pause, one approval limit and one reconciliation.
+    ("payments::payouts", "payments::sales"),
+    // The table of commands has a column of access, and the access table includes that column.
+    ("commands::access", "commands::dispatch"),
+];
+
 fn metadata() -> Metadata {
     MetadataCommand::new()
         .manifest_path(repository().join("Cargo.toml"))
@@ -238,6 +330,12 @@ fn crates_depend_only_along_the_allowed_edges() {
         }
     }
     assert!(violations.is_empty(), "edges that the architecture does not allow: {violations:?}");
+}
+
+#[test]
+fn ledger_modules_import_only_from_below() {
+    let layers = Layers { rows: LEDGER_LAYERS, implied: None, exceptions: LEDGER_PAIRS };
+    layers.assert_followed_in(&repository().join("cluster/ledger/src"));
 }
 
 #[test]
