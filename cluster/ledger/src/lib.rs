@@ -4,52 +4,59 @@
 //! returns an [`Outcome`]. A rejection is an outcome too. Storage implements [`StateRead`], readers
 //! use [`view::LedgerView`], and other crates access the cluster through the [`Cluster`] handle.
 //!
-//! # Core
+//! # Layers
 //!
-//! | Module | Contents |
+//! Each folder uses only those before it in this table. `tests/tests/quick/architecture.rs` lists
+//! the order of their modules, and the five pairs that use each other. A method of `Draft` or
+//! `LedgerView` belongs to the module that defines it; the test does not see calls to one.
+//!
+//! | Folder | Contents |
 //! |---|---|
-//! | `commands::table` | The single table of commands, with their handlers, rules, scope, access and effect on approvals |
-//! | `version::rules` | The single table of behaviours that depend on the command version |
-//! | `key::table` | The single table of records. Keys are typed, so reading a record as the wrong type does not compile |
-//! | `draft` | A command's changes, which are discarded if it is rejected |
-//! | `access` | Who may use each command, nested action and setting, and what it does to funds. The panel's role check reads it, and a property test compares it with the ledger's behaviour |
-//! | `invariant` | The invariants by ID, starting at L1, and the checks that run on every command |
-//! | `verify` | Makes every subject recompute its totals from individual records |
-//! | `testing` | An in-memory cluster |
+//! | `storage` | The state, typed keys and records, outcomes, errors, arithmetic and the version's rules |
+//! | `accounting` | The draft, coins, settings, accounts, the journal and its archived history, miners and invariants |
+//! | `mining` | Shares, the window, blocks, the reserve, bans, tokens and statistics |
+//! | `recipients` | Users' records, wallet sessions and the outbox, which a payment reads or writes |
+//! | `payments` | The schedule, payouts, sales, incentives, holds, corrections and closing |
+//! | `people` | Commands of users, address owners and operators; groups, notifications and branding |
+//! | `commands` | The table of commands, access, upgrades, restores, pruning, verification, and the interfaces for other crates |
 //!
-//! # Subjects
+//! A subject, such as `shares` or `payouts`, has its command handlers in its root module, its
+//! queries in `view.rs` and its consistency checks in `verify.rs`. The root of the crate re-exports
+//! the public subjects without their layer, but code in the crate uses the full paths.
 //!
-//! Each subject, such as `shares`, `window`, `blocks`, `payouts` or `terms`, is a directory with
-//! its command handlers (its root module), queries (`view.rs`) and consistency checks
-//! (`verify.rs`).
+//! The layers are one crate because each adds methods to `LedgerView`, which another crate could
+//! do only through a trait.
 //!
-//! | Module | Contents |
-//! |---|---|
-//! | `journal`, `accounts` | Double-entry accounting. An overpayment becomes the miner's debt |
-//! | `accounts::opening` | Credits balances imported from another pool, once per address |
-//! | `shares::batches` | Rejects batches that were already applied |
-//! | `retirement` | Moves unused worker names out of lists and limits, and keeps their history |
-//! | `password_names` | Shortens the worker names that come from passwords, in every query |
-//! | `luck` | Expected and found blocks of each address and of the pool, and implausible gaps between them |
-//! | `blocks::weights`, `blocks::settlement`, `blocks::distribution` | Freeze each miner's weight when a block is found, and distribute the reward |
-//! | `payouts::reconcile`, `payouts::recovery` | Record on-chain payments that are missing from the ledger, and offset them against repeated credits |
-//! | `payouts::moved` | Funds that an operator moved, which stay subject to approval until they are paid |
-//! | `schedule` | Who is due, how much of a daily limit a balance may take, and why it waits, for payouts and sales |
-//! | `undo` | What a debit or a hold stops, and what it comes too late for |
-//! | `sales` | Buys balances that are paid through a payment gateway (`docs/internals/sales.md`) |
-//! | `incentives` | Sets aside part of each fee. The daily run pays rebates and commissions only from that amount, and bonuses only from the bonus pool |
-//! | `users`, `groups`, `notifications`, `operators` | User accounts, worker groups, notifications and roles |
-//! | `archive` | Replaces old months with summaries, and lets views read them from the archive (`docs/internals/pruning.md`) |
-//! | `closure` | Waives a closed coin's thresholds, and derives what it still owes |
-//! | `wallet_move` | Replaces a coin's own address once no payout of the former wallet can execute |
-//! | `node_invitations` | Single-use invitations with which nodes join the cluster |
-//! | `trust` | Audits CA rotations, revocations and restrictions of nodes |
+//! # Reading the money
+//!
+//! Every transfer of funds is in `accounting`, `mining` or `payments`. Read in this order, and
+//! leave each `view.rs` for later:
+//!
+//! | Step | Modules | Contents |
+//! |--:|---|---|
+//! | 1 | `storage::{state, key::table, record}` | The single table of records. Keys are typed, so reading a record as the wrong type does not compile |
+//! | 2 | `storage::{version::rules, outcome, arithmetic}` | The single table of behaviours that depend on the command version, rejections, and rounding |
+//! | 3 | `accounting::{accounts, invariant, draft}` | The accounts, the invariants from L1 on, and a command's changes, which are discarded if it is rejected |
+//! | 4 | `accounting::{journal, miners}` | Double-entry transfers. An overpayment becomes debt, and funds that an operator moved stay marked until they are paid |
+//! | 5 | `accounting::{spendable, fees, losses, recovery}` | What the pool may spend, sets aside for incentives, has lost, and has advanced after a restore |
+//! | 6 | `mining::{score, shares, window, reserve}` | What a share earns, and why a batch is credited once |
+//! | 7 | `mining::{blocks, strays}` | Weights that are frozen when a block is found, its settlement and its distribution |
+//! | 8 | `payments::{payouts, sales, schedule}` | Payment on chain and through a gateway (`docs/internals/sales.md`), and who is due. Sales own the destinations, which `recipients` stores |
+//! | 9 | `payments::incentives` | The daily run, which pays rebates and commissions only from the amount set aside, and bonuses only from the bonus pool |
+//! | 10 | `payments::{undo, holds, funds, differences}` | What a debit or a hold stops, operators' transfers and imports, and repairs |
+//! | 11 | `payments::{settings_change, closure, wallet_move}` | Changing a coin's terms, closing it, and replacing its wallet |
+//!
+//! `commands::dispatch::table` is the single table of commands, with their handlers, rules, scope,
+//! access and effect on approvals. `commands::access` says who may use each command, nested action
+//! and setting, and what it does to funds. `commands::verify` recomputes every total from its
+//! records, and `commands::archive` replaces old months with summaries
+//! (`docs/internals/pruning.md`).
 //!
 //! # Coins
 //!
 //! Every key starts with the coin's number. Each kind of record is global or exists once per coin,
-//! and `coin` presents one coin's records together with the global ones. A command runs under the
-//! coin that it names, and reaches other coins through `Draft::in_coin`. Pool-wide commands run
+//! and `CoinState` presents one coin's records together with the global ones. A command runs under
+//! the coin that it names, and reaches other coins through `Draft::in_coin`. Pool-wide commands run
 //! under the default coin, which has the pool-wide settings and their audit log. An address belongs
 //! to one coin, and amounts of different coins are never added.
 //!
@@ -61,7 +68,7 @@
 //!   digest.
 //! - Funds move only through `Draft::transfer` and `Draft::transfer_for`, and all accounts sum to
 //!   zero after every command.
-//! - Only `shares::schemes` decides how a share is paid.
+//! - Only `mining::shares::schemes` decides how a share is paid.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
