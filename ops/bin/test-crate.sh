@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds and runs the tests of one crate, which is given by its folder. Further arguments go to nextest.
+# Builds one crate, which is given by its folder, and runs those of its tests that `make test` runs.
+# Further arguments go to nextest, and select from every suite.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -10,6 +11,7 @@ if [ -z "$package" ]; then
   exit 2
 fi
 shift
+(($#)) || set -- --filterset "$(ops/bin/test-suite.sh quick --print-filter)"
 
 export RAFTPOOL_TEST_PERCENT=${RAFTPOOL_TEST_PERCENT:-10}
 # The binary's package has no tests, so it is not built. Selecting it makes cargo resolve the features
