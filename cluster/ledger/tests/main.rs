@@ -11,6 +11,7 @@ mod coins;
 mod distribution;
 mod earnings;
 mod golden;
+mod imports;
 mod incentives;
 mod integrity;
 mod memory_cluster;
