@@ -5,6 +5,7 @@ mod checks;
 mod transfer;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Weak;
 use std::time::Duration;
 
 use openraft::ChangeMembers;
@@ -19,6 +20,7 @@ use self::checks::{
 };
 use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
 use crate::membership::{Change, Member};
+use crate::monitor::every;
 use crate::network::{PeerAddress, PeerClient, peer};
 use crate::node::RaftNode;
 use crate::outdated::outdated_reason;
@@ -27,8 +29,33 @@ use crate::outdated::outdated_reason;
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 /// Timeout for the admission request to a node that is being added.
 const ADMIT_TIMEOUT: Duration = Duration::from_secs(3);
+/// Interval between the checks for an unfinished change.
+const RESUME_INTERVAL: Duration = Duration::from_secs(1);
 
 type Result = std::result::Result<(), ChangeError>;
+
+/// Finishes each change of the voters that was interrupted between its two entries, until the node is
+/// dropped. Until then, the cluster needs a majority of both the old and the new voters.
+///
+/// Any change begins with that step, so every voter requests an empty one. A leader that is still
+/// making the change, or that has no such task, therefore does the right thing too.
+pub(crate) async fn resume_changes(node: Weak<RaftNode>) {
+    let mut interval = every(RESUME_INTERVAL);
+    loop {
+        interval.tick().await;
+        let Some(node) = node.upgrade() else {
+            return;
+        };
+        let stored = node.stored_membership();
+        let is_voter = stored.voter_ids().any(|id| id == node.config.identity.node_id);
+        if is_voter
+            && stored.get_joint_config().len() > 1
+            && let Err(error) = node.promote(&[], false).await
+        {
+            tracing::debug!(%error, "cannot finish the change of voters yet");
+        }
+    }
+}
 
 impl RaftNode {
     /// Executes a change locally if this node is the leader, or else forwards it to the leader.
@@ -133,14 +160,16 @@ impl RaftNode {
         }
     }
 
-    /// Completes a joint-consensus change that a failed leader left unfinished.
+    /// Completes a change of the voters that was interrupted. Only a removal or a swap takes a vote
+    /// away, so a node that loses its vote leaves the cluster.
     async fn finish_joint(&self) -> Result {
         let stored = self.stored_membership();
         let configs = stored.membership().get_joint_config();
         match configs.last() {
             Some(last) if configs.len() > 1 => {
+                tracing::info!(voters = ?last, "finishing an interrupted change of voters");
                 let change = ChangeMembers::ReplaceAllVoters(last.clone());
-                self.write_membership(&stored, change, true).await
+                self.write_membership(&stored, change, false).await
             }
             _ => Ok(()),
         }

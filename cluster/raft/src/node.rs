@@ -20,6 +20,7 @@ use tokio::time::Instant;
 
 use crate::admission::Admission;
 use crate::certificates::CertificateStore;
+use crate::change::resume_changes;
 use crate::config::{PeerSettings, RaftNodeConfig};
 use crate::discovery::{AddressReport, run_discovery};
 use crate::divergence::{self, DivergenceStatus};
@@ -193,6 +194,7 @@ impl RaftNode {
         if self.state.is_stateless() {
             return;
         }
+        monitors.push(tokio::spawn(resume_changes(node())));
         monitors.push(tokio::spawn(scrub(node())));
         monitors.push(tokio::spawn(watch_damage(node())));
         monitors.push(tokio::spawn(stop_for_repair(node())));

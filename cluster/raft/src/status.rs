@@ -60,6 +60,8 @@ pub struct RaftStatus {
     /// Current term and leader.
     pub leadership: Leadership,
     pub voters: Vec<u64>,
+    /// The voter sets of an unfinished change, each of which must give its majority. Otherwise empty.
+    pub joint_voters: Vec<Vec<u64>>,
     pub learners: Vec<u64>,
     pub last_log_index: Option<u64>,
     /// Highest index known to be committed.
@@ -157,6 +159,10 @@ impl RaftNode {
             leadership,
             voters: membership.voter_ids().collect(),
             learners: membership.non_write_voter_ids().collect(),
+            joint_voters: match membership.get_joint_config().as_slice() {
+                [] | [_] => Vec::new(),
+                sets => sets.iter().map(|set| set.iter().copied().collect()).collect(),
+            },
             last_log_index: metrics.last_log_index,
             committed_index: index(metrics.local_committed),
             // openraft's metrics lag behind the state that readers already see.
