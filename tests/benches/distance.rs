@@ -34,7 +34,7 @@ const ROWS: [(&str, &str); 6] = [
     ("hang", "Next accepted share after the leader hangs, median"),
     ("catch-up", "Catch-up, in entries a second"),
     ("transfer", "Failed leadership transfers to a restarted node"),
-    ("far", "Reply at a distant follower with the advised timeout, median"),
+    ("far", "Reply at a distant follower after its restart, median"),
 ];
 
 #[tokio::main]
@@ -45,7 +45,7 @@ async fn main() -> Result<()> {
         (0, &["reply", "kill", "hang", "catch-up", "transfer"]),
         (100, &["reply", "kill", "hang", "transfer"]),
         (150, &["catch-up", "transfer"]),
-        (360, &["far"]),
+        (500, &["far", "kill", "hang"]),
     ];
     let mut cells = BTreeMap::new();
     for (round_trip_ms, rows) in plan {
@@ -59,7 +59,7 @@ async fn main() -> Result<()> {
             cells.insert((*row, round_trip_ms), result);
         }
     }
-    println!("| Measurement | Loopback | 100 ms | 150 ms | 360 ms |\n|---|---|---|---|---|");
+    println!("| Measurement | Loopback | 100 ms | 150 ms | 500 ms |\n|---|---|---|---|---|");
     for (row, title) in ROWS.into_iter().filter(|(row, _)| wants(row)) {
         let cells = plan.map(|(ms, _)| cells.get(&(row, ms)).map_or("", String::as_str));
         println!("| {title} | {} |", cells.join(" | "));
@@ -74,17 +74,13 @@ struct Regions {
 }
 
 impl Regions {
-    /// Starts the nodes with the default timing, or beyond its range with the advised one.
+    /// Starts the nodes with the default timing.
     async fn start(round_trip_ms: u64) -> Result<Self> {
         let (timing, round_trip) = (Timing::default(), Duration::from_millis(round_trip_ms));
         let pool = ClusterPool::start(ClusterOptions {
             pool: PoolOptions { share_difficulty: 1_000_000, ..PoolOptions::default() },
             heartbeat_ms: timing.heartbeat_ms,
-            election_timeout_ms: if round_trip <= timing.round_trip_max() {
-                timing.election_timeout_ms
-            } else {
-                3 * round_trip_ms
-            },
+            election_timeout_ms: timing.election_timeout_ms,
             // The backlog must come from the log.
             snapshot_entries: 2 * BACKLOG_ENTRIES,
             log_entries_kept: BACKLOG_ENTRIES,

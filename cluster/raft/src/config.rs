@@ -11,6 +11,7 @@ use raftpool_store::{BUFFER_BYTES_MAX, Fault, FreeBytes, Identity, OnFatal};
 
 use crate::error::RaftNodeError;
 use crate::network::Transport;
+use crate::timing::Timing;
 
 const SCRUB_INTERVAL: Duration = Duration::from_secs(6 * 3_600);
 
@@ -125,16 +126,20 @@ impl RaftNodeConfig {
 
     /// Builds and validates the openraft configuration.
     pub(crate) fn openraft(&self) -> Result<Config, RaftNodeError> {
+        let timeout_ms = self.timing.openraft_timeout_ms();
         let config = Config {
             cluster_name: "raftpool".to_owned(),
-            heartbeat_interval: self.timing.response_timeout_ms(),
-            election_timeout_min: self.timing.election_timeout_ms,
-            election_timeout_max: self.timing.election_timeout_max_ms(),
+            // This is also the timeout of a heartbeat, so `monitor` triggers the frequent ones.
+            heartbeat_interval: timeout_ms * 4 / 5,
+            election_timeout_min: timeout_ms,
+            election_timeout_max: timeout_ms * 6 / 5,
             enable_pre_vote: Some(true),
             // A restarted leader may have lost applied state. It must learn the commit index by
             // winning an election, and never assume that it is still the leader.
             enable_leader_restore: Some(false),
-            quorum_loss_probe_interval: Some(1_000.max(2 * self.timing.election_timeout_max_ms())),
+            // A leader that has lost its majority gives way under the failover rules. openraft's
+            // remedy would silence it for two leases, even if the majority returned at once.
+            quorum_loss_probe_interval: None,
             // The `replicas` module hides a reverted log from openraft until repair is safe.
             allow_log_reversion: Some(true),
             removed_leader_step_down: StepDownPolicy::After(300),
@@ -174,65 +179,6 @@ pub struct PeerSettings {
     pub authority: Option<PathBuf>,
     /// Source address for connections to peers. Defaults to any local address.
     pub connect_from: Option<IpAddr>,
-}
-
-/// Heartbeat and election timing.
-///
-/// An unresponsive leader is replaced after 2.2 to 3.4 election timeouts plus a few round trips,
-/// because followers first wait for its lease, which lasts the maximum election timeout. A leader
-/// whose process has exited is replaced sooner; see the `succession` module.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Timing {
-    /// Interval between heartbeats.
-    pub heartbeat_ms: u64,
-    /// Minimum time without a heartbeat before a node starts an election. The maximum is 1.6 times
-    /// this. Must exceed both the heartbeat interval and the duration of a slow `fsync`.
-    pub election_timeout_ms: u64,
-}
-
-impl Default for Timing {
-    /// Suits a local network: an unresponsive leader is replaced in 0.55 to 0.85 s.
-    fn default() -> Self {
-        Self { heartbeat_ms: 100, election_timeout_ms: 250 }
-    }
-}
-
-impl Timing {
-    fn election_timeout_max_ms(self) -> u64 {
-        self.election_timeout_ms.saturating_mul(8) / 5
-    }
-
-    /// Returns the timeout for a heartbeat response.
-    ///
-    /// openraft uses one setting for both this timeout and the heartbeat interval. It is given the
-    /// timeout, and this crate triggers the more frequent heartbeats itself. If responses never
-    /// arrive in time, each leader in turn loses its lease and is replaced.
-    pub(crate) fn response_timeout_ms(self) -> u64 {
-        self.heartbeat_ms.max(self.election_timeout_ms * 4 / 5)
-    }
-
-    /// Returns the longest round-trip time between nodes at which leadership is stable. A heartbeat
-    /// is sent only after the previous response, and two must fit into an election timeout.
-    pub fn round_trip_max(self) -> Duration {
-        Duration::from_millis(self.election_timeout_ms / 2)
-    }
-
-    /// Returns the timeout for a TCP handshake. Its minimum lets a node that is too distant for the
-    /// default timing connect, so that the distance is measured and reported.
-    pub(crate) fn handshake_timeout(self) -> Duration {
-        Duration::from_millis(self.election_timeout_ms.max(500))
-    }
-
-    /// Returns how long a peer may take to respond to a ping. A connection outlasts every pause that
-    /// leadership does.
-    pub(crate) fn keep_alive_timeout(self) -> Duration {
-        self.leader_loss_timeout().max(Duration::from_secs(1))
-    }
-
-    /// Returns the time without leader contact after which a new leader is expected.
-    pub(crate) fn leader_loss_timeout(self) -> Duration {
-        Duration::from_millis(2 * self.election_timeout_max_ms())
-    }
 }
 
 /// Snapshot and log retention policy.
@@ -290,11 +236,10 @@ mod tests {
 
     #[test]
     fn openraft_accepts_every_allowed_timing() {
-        for (heartbeat_ms, election_timeout_ms) in [(10, 20), (100, 250), (30_000, 60_000)] {
+        for (heartbeat_ms, election_timeout_ms) in [(10, 10), (100, 250), (60_000, 60_000)] {
             let mut config = testing::config("unused", 1);
             config.timing = Timing { heartbeat_ms, election_timeout_ms };
             let openraft = config.openraft().unwrap();
-            assert!(openraft.heartbeat_interval >= heartbeat_ms);
             assert!(openraft.heartbeat_interval < openraft.election_timeout_min);
             // openraft also uses the interval as the timeout for a heartbeat's response.
             let response_timeout = Duration::from_millis(openraft.heartbeat_interval);

@@ -79,6 +79,12 @@ impl RaftNode {
         if since_contact <= NO_CONTACT_MAX + INTERVAL {
             return None;
         }
+        if self.is_leader() {
+            let seconds = since_contact.as_secs();
+            return Some(format!(
+                "cannot reach a majority of the voters: no contact for {seconds} s"
+            ));
+        }
         let mut text = format!(
             "cannot reach the leader: no contact for {} s; the other members expect this node at \
              {known}",

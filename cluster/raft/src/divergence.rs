@@ -25,7 +25,6 @@ use futures_util::future::join_all;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
 use raftpool_store::{FailStop, StateReader};
-use tokio::time::Instant;
 
 use self::comparison::{Comparison, Difference, Finding};
 use crate::member_registry::MemberRegistry;
@@ -36,7 +35,7 @@ use crate::status::Role;
 
 pub(crate) use self::removal::MembershipView;
 
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The results of the comparisons so far.
 #[derive(Debug, Clone, Default)]
@@ -145,7 +144,6 @@ impl DivergenceWatcher {
     ) -> BTreeMap<u64, Option<peer::StatusResponse>> {
         let channels = &self.channels;
         let queries = peers.into_iter().map(|(node_id, address)| async move {
-            let sent_at = Instant::now();
             let response = channels.call(
                 (node_id, &address),
                 Purpose::Forward,
@@ -153,11 +151,7 @@ impl DivergenceWatcher {
                 peer::StatusRequest {},
                 PeerClient::status,
             );
-            let response = response.await.ok();
-            if response.is_some() {
-                self.registry.record_round_trip(node_id, sent_at.elapsed());
-            }
-            (node_id, response)
+            (node_id, response.await.ok())
         });
         join_all(queries).await.into_iter().collect()
     }

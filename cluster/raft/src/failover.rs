@@ -119,7 +119,7 @@ impl Observer {
         Situation {
             now: Instant::now(),
             own_id: node.config.identity.node_id,
-            timing: node.config.timing,
+            leader_loss_timeout: node.timeouts().leader_loss,
             resign_after: node.config.resign_after,
             may_campaign: node.may_campaign(),
             is_hung: node.is_hung.load(Ordering::Relaxed),

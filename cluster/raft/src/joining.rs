@@ -42,9 +42,7 @@ impl RaftNode {
         if let (Some(listener), Some(certificates)) = (listener, &self.certificates) {
             let identity = self.config.identity;
             let service = Service::new(self);
-            let timeout = self.config.timing.keep_alive_timeout();
-            let listener =
-                Listener::serve(listener, identity, certificates.clone(), service, timeout);
+            let listener = Listener::serve(listener, identity, certificates.clone(), service);
             *self.listener.lock() = Some(listener);
         }
         if !is_initialized && has_peers {

@@ -8,6 +8,7 @@ use futures_util::future::join_all;
 use openraft::Instant as _;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 use parking_lot::Mutex;
+use raftpool_store::Vote;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -18,12 +19,14 @@ use crate::node::RaftNode;
 
 /// Timeout for asking the seeds whether a peer may add this node. It also delays that peer's
 /// request.
-const SEEDS_TIMEOUT: Duration = Duration::from_millis(1_500);
+const SEEDS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The leader that last contacted this node, and the time of that contact.
 #[derive(Debug)]
 pub(crate) struct LeaderContact {
     last: Mutex<(Option<u64>, Instant)>,
+    /// The vote whose leader last refused a connection, and the time of that refusal.
+    refusal: Mutex<Option<(Vote, Instant)>>,
     /// Notified when a connection from the leader closes.
     pub(crate) broken: Arc<Notify>,
 }
@@ -31,7 +34,8 @@ pub(crate) struct LeaderContact {
 impl LeaderContact {
     /// Creates a tracker that treats the current time as the last contact.
     pub(crate) fn new() -> Self {
-        Self { last: Mutex::new((None, Instant::now())), broken: Arc::default() }
+        let last = Mutex::new((None, Instant::now()));
+        Self { last, refusal: Mutex::default(), broken: Arc::default() }
     }
 }
 
@@ -47,6 +51,19 @@ impl RaftNode {
     /// Records contact from a leader that Raft has accepted.
     pub(crate) fn record_leader_contact(&self, leader: u64) {
         *self.leader_contact.last.lock() = (Some(leader), Instant::now());
+    }
+
+    pub(crate) fn record_leader_exit(&self, vote: Vote) {
+        *self.leader_contact.refusal.lock() = Some((vote, Instant::now()));
+    }
+
+    /// Returns whether the leader of `vote` has recently refused a connection. Later contact does not
+    /// disprove that, because its last requests may still have been on their way.
+    pub(crate) fn has_leader_exited(&self, vote: Vote) -> bool {
+        let refusal = *self.leader_contact.refusal.lock();
+        refusal.is_some_and(|(refused, at)| {
+            refused == vote && at.elapsed() < self.timeouts().leader_silence
+        })
     }
 
     /// Records a leader's contact with its majority, which openraft forgets when the leader steps down.
@@ -76,8 +93,7 @@ impl RaftNode {
     pub(crate) fn known_leader(&self) -> Option<u64> {
         let own_id = self.config.identity.node_id;
         let leader = if self.is_leader() { own_id } else { self.leader_contact.last.lock().0? };
-        let is_recent =
-            self.time_since_leader_contact() <= self.config.timing.leader_loss_timeout();
+        let is_recent = self.time_since_leader_contact() <= self.timeouts().leader_loss;
         let is_member = self.registry.status(leader) == MemberStatus::Member;
         (is_recent && is_member).then_some(leader)
     }

@@ -16,7 +16,7 @@
 //! | `mining_only` | Restricts a learner to mining, and checks what such a node proposes and reports |
 //! | `commit_check` | Checks that this node can commit and is current |
 //! | `peer_rpc` | Carries other crates' requests as opaque bytes |
-//! | `succession` | Replaces a leader whose port refuses connections, before its lease expires |
+//! | `succession` | Replaces a leader that has exited or is silent, after the times from `timing` |
 //! | `failover` | Decides whether this node gives way or stands for election; `failover::rules` has the rules |
 //! | `peers` | One record for each other member: the results of pings, and its report |
 //! | `peer_contact` | Keeps connections open, tests them, and logs when a peer goes and returns |
@@ -50,6 +50,8 @@
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod config;
+
+mod timing;
 
 mod node;
 
@@ -133,7 +135,7 @@ mod testing;
 pub use certificates::{
     CertificateAuthority, CertificateError, CertificateOptions, PeerName, certified_name,
 };
-pub use config::{LogPolicy, PeerSettings, RaftNodeConfig, Timing};
+pub use config::{LogPolicy, PeerSettings, RaftNodeConfig};
 pub use enrollment::{Enrollment, EnrollmentError, Inviter, expect_greeting, send_greetings};
 pub use error::RaftNodeError;
 pub use leader::ChangeError;
@@ -146,3 +148,4 @@ pub use peer_rpc::{NodeStatus, PeerService};
 pub use raftpool_store::{Identity, LatencyHistogram, LogStatus, StateStatus, stored_identity};
 pub use rotation::{CONSENT_LIFETIME, Rotation};
 pub use status::{PeerStatus, ProposalCounts, RaftStatus, Role};
+pub use timing::Timing;

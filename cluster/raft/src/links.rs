@@ -1,7 +1,8 @@
 //! Which members can reach each other.
 //!
 //! A cluster works while its leader reaches everyone, but survives that leader only if the others
-//! reach each other. Every node therefore reports the results of its pings.
+//! reach each other. Every node therefore reports the results of its pings. A link over which nothing
+//! could commit in time counts as missing.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -58,7 +59,9 @@ impl RaftNode {
             // Unlike a suspect channel, a failed probe is certain enough to show to operators.
             let has_failed_probe = peer.pings.get(&Purpose::Probe) == Some(&false);
             match peer.is_reachable() {
-                Some(true) if !has_failed_probe => links.reachable_ids.push(id),
+                Some(true) if !has_failed_probe && !peer.is_too_slow => {
+                    links.reachable_ids.push(id)
+                }
                 Some(_) => links.unreachable_ids.push(id),
                 None => {}
             }
@@ -98,9 +101,11 @@ impl RaftNode {
                 let is_new = new.contains(&from) || new.contains(&to.node_id);
                 if is_new && !links.reachable_ids.contains(&to.node_id) {
                     return Err(format!(
-                        "node {from} cannot reach node {} at {}: open the peer port between all \
-                         voters",
-                        to.node_id, to.address
+                        "node {from} cannot reach node {} at {} within {} ms: open the peer port \
+                         between all voters, and check the round trip",
+                        to.node_id,
+                        to.address,
+                        self.round_trip_max().as_millis()
                     ));
                 }
             }

@@ -14,8 +14,8 @@ use crate::change::ids_up_to;
 
 /// Number of round-trip samples kept per member. The minimum is reported, because longer samples
 /// include other delays.
-const ROUND_TRIPS: usize = 10;
-/// Minimum number of samples for an estimate. The first sample includes the TCP and TLS handshakes.
+const ROUND_TRIPS: usize = 5;
+/// Minimum number of samples for a report. The first sample includes the TCP and TLS handshakes.
 const ROUND_TRIPS_MIN: usize = 3;
 
 /// Membership status of a node ID.
@@ -180,6 +180,12 @@ impl MemberRegistry {
         }
     }
 
+    /// Returns the round-trip time to a member. After few samples it may be too long, which is safe
+    /// for a timeout.
+    pub(crate) fn round_trip(&self, node_id: u64) -> Option<Duration> {
+        self.known.read().round_trips.get(&node_id)?.iter().min().copied()
+    }
+
     /// Returns the round-trip time to each member that has enough samples.
     pub(crate) fn round_trips(&self) -> BTreeMap<u64, Duration> {
         let known = self.known.read();
@@ -297,7 +303,7 @@ mod tests {
         commit(&registry, &stored(4, &[1, 2], 0));
         let ms = Duration::from_millis;
         registry.record_round_trip(2, ms(1));
-        for round_trip in [120, 110, 400, 115, 111, 112, 113, 114, 115, 116] {
+        for round_trip in [120, 110, 400, 115, 111] {
             registry.record_round_trip(2, ms(round_trip));
         }
         registry.record_round_trip(9, ms(5));

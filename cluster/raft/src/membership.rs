@@ -169,7 +169,9 @@ impl RaftNode {
                 Some(0)
             } else {
                 last_contact.map(|last_contact| {
-                    let elapsed = last_contact.elapsed();
+                    // openraft keeps the time of the request.
+                    let round_trip = self.registry.round_trip(*node_id).unwrap_or_default();
+                    let elapsed = last_contact.elapsed().saturating_sub(round_trip);
                     u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX)
                 })
             };

@@ -82,8 +82,8 @@ async fn publish_leadership(
     }
 }
 
-/// Triggers a heartbeat every `interval`; see `Timing::response_timeout_ms`. Only a leader sends
-/// heartbeats, even if they are triggered on another node.
+/// Triggers a heartbeat every `interval`. openraft's own timer is too slow, because its interval
+/// is also the timeout of a heartbeat.
 async fn send_heartbeats(raft: Raft, interval: Duration) {
     let mut interval = every(interval);
     let metrics = raft.metrics();

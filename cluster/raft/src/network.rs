@@ -28,13 +28,15 @@ mod convert;
 
 mod pipeline;
 
+mod progress;
+
 mod transport;
 
 #[cfg(test)]
 pub(crate) mod tests;
 
 pub use channels::PeerRpcError;
-pub(crate) use channels::{Channels, Method, Purpose};
+pub(crate) use channels::{CONNECT_TIMEOUT, Channels, Method, Purpose};
 pub(crate) use client::Network;
 pub(crate) use compression::COMPRESSED_PROTOCOL;
 pub(crate) use convert::{checkpoint_messages, checkpoints_of, member_message, member_of};
@@ -53,6 +55,6 @@ pub(crate) mod peer {
     tonic::include_proto!("raftpool.peer.v1");
 }
 
-/// Maximum message size. Entries are sent in batches of about 1 MiB, but a single command can be 8
+/// Maximum message size. Entries are sent in batches of about 64 KiB, but a single command can be 8
 /// MiB.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 16 << 20;

@@ -415,8 +415,6 @@ impl PeerSetup {
         let dialer = Dialer::new(peers.connect_from);
         let mut dialer =
             dialer.map_err(|error| RaftNodeError::Resolver { reason: error.to_string() })?;
-        dialer.handshake_timeout = config.timing.handshake_timeout();
-        dialer.keep_alive_timeout = config.timing.keep_alive_timeout();
         dialer.transport.clone_from(&config.transport);
         let listener = match &config.transport {
             Some(transport) => transport.listen(peers.listen).map(|it| (it, peers.listen)),
@@ -437,6 +435,7 @@ impl PeerSetup {
             dialer,
         );
         channels.peer_version_min = config.peer_version_min;
+        channels.timing = config.timing;
         Ok(Self { channels: Arc::new(channels), registry, certificates, listener, address })
     }
 }

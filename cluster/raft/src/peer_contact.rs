@@ -1,4 +1,5 @@
-//! Keeps connections to the other members open, tests them, and logs when one goes and when it returns.
+//! Keeps connections to the other members open, tests and times them, and logs when a member goes and
+//! when it returns.
 //!
 //! Opening a connection takes two round trips. Between regions, a vote that had to wait for them
 //! would miss its deadline.
@@ -11,12 +12,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::failover::rules::PING_INTERVAL;
 use crate::member_registry::MemberRegistry;
 use crate::network::peer::{PingRequest, PingResponse};
-use crate::network::{Channels, PeerClient, Purpose};
+use crate::network::{CONNECT_TIMEOUT, Channels, PeerClient, Purpose};
 use crate::node::RaftNode;
 
 /// Fills at least two packets of the usual size.
@@ -122,16 +123,22 @@ impl Contact {
         let node = self.node_id;
         let address = self.registry.dial_address(node, "");
         let peer = (node, address.as_str());
-        let deadline = self.channels.connect_timeout();
-        let mut call = pin!(self.channels.call(peer, purpose, deadline, request, PeerClient::ping));
-        let result = match timeout(PING_INTERVAL, &mut call).await {
+        let call = self.channels.call(peer, purpose, CONNECT_TIMEOUT, request, PeerClient::ping);
+        let (mut call, sent_at) = (pin!(call), Instant::now());
+        let suspect_after = PING_INTERVAL + 3 * self.channels.timeouts(node).round_trip;
+        let result = match timeout(suspect_after, &mut call).await {
             Ok(result) => result,
             Err(_) => {
                 self.channels.peers.record(node, |peer| peer.suspect.insert(purpose));
                 call.await
             }
         };
+        if purpose == Purpose::Forward && result.is_ok() {
+            self.registry.record_round_trip(node, sent_at.elapsed());
+        }
+        let round_trip = self.registry.round_trips().remove(&node);
         let has_changed = self.channels.peers.record(node, |peer| {
+            peer.is_too_slow = round_trip > Some(self.channels.timing.round_trip_max());
             peer.suspect.remove(&purpose);
             peer.pings.insert(purpose, result.is_ok());
         });

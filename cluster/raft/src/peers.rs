@@ -35,6 +35,10 @@ pub(crate) struct Peer {
     /// The channels whose connection has failed since the last decision. A ping must not hide that,
     /// because the next connection works until it carries a large message.
     pub(crate) broken: BTreeSet<Purpose>,
+    /// Whether its round trip is too long for the cluster to commit over this link.
+    pub(crate) is_too_slow: bool,
+    /// When this node last opened a connection to it.
+    pub(crate) connected_at: Option<Instant>,
     /// Why its release is too old to work with this one.
     pub(crate) outdated_reason: Option<String>,
 }
@@ -50,7 +54,9 @@ impl Peer {
     }
 
     pub(crate) fn has_failing_channel(&self) -> bool {
-        !self.suspect.is_empty() || self.pings.values().any(|has_passed| !has_passed)
+        self.is_too_slow
+            || !self.suspect.is_empty()
+            || self.pings.values().any(|has_passed| !has_passed)
     }
 
     pub(crate) fn recent_report(&self, now: Instant) -> Option<&FitnessReport> {

@@ -151,7 +151,7 @@ async fn raise_floor(
 }
 
 fn peers_timeout(config: &RaftNodeConfig) -> Duration {
-    PEERS_TIMEOUT + config.timing.leader_loss_timeout()
+    PEERS_TIMEOUT + config.timing.at(None).leader_loss
 }
 
 /// Returns the address and the status of each known peer that responds.

@@ -129,7 +129,8 @@ pub struct PeerStatus {
 }
 
 impl RaftNode {
-    /// Returns the longest round-trip time between nodes at which leadership remains stable.
+    /// Returns the longest round-trip time between nodes over which the cluster can commit. A
+    /// slower link counts as missing.
     pub fn round_trip_max(&self) -> Duration {
         self.config.timing.round_trip_max()
     }
@@ -158,11 +159,11 @@ impl RaftNode {
             role,
             leadership,
             voters: membership.voter_ids().collect(),
-            learners: membership.non_write_voter_ids().collect(),
             joint_voters: match membership.get_joint_config().as_slice() {
                 [] | [_] => Vec::new(),
                 sets => sets.iter().map(|set| set.iter().copied().collect()).collect(),
             },
+            learners: membership.non_write_voter_ids().collect(),
             last_log_index: metrics.last_log_index,
             committed_index: index(metrics.local_committed),
             // openraft's metrics lag behind the state that readers already see.

@@ -6,16 +6,17 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use raftpool_ledger::{COMMAND_VERSION, Cluster};
-use raftpool_raft::RaftNodeConfig;
-use raftpool_testkit::TestClock;
+use raftpool_raft::{Member, RaftNodeConfig};
+use raftpool_testkit::{TestClock, eventually_async};
 use tokio::time::{Instant, sleep};
 
 use crate::common::cluster::{Nodes, default_timing, now_ms, propose_with_retry, wait_credited};
 use crate::common::log::Log;
 use crate::common::network::Network;
-use crate::common::{assert_one_credited, batch, credit};
+use crate::common::{assert_one_credited, assert_rejected, batch, credit};
 
 const ROUND_TRIP: Duration = Duration::from_millis(100);
+const FARTHEST: Duration = Duration::from_millis(500);
 /// Long enough for every connection to be opened.
 const SETTLING: Duration = Duration::from_secs(3);
 
@@ -156,18 +157,63 @@ async fn new_certificates_and_rotations_delay_no_heartbeat() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn very_distant_nodes_work_with_the_advised_timeout() {
-    let advised = |config: &mut RaftNodeConfig| config.timing.election_timeout_ms = 3 * 360;
-    let (mut nodes, _) = form(Duration::from_millis(360), advised).await;
+async fn defaults_keep_and_replace_a_leader_at_the_longest_distance() {
+    let (mut nodes, network) = form(FARTHEST, default_timing).await;
     let follower = nodes.get(nodes.follower().await);
-    let term = follower.leadership().term;
-    for sequence in 1..=20 {
+    let before = follower.leadership();
+    for sequence in 1..=10 {
         assert_one_credited(&credit(&follower, sequence).await.unwrap());
     }
-    assert_eq!(follower.leadership().term, term);
+    sleep(SETTLING).await;
+    assert_eq!(follower.leadership(), before);
     let leader = nodes.leader().await;
-    nodes.stop(leader).await;
-    time_to_commit_without(&nodes, leader, 21).await;
+    network.cut(leader, &[1, 2, 3]);
+    let pause = time_to_commit_without(&nodes, leader, 11).await;
+    assert!(pause <= 10 * FARTHEST, "{pause:?}");
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn timing_follows_a_network_that_changes() {
+    let local = Duration::from_millis(2);
+    let (mut nodes, network) = form(local, default_timing).await;
+    let before = nodes.get(1).leadership();
+    network.set_round_trip(FARTHEST);
+    sleep(3 * SETTLING).await;
+    // A lost packet delays a heartbeat this long.
+    network.cut(1, &[2, 3]);
+    sleep(FARTHEST + Duration::from_millis(200)).await;
+    network.heal();
+    sleep(SETTLING).await;
+    assert_eq!(nodes.get(2).leadership(), before);
+
+    network.set_round_trip(local);
+    sleep(SETTLING).await;
+    network.cut(1, &[2, 3]);
+    let pause = time_to_commit_without(&nodes, 1, 1).await;
+    assert!(pause <= Duration::from_millis(800), "{pause:?}");
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn promotion_waits_while_the_voters_could_not_commit() {
+    let network = Network::new(ROUND_TRIP);
+    let mut nodes = Nodes::form_on(&network, &[1], default_timing).await;
+    let leader = nodes.get(1);
+    for id in [2, 3] {
+        nodes.start(id).await;
+        nodes.add(&leader, id).await;
+    }
+    sleep(SETTLING).await;
+    network.set_round_trip(leader.round_trip_max() + ROUND_TRIP);
+    sleep(4 * SETTLING).await;
+    // Over such a link, a learner counts as responsive only just after a response.
+    let has_responded = async || leader.members().await.iter().all(Member::is_responsive);
+    eventually_async("both learners have responded", has_responded).await;
+    assert_rejected(leader.promote(&[2, 3], false).await, "within 1000 ms");
+    network.set_round_trip(FARTHEST);
+    sleep(SETTLING).await;
+    nodes.promote(&leader, &[2, 3]).await;
     nodes.stop_all().await;
 }
 

@@ -13,7 +13,9 @@ use crate::common::cluster::{
 };
 use crate::common::log::Log;
 use crate::common::network::Network;
-use crate::common::{assert_rejected, batch, command, credit, credit_up_to, credited};
+use crate::common::{
+    assert_one_credited, assert_rejected, batch, command, credit, credit_up_to, credited,
+};
 
 /// Allows for many elections.
 const LONG: Duration = Duration::from_secs(4);
@@ -60,6 +62,47 @@ async fn running_leader_that_rejects_one_follower_keeps_leading() {
     sleep(LONG).await;
     credit(&nodes.get(3), 2).await.unwrap();
     assert_eq!(nodes.get(1).leadership(), before);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn followers_that_lose_the_leader_at_different_times_keep_it() {
+    let (mut nodes, network) = form(default_timing).await;
+    let before = nodes.get(1).leadership();
+    for id in [2, 3] {
+        network.cut(1, &[id]);
+        sleep(LONG).await;
+        network.heal();
+        sleep(LONG).await;
+    }
+    assert_eq!(nodes.get(1).leadership(), before);
+    nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn promotion_that_a_restart_interrupts_is_finished() {
+    let network = Network::new(Duration::from_millis(10));
+    let mut nodes = Nodes::form_on(&network, &[1], default_timing).await;
+    let first = nodes.get(1);
+    for id in [2, 3] {
+        nodes.start(id).await;
+        nodes.add(&first, id).await;
+    }
+    let second = nodes.get(2);
+    let has_begun = async {
+        while second.status().joint_voters.is_empty() {
+            sleep(Duration::from_millis(1)).await;
+        }
+    };
+    tokio::select! {
+        () = nodes.promote(&first, &[2, 3]) => panic!("the promotion was not interrupted"),
+        () = has_begun => {}
+    }
+    nodes.stop(1).await;
+    assert_eq!(nodes.start(1).await.status().joint_voters, [vec![1], vec![1, 2, 3]]);
+    sleep(LONG).await;
+    nodes.stop(1).await;
+    assert_one_credited(&propose_with_retry(&second, &batch(1)).await);
     nodes.stop_all().await;
 }
 

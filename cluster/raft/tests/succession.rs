@@ -10,7 +10,7 @@ use crate::common::batch;
 use crate::common::cluster::{Nodes, default_timing, propose_with_retry, wait_linearized};
 use crate::common::network::Network;
 
-/// With the default timing, a follower misses a heartbeat only after 125 ms.
+/// With the default timing, a follower misses a heartbeat only after 250 ms.
 const PAUSE_MAX: Duration = Duration::from_millis(100);
 /// Long enough for a ping on every channel.
 const SETTLING: Duration = Duration::from_millis(1_500);

@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use prost::Message;
 use raftpool_ledger::Cluster;
+use raftpool_ledger::command::SignPayout;
+use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::{credit_shares, sample_share};
 use tokio::time::{Instant, sleep};
 
-use crate::common::cluster::{Nodes, short_log, wait_purged};
+use crate::common::cluster::{Nodes, default_timing, short_log, wait_purged};
 use crate::common::network::Network;
 use crate::common::{command, credit, summary};
 
@@ -65,4 +67,34 @@ async fn snapshot_crosses_a_link_of_200_kilobits_in_one_transfer() {
     assert!(started.elapsed() > Duration::from_secs(20), "the snapshot is too small for this test");
     assert_eq!(summary(&learner), summary(&leader));
     nodes.stop_all().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn log_crosses_a_link_of_one_megabit_without_being_sent_again() {
+    // Many entries that together take long, and one that takes longer than any timeout by itself.
+    for (entries, entry_bytes) in [(64, 16 << 10), (1, 2 << 20)] {
+        let network = Network::new(Duration::from_millis(200));
+        let mut nodes = Nodes::form_on(&network, &[1], default_timing).await;
+        let leader = nodes.get(1);
+        let mut noise = blake3::Hasher::new().finalize_xof();
+        for _ in 0..entries {
+            let mut tx = vec![0; entry_bytes];
+            noise.fill(&mut tx);
+            // The ledger rejects it, but it is in the log.
+            let body = Body::SignPayout(SignPayout { tx: tx.into(), ..SignPayout::default() });
+            leader.propose(command(body)).await.unwrap();
+        }
+        network.limit_rate(125_000);
+        let learner = nodes.start(2).await;
+        nodes.add(&leader, 2).await;
+        let (backlog_bytes, mut bytes) = (entries * entry_bytes, 0);
+        let started = Instant::now();
+        while learner.status().applied_index < leader.status().applied_index {
+            sleep(Duration::from_secs(1)).await;
+            bytes += network.take_delivered_bytes();
+            assert!(bytes < backlog_bytes * 5 / 4, "{bytes} bytes for {backlog_bytes}");
+            assert!(started.elapsed() < Duration::from_secs(60), "the transfer does not end");
+        }
+        nodes.stop_all().await;
+    }
 }

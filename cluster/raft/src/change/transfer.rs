@@ -59,7 +59,7 @@ impl RaftNode {
         let mut leadership = self.leadership.clone();
         let taken = leadership.wait_for(|known| known.term > term && known.leader_id.is_some());
         // If the target's election fails, the election timers decide.
-        let timeout = TRANSFER_TIMEOUT + self.config.timing.leader_loss_timeout();
+        let timeout = TRANSFER_TIMEOUT + self.timeouts().leader_loss;
         match tokio::time::timeout(timeout, taken).await {
             Ok(Ok(known)) if known.leader_id == Some(to) => Ok(()),
             // The caller repeats the request with the new leader.

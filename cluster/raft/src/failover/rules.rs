@@ -12,14 +12,14 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::Timing;
 use crate::network::peer::FitnessReport;
 use crate::peers::Peer;
 
 /// The interval between decisions. Waits are counted in ticks, because a pause of the whole process
 /// says nothing about its disk or its links.
 pub(crate) const TICK: Duration = Duration::from_millis(250);
-/// Keeps an idle cluster quiet. A ping that is pending when the next is due makes its channel suspect.
+/// Keeps an idle cluster quiet. A ping that takes this much longer than the round trips of a new
+/// connection makes its channel suspect.
 pub(crate) const PING_INTERVAL: Duration = Duration::from_secs(1);
 /// Outlasts a lost ping.
 pub(crate) const REPORT_LIFETIME: Duration = Duration::from_secs(3);
@@ -45,7 +45,8 @@ const ABSTENTION: Duration = Duration::from_secs(2);
 pub(super) struct Situation {
     pub(super) now: Instant,
     pub(super) own_id: u64,
-    pub(super) timing: Timing,
+    /// The time without a leader after which a new one is expected.
+    pub(super) leader_loss_timeout: Duration,
     /// See [`crate::RaftNodeConfig::resign_after`].
     pub(super) resign_after: Duration,
     /// Whether it has its state, and all entries that it has acknowledged.
@@ -76,8 +77,8 @@ pub(crate) struct Decision {
     pub(crate) probed_ids: Vec<u64>,
     /// Whether it lets its turn pass after the leader's process has exited.
     pub(crate) skips_turn: bool,
-    /// Whether its election timer is off.
-    pub(super) abstains: bool,
+    /// Whether it leaves any other election to the others.
+    pub(crate) abstains: bool,
     pub(super) exit: Option<Exit>,
     slow_remaining: Duration,
     probation_remaining: Duration,
@@ -169,7 +170,7 @@ pub(super) fn decide(peers: &BTreeMap<u64, Peer>, own: &Situation, last: &Decisi
         probed_ids: if needs_probes { running_ids } else { Vec::new() },
         skips_turn: report.is_stalled || report.lacks_links && is_dispensable,
         abstains: (report.impediment().is_some() || report.has_resigned)
-            && own.since_leader_contact < own.timing.leader_loss_timeout() + ABSTENTION,
+            && own.since_leader_contact < own.leader_loss_timeout + ABSTENTION,
         report,
         exit,
         slow_remaining,
@@ -237,7 +238,7 @@ mod tests {
         let own = Situation {
             now,
             own_id: 1,
-            timing: Timing::default(),
+            leader_loss_timeout: Duration::from_millis(800),
             resign_after: Duration::from_millis(1_500),
             may_campaign: !is("reverted"),
             is_hung: is("hung"),

@@ -1,5 +1,7 @@
 //! Maintains one gRPC channel per peer and purpose, and makes calls with deadlines over them.
 
+mod connector;
+
 use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::io::ErrorKind;
@@ -8,34 +10,29 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use raftpool_ledger::COMMAND_VERSION_MIN;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
-use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
-use tonic::codegen::http::Uri;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};
-use tower::Service;
 
+use self::connector::{Connector, endpoint};
 use super::dial::{DialError, Dialer};
 use super::envelope::ANY_NODE;
 use super::peer::peer_client::PeerClient;
-use super::snapshot::CHUNK_TIMEOUT;
-use super::stream::PeerStream;
-use super::{MESSAGE_BYTES_MAX, compression, envelope};
+use super::progress::Progress;
+use super::{MESSAGE_BYTES_MAX, envelope};
 use crate::Identity;
-use crate::certificates::{CertificateStore, PeerCertificate, PeerName, extra_names};
+use crate::certificates::{CertificateStore, PeerName};
 use crate::error::chain;
 use crate::member_registry::MemberRegistry;
-use crate::mining_only::{denial, is_certified_for_mining};
 use crate::peers::Peers;
+use crate::timing::{Timeouts, Timing};
 
-/// Time allowed for a connection in addition to its TCP and TLS handshakes, mainly for DNS.
-const CONNECT_ALLOWANCE: Duration = Duration::from_millis(1_500);
-const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
+/// Timeout for establishing a connection, including DNS, TCP and TLS.
+pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_millis(3_500);
 /// After a missed deadline, a channel is discarded if it has been idle this long. A shorter time
 /// would cut off connections that are still being established or are waiting for a slow disk.
 const IDLE_MAX: Duration = Duration::from_millis(500);
@@ -128,9 +125,8 @@ pub(crate) struct Channels {
     pub(crate) peers: Arc<Peers>,
     /// The lowest command version that a peer may advertise.
     pub(crate) peer_version_min: u32,
+    pub(crate) timing: Timing,
 }
-
-type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 struct Entry {
     channel: Channel,
@@ -141,6 +137,7 @@ struct Entry {
     last_active_at: Instant,
     /// Whether the channel has ever received a response. Until then, it may still be connecting.
     has_responded: bool,
+    progress: Arc<Progress>,
 }
 
 impl Entry {
@@ -154,6 +151,7 @@ impl Entry {
             purpose,
             address: self.address.clone(),
             certificate: self.certificate,
+            progress: self.progress.clone(),
         }
     }
 }
@@ -165,6 +163,18 @@ pub(crate) struct Link {
     purpose: Purpose,
     address: String,
     certificate: [u8; 32],
+    progress: Arc<Progress>,
+}
+
+impl Link {
+    /// Waits until `deadline`. Entries have no caller that waits, so they may take as long as they
+    /// keep advancing.
+    pub(super) async fn until_overdue(&self, deadline: Instant) {
+        match self.purpose {
+            Purpose::Replication => self.progress.until_overdue(deadline).await,
+            _ => tokio::time::sleep_until(deadline).await,
+        }
+    }
 }
 
 impl Channels {
@@ -187,6 +197,7 @@ impl Channels {
             reconnecting: tokio::sync::Mutex::default(),
             peers: Arc::default(),
             peer_version_min: COMMAND_VERSION_MIN,
+            timing: Timing::default(),
         }
     }
 
@@ -202,14 +213,15 @@ impl Channels {
         let until = Instant::now() + deadline;
         let link = self.link((target, address), purpose, until).await?;
         let request = self.request(target, message);
-        match tokio::time::timeout_at(until, method(&mut link.client.clone(), request)).await {
-            Ok(Ok(response)) => {
-                self.record_response(&link);
-                Ok(response.into_inner())
-            }
-            Ok(Err(status)) => Err(self.on_error(&link, &status)),
-            Err(_) => Err(self.on_timeout(&link, deadline)),
-        }
+        let mut client = link.client.clone();
+        let response = tokio::select! {
+            biased;
+            response = method(&mut client, request) => response,
+            () = link.until_overdue(until) => return Err(self.on_timeout(&link, deadline)),
+        };
+        let response = response.map_err(|status| self.on_error(&link, &status))?;
+        self.record_response(&link);
+        Ok(response.into_inner())
     }
 
     /// Wraps a message in the envelope for `target`.
@@ -228,9 +240,9 @@ impl Channels {
         self.registry.is_mining_only(node_id)
     }
 
-    /// Returns the timeout for establishing a connection, including DNS, TCP and TLS.
-    pub(crate) fn connect_timeout(&self) -> Duration {
-        CONNECT_ALLOWANCE + 2 * self.dialer.handshake_timeout
+    /// Returns the timeouts for the distance to a peer.
+    pub(crate) fn timeouts(&self, target: u64) -> Timeouts {
+        self.timing.at(self.registry.round_trip(target))
     }
 
     /// Returns the channel for a peer and purpose, creating it if necessary.
@@ -274,7 +286,7 @@ impl Channels {
             links.push(entry.link(target, purpose));
         }
         links.retain(is_selected);
-        let until = Instant::now() + self.connect_timeout();
+        let until = Instant::now() + CONNECT_TIMEOUT;
         join_all(links.into_iter().map(|link| async move {
             if self.open((link.target, &link.address), link.purpose, Some(until)).await.is_err() {
                 self.discard(&link, Duration::ZERO);
@@ -301,11 +313,11 @@ impl Channels {
             return Err(not_sent("its address is unknown".to_owned()));
         }
         let name = self.name_of(target);
-        let endpoint = endpoint(&name, purpose, self.dialer.keep_alive_timeout)
-            .map_err(|error| not_sent(chain(&error)))?;
-        let endpoint = endpoint.connect_timeout(self.connect_timeout());
+        let endpoint = endpoint(&name).map_err(|error| not_sent(chain(&error)))?;
         let server = ServerName::try_from(name).map_err(|error| not_sent(error.to_string()))?;
-        let connector = self.connector((target, address), server, purpose);
+        let progress = Progress::new();
+        let connector = Connector::new(self, (target, address), server, purpose, progress.clone());
+        let connector = connector.into_service();
         let channel = if let Some(until) = connect_by {
             let mut connecting = pin!(endpoint.connect_with_connector(connector));
             // Sockets and tasks belong to the runtime in whose context they are created.
@@ -327,6 +339,7 @@ impl Channels {
             certificate,
             last_active_at: Instant::now(),
             has_responded: false,
+            progress,
         };
         let link = entry.link(target, purpose);
         // Later calls address a seed by its ID.
@@ -356,58 +369,6 @@ impl Channels {
             ANY_NODE => PeerName::any_node(cluster_id),
             node_id => PeerName { cluster_id, node_id }.to_string(),
         }
-    }
-
-    /// Returns a connector that dials `address`, ignoring the URI, and requires a certificate for
-    /// `server`.
-    ///
-    /// Revoked certificates are rejected too, because an attacker who stole one could also take
-    /// over the node's address. So is a mining-only node at a seed address, which is asked about the
-    /// cluster.
-    fn connector(
-        &self,
-        (target, address): (u64, &str),
-        server: ServerName<'static>,
-        purpose: Purpose,
-    ) -> impl Service<Uri, Response = TokioIo<PeerStream<()>>, Error = BoxError, Future: Send>
-    + Send
-    + use<> {
-        let dialer = self.dialer.clone();
-        let address = address.to_owned();
-        let registry = self.registry.clone();
-        let certificates = self.certificates.clone();
-        tower::service_fn(move |_| {
-            let dialer = dialer.clone();
-            let address = address.clone();
-            let server = server.clone();
-            let registry = registry.clone();
-            let certificates = certificates.clone();
-            async move {
-                let stream = dialer.open(&address).await?;
-                let material = certificates.current();
-                let tls = TlsConnector::from(if purpose.is_compressed() {
-                    compression::offer(&material.client)
-                } else {
-                    material.client.clone()
-                });
-                let stream = tls.connect(server, stream).await;
-                let stream = stream.map_err(|error| material.explain_handshake(error))?;
-                let chain = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
-                let certificate = PeerCertificate::from_chain(Some(&chain));
-                let certificate = certificate.ok_or("its certificate does not identify a node")?;
-                let node_id = certificate.name.node_id;
-                registry.check_certificate(node_id, certificate.from_ms)?;
-                if target == ANY_NODE
-                    && (registry.is_mining_only(node_id)
-                        || is_certified_for_mining(&extra_names(&chain[0])))
-                {
-                    return Err(denial(node_id, "describe the cluster").into());
-                }
-                let distrusted = certificates.until_distrusted(chain, material.generation);
-                let stream = compression::as_negotiated(stream.into())?;
-                Ok::<_, BoxError>(TokioIo::new(PeerStream::new(stream, (), distrusted)))
-            }
-        })
     }
 
     pub(crate) fn record_response(&self, link: &Link) {
@@ -458,7 +419,7 @@ impl Channels {
             let unresponsive = if entry.has_responded || unresponsive.is_zero() {
                 unresponsive
             } else {
-                self.connect_timeout()
+                CONNECT_TIMEOUT
             };
             entry.address == link.address
                 && entry.certificate == link.certificate
@@ -468,20 +429,4 @@ impl Channels {
             entries.remove(&key);
         }
     }
-}
-
-fn endpoint(
-    name: &str,
-    purpose: Purpose,
-    timeout: Duration,
-) -> Result<Endpoint, tonic::transport::Error> {
-    // A snapshot's chunks delay the ping, and no failover waits for this channel.
-    let timeout = if purpose == Purpose::Snapshot { timeout.max(CHUNK_TIMEOUT) } else { timeout };
-    // The scheme is `http` because the connector provides TLS.
-    Ok(Endpoint::from_shared(format!("http://{name}"))?
-        .http2_keep_alive_interval(KEEP_ALIVE_INTERVAL)
-        .keep_alive_timeout(timeout)
-        .keep_alive_while_idle(true)
-        .initial_stream_window_size(1 << 20)
-        .initial_connection_window_size(8 << 20))
 }

@@ -17,14 +17,13 @@ use raftpool_store::{FailStop, PoolNode, SnapshotFiles, TypeConfig, Vote};
 use tonic::Status;
 
 use super::pipeline::{Pipeline, Sent};
+use super::progress::TRANSFER_TIMEOUT;
 use super::{Channels, Method, PeerClient, Purpose, convert, peer, snapshot};
 use crate::member_registry::MemberRegistry;
 use crate::mining_only::denial;
 use crate::replicas::Replicas;
 use crate::vote_floor::VoteFloor;
 
-/// Minimum timeout for replicating entries, which can take longer than a heartbeat.
-const ENTRIES_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a snapshot waits for an unreachable member, since openraft logs every failed attempt.
 /// It is limited because the waiting snapshot keeps its files and grows old.
 const SNAPSHOT_WAIT_MAX: Duration = Duration::from_secs(600);
@@ -134,7 +133,7 @@ impl Client {
                     return self.admit(sent, response).map(Some);
                 }
                 let address = self.address();
-                let timeout = option.hard_ttl().max(ENTRIES_TIMEOUT);
+                let timeout = option.hard_ttl().max(TRANSFER_TIMEOUT);
                 let opened = Pipeline::open(self.channels()?, (self.target, &address), timeout);
                 let mut opened = opened.await.map_err(|error| Unreachable::new(&error))?;
                 opened.send(&request);
@@ -203,7 +202,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
     ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
         let deadline = match self.purpose {
             Purpose::Control => option.hard_ttl(),
-            _ => option.hard_ttl().max(ENTRIES_TIMEOUT),
+            _ => option.hard_ttl().max(TRANSFER_TIMEOUT),
         };
         let message = convert::append_message(&request);
         let response = self.call(self.purpose, deadline, message, PeerClient::append_entries);

@@ -22,13 +22,18 @@ use hickory_resolver::proto::op::Query;
 use hickory_resolver::proto::rr::{Name, RData, RecordType};
 use hickory_resolver::{Hosts, TokioResolver};
 use parking_lot::Mutex;
+use socket2::SockRef;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::Instant;
 
 use super::{Connection, Transport};
-use crate::Timing;
 
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Timeout of the TCP handshake with one IP address. It outlasts a lost packet at any distance.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The most that waits unsent in the kernel. Beyond it, a write completes only when the peer has
+/// acknowledged earlier bytes, which shows that a transfer advances.
+const UNSENT_BYTES_MAX: u32 = 32 << 10;
 /// How long DNS responses and the host's resolver files are cached. Connections are made in bursts,
 /// which then share one lookup.
 const CACHE_TTL: Duration = Duration::from_secs(2);
@@ -150,10 +155,6 @@ pub(crate) struct Dialer {
     /// This is safe because the peer must still authenticate.
     last_connected: Mutex<HashMap<String, SocketAddr>>,
     connect_from: Option<IpAddr>,
-    /// Timeout per IP address.
-    pub(crate) handshake_timeout: Duration,
-    /// How long a connection waits for the response to a ping.
-    pub(crate) keep_alive_timeout: Duration,
     pub(crate) transport: Option<Arc<dyn Transport>>,
 }
 
@@ -184,8 +185,6 @@ impl Dialer {
             create_resolver,
             last_connected: Mutex::default(),
             connect_from,
-            handshake_timeout: Timing::default().handshake_timeout(),
-            keep_alive_timeout: Timing::default().keep_alive_timeout(),
             transport: None,
         })
     }
@@ -207,7 +206,7 @@ impl Dialer {
         let Some(transport) = &self.transport else {
             return Ok(Box::new(self.dial(name).await?));
         };
-        let connected = self.with_handshake_timeout(transport.connect(name)).await;
+        let connected = with_handshake_timeout(transport.connect(name)).await;
         connected.map_err(|source| DialError::Connect { address: name.to_owned(), source })
     }
 
@@ -294,18 +293,16 @@ impl Dialer {
         {
             socket.bind(SocketAddr::new(from, 0))?;
         }
-        let stream = self.with_handshake_timeout(socket.connect(address)).await?;
+        let stream = with_handshake_timeout(socket.connect(address)).await?;
         stream.set_nodelay(true)?;
+        SockRef::from(&stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX)?;
         Ok(stream)
     }
+}
 
-    async fn with_handshake_timeout<T>(
-        &self,
-        connect: impl Future<Output = io::Result<T>>,
-    ) -> io::Result<T> {
-        let connected = tokio::time::timeout(self.handshake_timeout, connect).await;
-        connected.map_err(|_| io::ErrorKind::TimedOut)?
-    }
+async fn with_handshake_timeout<T>(connect: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    let connected = tokio::time::timeout(HANDSHAKE_TIMEOUT, connect).await;
+    connected.map_err(|_| io::ErrorKind::TimedOut)?
 }
 
 /// Returns a name's addresses in the hosts file, IPv6 first as from DNS.

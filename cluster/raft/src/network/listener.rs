@@ -32,8 +32,10 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of concurrent connections. A peer needs one per `Purpose`.
 const CONNECTIONS_MAX: usize = 512;
 const CALLS_PER_CONNECTION_MAX: u32 = 4_096;
-/// The interval between pings, and the least time allowed for a response.
-const KEEP_ALIVE: Duration = Duration::from_secs(5);
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
+/// Only frees the resources of a dead connection, which its caller has long replaced. A ping may wait
+/// behind a snapshot for much of this time.
+const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Delay after a failed accept, which is usually caused by a lack of file descriptors.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Minimum time between two log lines about one kind of failure, which peers repeat many times a second.
@@ -68,7 +70,6 @@ impl Listener {
         identity: Identity,
         certificates: Arc<CertificateStore>,
         service: Service,
-        keep_alive_timeout: Duration,
     ) -> Self {
         let closing = CancellationToken::new();
         let (accepted, connections) = mpsc::channel(16);
@@ -82,7 +83,7 @@ impl Listener {
         };
         let tasks = vec![
             tokio::spawn(accept.run(listener)),
-            tokio::spawn(serve(connections, identity, service, keep_alive_timeout)),
+            tokio::spawn(serve(connections, identity, service)),
         ];
         Self { address, closing, tasks }
     }
@@ -102,7 +103,6 @@ async fn serve(
     connections: mpsc::Receiver<PeerStream<PeerInfo>>,
     identity: Identity,
     service: Service,
-    keep_alive_timeout: Duration,
 ) {
     let incoming = stream::unfold(connections, |mut connections| async {
         let connection = connections.recv().await?;
@@ -131,8 +131,8 @@ async fn serve(
     };
     let served = Server::builder()
         .tcp_nodelay(true)
-        .http2_keepalive_interval(Some(KEEP_ALIVE))
-        .http2_keepalive_timeout(Some(keep_alive_timeout.max(KEEP_ALIVE)))
+        .http2_keepalive_interval(Some(KEEP_ALIVE_INTERVAL))
+        .http2_keepalive_timeout(Some(KEEP_ALIVE_TIMEOUT))
         .max_concurrent_streams(CALLS_PER_CONNECTION_MAX)
         .initial_stream_window_size(1 << 20)
         .initial_connection_window_size(8 << 20)
@@ -232,6 +232,7 @@ impl Acceptor {
         let stream = PeerStream::new(stream, peer_info, async move {
             let _held_while_open = (capacity, signal);
             closing.run_until_cancelled(distrusted).await;
+            io::ErrorKind::ConnectionAborted
         });
         let _ = self.accepted.send(stream).await;
     }

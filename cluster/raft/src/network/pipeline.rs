@@ -50,7 +50,8 @@ pub(super) struct Pipeline {
 }
 
 impl Pipeline {
-    /// Prepares the call. It fails once a response takes longer than `timeout` after the previous.
+    /// Prepares the call. It fails once a response takes longer than `timeout` after the previous,
+    /// unless its request is still being sent.
     pub(super) async fn open(
         channels: &Channels,
         peer: (u64, &str),
@@ -105,7 +106,7 @@ impl Pipeline {
                         self.send(&request);
                     }
                 }
-                () = tokio::time::sleep_until(self.deadline), if !self.window.is_empty() => {
+                () = self.link.until_overdue(self.deadline), if !self.window.is_empty() => {
                     return Err(channels.on_timeout(&self.link, self.timeout));
                 }
             }

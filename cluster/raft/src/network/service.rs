@@ -5,9 +5,8 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
-use openraft::raft::{AppendEntriesRequest, AppendError, VoteRequest};
+use openraft::raft::{AppendEntriesRequest, AppendError, VoteRequest, VoteResponse};
 use openraft::storage::Snapshot;
-use openraft::type_config::async_runtime::watch::WatchReceiver;
 use raftpool_ledger::cluster::BoxStream;
 use raftpool_store::{TypeConfig, Vote};
 use tokio::sync::OwnedMutexGuard;
@@ -99,7 +98,11 @@ impl Peer for Service {
     async fn pre_vote(&self, request: Request<peer::VoteRequest>) -> RpcResult<peer::VoteResponse> {
         let (node, caller) = self.gate.authorize_consensus(&request)?;
         let request = checked_vote_request(&node, request.get_ref(), caller)?;
-        let response = node.raft.pre_vote(request).await.map_err(stopped)?;
+        let response = if node.follows_live_leader() {
+            VoteResponse::new(node.vote(), None, false)
+        } else {
+            node.raft.pre_vote(request).await.map_err(stopped)?
+        };
         Ok(Response::new(convert::vote_response_message(&response)))
     }
 
@@ -352,8 +355,7 @@ fn checked_vote_request(
     message: &peer::VoteRequest,
     caller: Caller,
 ) -> Result<VoteRequest<TypeConfig>, Status> {
-    let own = node.raft.metrics().borrow_watched().vote;
-    let request = convert::vote_request(message, own)?;
+    let request = convert::vote_request(message, node.vote())?;
     check_vote_owner(&request.vote, caller)?;
     node.vote_floor.check(request.last_log_id).map_err(Status::failed_precondition)?;
     Ok(request)

@@ -23,7 +23,7 @@ use super::{PeerClient, convert, peer};
 use crate::error::chain;
 
 /// Timeout for one chunk. The next transfer resumes a failed one.
-pub(super) const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a sender waits for the receiver to verify and install the files. If that takes longer, the
 /// receiver continues, and the next transfer has nothing to send.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(30 * 60);

@@ -1,9 +1,10 @@
-//! An authenticated connection that ends when its peer may no longer use it.
+//! An authenticated connection that ends when its peer may no longer use it, or when it stalls.
 
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
+use futures_util::future::MaybeDone;
 use raftpool_ledger::cluster::BoxFuture;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tonic::transport::server::Connected;
@@ -14,26 +15,25 @@ pub(super) struct PeerStream<I> {
     stream: Box<dyn Connection>,
     /// Attached to each incoming request.
     info: I,
-    /// `None` once it has completed.
-    closing: Option<BoxFuture<'static, ()>>,
+    closing: MaybeDone<BoxFuture<'static, io::ErrorKind>>,
 }
 
 impl<I> PeerStream<I> {
-    /// Wraps `stream`, so that its I/O fails once `closing` completes.
+    /// Wraps `stream`, so that its I/O fails with the result of `closing`.
     pub(super) fn new(
         stream: Box<dyn Connection>,
         info: I,
-        closing: impl Future<Output = ()> + Send + 'static,
+        closing: impl Future<Output = io::ErrorKind> + Send + 'static,
     ) -> Self {
-        Self { stream, info, closing: Some(Box::pin(closing)) }
+        Self { stream, info, closing: MaybeDone::Future(Box::pin(closing)) }
     }
 
     fn poll_open(&mut self, context: &mut Context<'_>) -> io::Result<()> {
-        if self.closing.as_mut().is_some_and(|it| it.as_mut().poll(context).is_pending()) {
-            return Ok(());
+        let _ = Pin::new(&mut self.closing).poll(context);
+        match self.closing {
+            MaybeDone::Done(kind) => Err(kind.into()),
+            _ => Ok(()),
         }
-        self.closing = None;
-        Err(io::ErrorKind::ConnectionAborted.into())
     }
 }
 

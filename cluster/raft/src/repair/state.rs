@@ -47,8 +47,7 @@ pub(super) async fn search_while_voting(
         };
         node.repairs.set_blocker(&blocker);
         // A node that cannot run otherwise stays for as long as it counts towards a leader's majority.
-        let is_following =
-            node.time_since_leader_contact() < node.config.timing.leader_loss_timeout();
+        let is_following = node.time_since_leader_contact() < node.timeouts().leader_loss;
         if node.reader.status().snapshot_transfers > transfers || is_following && !damage.can_run {
             waited = Duration::ZERO;
         }

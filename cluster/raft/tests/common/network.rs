@@ -21,7 +21,7 @@ const FSYNC: Duration = Duration::from_millis(2);
 type Backlog = mpsc::UnboundedSender<Box<dyn Connection>>;
 
 pub struct Network {
-    round_trip: Duration,
+    round_trip: Mutex<Duration>,
     /// What a new connection takes beyond its round trips.
     connect_delay: Mutex<Duration>,
     /// What each byte takes to enter a connection.
@@ -42,7 +42,7 @@ pub struct Network {
 impl Network {
     pub fn new(round_trip: Duration) -> Arc<Self> {
         Arc::new(Self {
-            round_trip,
+            round_trip: Mutex::new(round_trip),
             connect_delay: Mutex::default(),
             byte_time: Mutex::default(),
             listeners: Mutex::default(),
@@ -59,6 +59,10 @@ impl Network {
         let host = Arc::new(Host { network: self.clone(), id: config.identity.node_id });
         config.transport = Some(host.clone());
         config.fault = Some(host);
+    }
+
+    pub fn set_round_trip(&self, round_trip: Duration) {
+        *self.round_trip.lock().unwrap() = round_trip;
     }
 
     /// Makes new connections slow, as a name server or a busy host does.
@@ -116,7 +120,7 @@ impl Network {
         mut to: impl AsyncWrite + Unpin,
     ) {
         let (sender, mut receiver) = mpsc::unbounded_channel();
-        let delay = self.round_trip / 2;
+        let network = self.clone();
         let byte_time = *self.byte_time.lock().unwrap();
         let read = async move {
             let mut buffer = vec![0; BUFFER_BYTES];
@@ -125,6 +129,7 @@ impl Network {
                 if !byte_time.is_zero() {
                     sleep(byte_time * length as u32).await;
                 }
+                let delay = *network.round_trip.lock().unwrap() / 2;
                 let sent = sender.send((Instant::now() + delay, buffer[..length].to_vec()));
                 if length == 0 || sent.is_err() {
                     return;
@@ -166,7 +171,8 @@ impl Transport for Host {
             }
             network.wait_open((self.id, target)).await;
             let delay = *network.connect_delay.lock().unwrap();
-            sleep(delay + network.round_trip).await;
+            let round_trip = *network.round_trip.lock().unwrap();
+            sleep(delay + round_trip).await;
             let (own, near) = duplex(BUFFER_BYTES);
             let (far, theirs) = duplex(BUFFER_BYTES);
             let accepted = listener().unwrap().1.send(Box::new(theirs));

@@ -12,9 +12,9 @@ use super::core::LogCore;
 use super::tail::Limits;
 use crate::types::{Entry, TypeConfig, Vote};
 
-/// Limits on the entries sent to a peer in one message. The message size limit is a multiple of the
-/// byte limit.
-const REPLICATION: Limits = Limits { entries_max: 1024, bytes_max: 1 << 20 };
+/// Limits on the entries sent to a peer in one message. Messages are pipelined, so small ones cost no
+/// speed, and a connection that breaks loses little of what it has carried.
+const REPLICATION: Limits = Limits { entries_max: 1024, bytes_max: 64 << 10 };
 /// Limits on the entries read at once for applying.
 const STREAM: Limits = Limits { entries_max: 256, bytes_max: 4 << 20 };
 

@@ -34,14 +34,12 @@ pub struct ClusterSection {
     pub peers: Vec<String>,
     /// Source IP address for connections to other nodes.
     pub connect_from: Option<IpAddr>,
-    /// Interval between the leader's heartbeats. Regardless of this value, followers must respond
-    /// within 4/5 of `election_timeout_ms`.
+    /// Interval between the leader's heartbeats. The default suits every distance.
     #[serde(default = "ClusterSection::default_heartbeat_ms")]
     pub heartbeat_ms: u64,
-    /// Minimum time without contact from the leader before a new leader is elected. Must be at
-    /// least twice the round-trip time between nodes, or leadership is unstable; `raftpool doctor`
-    /// measures the round-trip time. Must be the same on every node. A peer that is silent for 3.2
-    /// times as long, and at least a second, loses its connections.
+    /// Scales how long a node may pause before the others act. A leader is replaced after a silence of
+    /// 2.4 times this value and two round trips, which the nodes measure, so the default suits every
+    /// distance.
     #[serde(default = "ClusterSection::default_election_timeout_ms")]
     pub election_timeout_ms: u64,
     /// How long every member must run a new version before the leader finalizes the upgrade and
@@ -95,10 +93,10 @@ impl ClusterSection {
         }
         require(self.heartbeat_ms >= 10, "cluster.heartbeat_ms", "must be at least 10".into())?;
         require(
-            self.election_timeout_ms >= 2 * self.heartbeat_ms,
+            self.election_timeout_ms >= self.heartbeat_ms,
             "cluster.election_timeout_ms",
             format!(
-                "must be at least twice heartbeat_ms ({}), or a single late heartbeat triggers an \
+                "must be at least heartbeat_ms ({}), or a single late heartbeat triggers an \
                  election",
                 self.heartbeat_ms
             ),

@@ -92,7 +92,7 @@ fn cluster_section_is_validated_and_paths_are_resolved() {
             "cluster.address: invalid address `node-1`: expected a host and port",
         ),
         ("address = \"a:1\"\npeers = [\"b\"]", "cluster.peers: invalid address `b`"),
-        ("address = \"a:1\"\nheartbeat_ms = 200", "cluster.election_timeout_ms: must be at least"),
+        ("address = \"a:1\"\nheartbeat_ms = 300", "cluster.election_timeout_ms: must be at least"),
     ] {
         check_error(&section(&format!("certificates = \"c\"\n{keys}")), &[], expected);
     }

@@ -65,7 +65,7 @@ async fn leader_that_loses_its_majority_releases_its_miners_until_it_can_commit(
     }
     expect_release(miner).await?;
     let status = expect_unavailable(&pool, &survivor).await?;
-    ensure_contains(&status, "cannot reach the leader")?;
+    ensure_contains(&status, "cannot reach a majority of the voters")?;
     ensure_contains(&status, "cut off")?;
     ensure!(!status.contains(&format!("node {} is the leader in", survivor.id)), "{status}");
 

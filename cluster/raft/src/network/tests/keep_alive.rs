@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raftpool_testkit::assert_contains;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::RwLock;
 
 use super::fixture::{DEADLINE, TestCluster};
-use crate::network::{PeerClient, Purpose, peer};
+use crate::network::progress::KEEP_ALIVE_INTERVAL;
+use crate::network::{PeerClient, PeerRpcError, Purpose, peer};
 
 /// Longer than a ping's interval and the shortest timeout together, and less than half of what the
 /// fixture's election timeout allows.
@@ -71,6 +71,30 @@ async fn default_timing_drops_a_silent_connection_before_the_deadline_of_a_call(
     let (client, peer) = (cluster.client(2), (1, address));
     client.status(&peer).await.unwrap();
     let _paused = gate.write().await;
-    assert_contains(client.status(&peer).await.unwrap_err().to_string(), "keep-alive");
+    assert_stalled(client.status(&peer).await);
     cluster.shutdown().await;
+}
+
+#[tokio::test]
+async fn long_timeout_keeps_no_silent_connection_to_a_peer_that_accepts_another() {
+    let cluster = TestCluster::single_node().await;
+    let (address, gate) = start_proxy(cluster.address(1)).await;
+    let (mut client, peer) = (cluster.client(2), (1, address));
+    client.0.timing.election_timeout_ms = 60_000;
+    client.0.peers.update(|state| state.refresh(&[(1, true)].into()));
+    client.status(&peer).await.unwrap();
+    let _paused = gate.write().await;
+    let reconnect = async {
+        tokio::time::sleep(2 * KEEP_ALIVE_INTERVAL).await;
+        client.0.query_status((1, &cluster.address(1))).await.unwrap();
+    };
+    assert_stalled(tokio::join!(client.status(&peer), reconnect).0);
+    cluster.shutdown().await;
+}
+
+/// Asserts that a call has ended with its connection, and not at its own deadline.
+#[track_caller]
+fn assert_stalled(result: Result<u64, PeerRpcError>) {
+    let error = result.unwrap_err().to_string();
+    assert!(!error.contains(&format!("after {} ms", DEADLINE.as_millis())), "{error}");
 }
