@@ -3,6 +3,7 @@
 mod funds;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use tokio::time::{Instant, sleep};
 use crate::chain::BLOCK_TIME_MS;
 use crate::miner::Miner;
 use crate::model::{Block, Share};
-use crate::node::{Machine, PAYOUT_THRESHOLD_ATOMIC};
+use crate::node::{Machine, PAYOUT_THRESHOLD_ATOMIC, Process};
 use crate::runtime::{fail, note, now_ms};
 use crate::world::World;
 
@@ -224,6 +225,40 @@ pub async fn recover(world: &World) {
     }
     note("every node accepts shares");
     check_transfers(world);
+}
+
+/// Guarantee P6: a cluster that shows no problem accepts shares after the loss of any one voter.
+pub async fn any_voter_can_fail(world: &World) -> anyhow::Result<()> {
+    let is_healthy = async || {
+        let processes =
+            world.machines().iter().map(|it| it.process()).collect::<Option<Vec<_>>>()?;
+        let leader = world.leader()?.process()?.raft.status();
+        let is_ready = |process: &Arc<Process>| {
+            process.availability.current().is_ok() && process.raft.status().joint_voters.is_empty()
+        };
+        processes.iter().all(is_ready).then_some(leader.voters)
+    };
+    if world.machines().len() < 3 {
+        return Ok(());
+    }
+    world.set_mining(|_| true);
+    for machine in world.machines() {
+        let voters = world.until("the cluster is healthy", RECOVERY_SECONDS, is_healthy).await;
+        if !voters.contains(&machine.id) {
+            continue;
+        }
+        machine.kill();
+        let killed_at = Instant::now();
+        let is_served = async || {
+            let mut latest = world.miners.iter().filter_map(|it| it.state.lock().last_accepted);
+            latest.any(|(_, sent_at)| sent_at > killed_at).then_some(())
+        };
+        let expectation = format!("P6: shares are accepted without node {}", machine.id);
+        world.until(&expectation, RELEASE_SECONDS, is_served).await;
+        machine.start().await?;
+    }
+    recover(world).await;
+    Ok(())
 }
 
 /// Checks that no node has needed many snapshots since the last recovery.

@@ -1,6 +1,7 @@
-//! In-memory TCP between hosts, with latency and partitions.
+//! In-memory TCP between hosts, with latency, limited bandwidth, lost packets and partitions.
 //!
-//! As with retransmission, data on a link that is cut arrives once the link is back.
+//! As with retransmission, a lost write arrives late, and data on a link that is cut arrives once the
+//! link is back.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, ErrorKind};
@@ -23,8 +24,33 @@ pub type Host = u64;
 
 pub const FIRST_MINER: Host = 100;
 /// Half of the longest round trip.
-pub const LATENCY_MAX_MS: u64 = 200;
+pub const LATENCY_MAX_MS: u64 = 250;
 const MINER_LATENCY_MS: u64 = 5;
+/// What TCP adds to the round trip before it repeats a packet.
+const RETRANSMISSION_MARGIN: Duration = Duration::from_millis(200);
+/// The most that a socket takes at once, if its bandwidth is limited.
+const SEND_BUFFER_BYTES: usize = 32 << 10;
+
+/// The links between the nodes.
+#[derive(Debug, Clone, Copy)]
+pub struct Links {
+    /// One-way latencies. Of three, the first is between nodes 1 and 2, and the last between 2 and 3.
+    pub latencies_ms: &'static [u64],
+    /// The bandwidth of each connection, in each direction.
+    pub bytes_per_second: Option<u32>,
+    pub loss_percent: u32,
+}
+
+impl Links {
+    pub const LOCAL: Self = Self { latencies_ms: &[1], bytes_per_second: None, loss_percent: 0 };
+    /// Round trips of 90, 170 and 250 ms.
+    pub const CONTINENTS: Self =
+        Self { latencies_ms: &[45, 85, 125], bytes_per_second: None, loss_percent: 1 };
+
+    fn latency_ms(self, route: Route) -> u64 {
+        self.latencies_ms[(route.from + route.to) as usize % self.latencies_ms.len()]
+    }
+}
 
 /// One direction of a connection.
 #[derive(Clone, Copy)]
@@ -70,8 +96,7 @@ pub struct Impairment {
 }
 
 pub struct Network {
-    /// One-way latency between nodes.
-    latency_ms: u64,
+    links: Links,
     rules: Mutex<Vec<Arc<Rule>>>,
     healed: Notify,
     listeners: Mutex<BTreeMap<(Host, u16), mpsc::UnboundedSender<Socket>>>,
@@ -79,9 +104,9 @@ pub struct Network {
 }
 
 impl Network {
-    pub fn new(latency_ms: u64) -> Arc<Self> {
+    pub fn new(links: Links) -> Arc<Self> {
         Arc::new(Self {
-            latency_ms,
+            links,
             rules: Mutex::default(),
             healed: Notify::new(),
             listeners: Mutex::default(),
@@ -153,10 +178,17 @@ impl Network {
     fn latency(&self, route: Route, bytes: usize) -> Duration {
         let latency_ms = match self.effect(route, bytes) {
             Some(Effect::Delay(delay)) => delay.as_millis() as u64,
-            _ if route.is_between_nodes() => self.latency_ms,
+            _ if route.is_between_nodes() => self.links.latency_ms(route),
             _ => MINER_LATENCY_MS,
         };
-        Duration::from_millis(latency_ms - rand::random_range(0..=latency_ms / 8))
+        let mut latency =
+            Duration::from_millis(latency_ms - rand::random_range(0..=latency_ms / 8));
+        let mut retransmission = 2 * latency + RETRANSMISSION_MARGIN;
+        while route.is_between_nodes() && rand::random_ratio(self.links.loss_percent, 100) {
+            latency += retransmission;
+            retransmission *= 2;
+        }
+        latency
     }
 
     fn pipe(&self, route: Route) -> Arc<Mutex<Pipe>> {
@@ -216,6 +248,10 @@ pub struct Socket {
     outgoing: Arc<Mutex<Pipe>>,
     incoming: Arc<Mutex<Pipe>>,
     arrival: Pin<Box<Sleep>>,
+    /// When the last written byte leaves the host.
+    sent_at: Instant,
+    /// Ends when the send buffer has room again.
+    room: Pin<Box<Sleep>>,
 }
 
 impl Socket {
@@ -225,8 +261,9 @@ impl Socket {
         outgoing: Arc<Mutex<Pipe>>,
         incoming: Arc<Mutex<Pipe>>,
     ) -> Self {
-        let arrival = Box::pin(sleep(Duration::ZERO));
-        Self { network: network.clone(), route, outgoing, incoming, arrival }
+        let [arrival, room] = [(); 2].map(|()| Box::pin(sleep(Duration::ZERO)));
+        let (network, sent_at) = (network.clone(), Instant::now());
+        Self { network, route, outgoing, incoming, arrival, sent_at, room }
     }
 
     pub fn remote(&self) -> SocketAddr {
@@ -275,10 +312,21 @@ impl AsyncRead for Socket {
 
 impl AsyncWrite for Socket {
     fn poll_write(
-        self: Pin<&mut Self>,
-        _: &mut Context<'_>,
-        bytes: &[u8],
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        mut bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
+        let (now, bandwidth) = (Instant::now(), self.network.links.bytes_per_second);
+        if let Some(bytes_per_second) = bandwidth.filter(|_| self.route.is_between_nodes()) {
+            let time_for = |bytes: usize| Duration::from_secs(bytes as u64) / bytes_per_second;
+            let room_at = self.sent_at - time_for(SEND_BUFFER_BYTES);
+            if room_at > now {
+                self.room.as_mut().reset(room_at);
+                ready!(self.room.as_mut().poll(context));
+            }
+            bytes = &bytes[..bytes.len().min(SEND_BUFFER_BYTES)];
+            self.sent_at = self.sent_at.max(now) + time_for(bytes.len());
+        }
         if self.network.effect(self.route, bytes.len()) == Some(Effect::Reject) {
             self.close();
         }
@@ -287,7 +335,8 @@ impl AsyncWrite for Socket {
             return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
         }
         if !bytes.is_empty() {
-            pipe.send(self.network.latency(self.route, bytes.len()), bytes);
+            let queued = self.sent_at.saturating_duration_since(now);
+            pipe.send(queued + self.network.latency(self.route, bytes.len()), bytes);
         }
         Poll::Ready(Ok(bytes.len()))
     }

@@ -4,6 +4,7 @@ pub mod repair;
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Context;
 use raftpool_ledger::command::command::Body;
@@ -12,6 +13,7 @@ use raftpool_ledger::{Cluster, Outcome, compose};
 use raftpool_raft::{CertificateAuthority, Identity, RaftNode};
 use raftpool_server::simulation;
 use raftpool_store::{BackupRequest, StoreOptions, backup_files, restore_backup};
+use tokio::time::sleep;
 
 use crate::chain::Wallet;
 use crate::node::{Machine, ca_directory};
@@ -72,6 +74,40 @@ pub async fn promote(world: &World, ids: &[u64]) {
     world.until("the nodes are promoted", TASK_SECONDS, promoted).await;
 }
 
+/// Restarts the leader at a random step of a change of the voters. The operator repeats the change
+/// only if the next leader shows that it has neither begun nor `is_done`.
+pub async fn interrupt_change(
+    world: &World,
+    change: impl AsyncFn(&RaftNode) -> bool,
+    is_done: impl Fn(&RaftNode) -> bool,
+) -> anyhow::Result<()> {
+    let machine = world.until("there is a leader", TASK_SECONDS, async || world.leader()).await;
+    let raft = machine.process().context("the leader has died")?.raft.clone();
+    let has_begun = |node: &RaftNode| !node.status().joint_voters.is_empty() || is_done(node);
+    let attempt = async || change(&*leader(world)?).await.then_some(());
+    let reach_step = async {
+        while !has_begun(&raft) {
+            sleep(Duration::from_millis(1)).await;
+        }
+        // Each of the two entries takes a round trip.
+        let latency_ms = world.setup.links.latencies_ms.iter().max().copied().unwrap_or(0);
+        sleep(Duration::from_millis(rand::random_range(0..=4 * latency_ms + 4))).await;
+    };
+    tokio::select! {
+        () = world.until("the voters change", TASK_SECONDS, attempt) => {}
+        () = reach_step => note("the change is interrupted"),
+    }
+    machine.kill();
+    machine.start().await?;
+    let settle = async || {
+        let leader = leader(world)?;
+        leader.linearize().await.ok()?;
+        (has_begun(&leader) || change(&leader).await).then_some(())
+    };
+    world.until("the voters change", TASK_SECONDS, settle).await;
+    Ok(())
+}
+
 pub async fn back_up(world: &World) -> Backup {
     let saved_ms = now_ms();
     let backed_up = async || {
@@ -114,7 +150,7 @@ pub async fn lose_and_restore(world: &Arc<World>, backup: &Backup) -> anyhow::Re
     restore_backup(&backup.path, &options, &bootstrap, &[], &|_, _| {})?;
     note("the backup is restored");
     // Responses that were on their way arrive before the new cluster starts.
-    tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+    sleep(Duration::from_secs(1)).await;
     world.observed.lock().commits.clear();
     for share in &mut world.history.lock().shares {
         share.is_accepted &= share.stored_ms.max < backup.saved_ms;
@@ -175,6 +211,11 @@ async fn add_other_nodes(world: &World) -> anyhow::Result<()> {
     for machine in &others {
         add_learner(world, machine).await?;
     }
-    promote(world, &others.iter().map(|machine| machine.id).collect::<Vec<_>>()).await;
-    Ok(())
+    let ids = Vec::from_iter(others.iter().map(|machine| machine.id));
+    if ids.is_empty() || rand::random() {
+        promote(world, &ids).await;
+        return Ok(());
+    }
+    let change = async |leader: &RaftNode| leader.promote(&ids, false).await.is_ok();
+    interrupt_change(world, change, |node| node.status().voters.len() > 1).await
 }

@@ -1,7 +1,8 @@
 //! The course of a run: random faults, or a script with checks of its own. Every run ends with the
-//! audit.
+//! loss of each voter and the audit.
 
 mod leadership;
+mod membership;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,15 +20,14 @@ use crate::checks::{
     self, LOST_WORK_MAX, RELEASE_SECONDS, limit_elections, payouts_continue, recover, watch_miners,
 };
 use crate::faults::{Fault, PAYOUT_STEPS, any, inject, inject_on, interrupt_payout};
-use crate::network::LATENCY_MAX_MS;
-use crate::node::Machine;
+use crate::network::{LATENCY_MAX_MS, Links};
 use crate::operator;
 use crate::runtime::{fail, note, now_ms, skip_ms};
 use crate::terms;
 use crate::world::{Setup, World};
 
-/// The timing that the manual advises for nodes that are 400 ms apart.
-const DISTANT: Timing = Timing { heartbeat_ms: 400, election_timeout_ms: 1_000 };
+/// A timing that a file may set. Its fewer heartbeats also make a run cheaper.
+const RELAXED: Timing = Timing { heartbeat_ms: 400, election_timeout_ms: 1_000 };
 /// The most elections that one lasting fault of a minority may cause, including failed ones.
 const ELECTIONS_MAX: u64 = 5;
 
@@ -44,6 +44,9 @@ pub enum Scenario {
     SideBlocks,
     /// The leader of a local cluster is killed
     Election,
+    /// Voters on three continents are killed, vanish or lose their links; consecutive seeds take
+    /// each voter in turn
+    Continents,
     /// The link of the leader or a follower fails; 108 consecutive seeds take each fault in turn
     HostLink,
     /// A busy pool's disks are healthy, then all slow, then all hang repeatedly
@@ -54,6 +57,8 @@ pub enum Scenario {
     Drain,
     /// A node is added through a leader that is cut off
     InterruptedAdd,
+    /// The leader is killed during a swap and during a removal, and no operator repeats them
+    InterruptedChanges,
     /// The leader is killed or cut off at every step of a payout, each time with another fault
     PayoutCrashes,
     /// 400 days pass without an operator
@@ -73,22 +78,25 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
         Scenario::Disasters => crate::disasters::run(world, options.seed).await?,
         Scenario::SideBlocks => limit_elections(world, 0, side_blocks(world)).await?,
         Scenario::Election => election(world).await?,
+        Scenario::Continents => leadership::continents(world, options.seed).await?,
         Scenario::HostLink => leadership::host_link(world, options.seed).await?,
         Scenario::Overload => limit_elections(world, 0, leadership::overload(world)).await,
         Scenario::LostMajority => lost_majority(world).await?,
         Scenario::Drain => drain(world).await?,
-        Scenario::InterruptedAdd => interrupted_add(world).await?,
+        Scenario::InterruptedAdd => membership::interrupted_add(world).await?,
+        Scenario::InterruptedChanges => membership::interrupted_changes(world).await?,
         Scenario::PayoutCrashes => payout_crashes(world).await?,
         Scenario::Calendar => calendar(world).await?,
     }
+    checks::any_voter_can_fail(world).await?;
     checks::audit(world).await
 }
 
 fn setup(options: &Options) -> Setup {
     let scripted = Setup {
         nodes: 3,
-        latency_ms: 1,
-        timing: DISTANT,
+        links: Links::LOCAL,
+        timing: RELAXED,
         snapshot_entries: any(&[40, 100_000]),
         snapshot_bytes_per_second: 100 << 20,
         share_interval: Duration::from_secs(2),
@@ -105,6 +113,15 @@ fn setup(options: &Options) -> Setup {
             share_interval: Duration::from_millis(250),
             ..scripted
         },
+        Scenario::Continents => Setup {
+            links: Links::CONTINENTS,
+            timing: Timing::default(),
+            share_interval: Duration::from_millis(500),
+            ..scripted
+        },
+        Scenario::InterruptedChanges => {
+            Setup { nodes: 5, links: Links { latencies_ms: &[20], ..Links::LOCAL }, ..scripted }
+        }
         _ => scripted,
     }
 }
@@ -115,11 +132,19 @@ fn random_setup(options: &Options, scripted: Setup) -> Setup {
         1 if lasting_fault(options).suits_one_node() => 1,
         _ => 3,
     });
-    let latency_ms = any(&[1, 1, 20, 50, 100, LATENCY_MAX_MS]);
+    let layouts: [&[u64]; 7] =
+        [&[1], &[1], &[20], &[50, 100], &[1, 125, 115], &[45, 85, 125], &[LATENCY_MAX_MS]];
+    let latencies_ms = any(&layouts);
+    let is_local = latencies_ms == [1];
+    let links = Links {
+        latencies_ms,
+        bytes_per_second: (!is_local && rand::random_ratio(1, 3)).then_some(125_000),
+        loss_percent: u32::from(!is_local && rand::random()),
+    };
     Setup {
         nodes,
-        latency_ms,
-        timing: if latency_ms == 1 { any(&[Timing::default(), DISTANT]) } else { DISTANT },
+        links,
+        timing: any(&[Timing::default(), Timing::default(), RELAXED]),
         // At the lowest rate that a node accepts, a transfer takes about a second.
         snapshot_bytes_per_second: 64 << 10,
         ..scripted
@@ -310,31 +335,6 @@ async fn drain(world: &Arc<World>) -> anyhow::Result<()> {
     let lost = world.miners.iter().map(|miner| miner.state.lock().lost).sum::<Duration>();
     ensure!(lost <= world.setup.share_interval, "the drain has cost {lost:?} of work");
     recover(world).await;
-    Ok(())
-}
-
-/// A membership change that an old leader has only begun is completed through its successor.
-async fn interrupted_add(world: &Arc<World>) -> anyhow::Result<()> {
-    let old = world.leader().context("there is no leader")?;
-    let raft = operator::leader(world).context("there is no leader")?;
-    let new = Machine::install(world, 0)?;
-    new.start().await?;
-    let (old_id, new_id) = (old.id, new.id);
-    let partition = world
-        .network
-        .cut(move |it| it.is_between_nodes() && it.touches(old_id) && !it.touches(new_id));
-    let result = raft.add_learner(new_id, &new.address()).await;
-    ensure!(result.is_err(), "a leader without a majority has added a node");
-    world
-        .until("another node leads", 10, async || world.leader().filter(|it| it.id != old_id))
-        .await;
-    drop(partition);
-    operator::add_learner(world, &new).await?;
-    operator::promote(world, &[new_id]).await;
-    world.machines.lock().push(new);
-    recover(world).await;
-    let voters = operator::leader(world).context("there is no leader")?.status().voters;
-    ensure!(voters.len() == 4, "the voters are {voters:?}");
     Ok(())
 }
 

@@ -18,7 +18,7 @@ use crate::checks::Observations;
 use crate::faults::any;
 use crate::miner::Miner;
 use crate::model::{History, Scheme};
-use crate::network::Network;
+use crate::network::{Links, Network};
 use crate::node::{Machine, Process};
 use crate::runtime::fail;
 
@@ -29,8 +29,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 #[derive(Debug, Clone, Copy)]
 pub struct Setup {
     pub nodes: usize,
-    /// One-way latency between nodes.
-    pub latency_ms: u64,
+    pub links: Links,
     pub timing: Timing,
     /// Log entries between two snapshots.
     pub snapshot_entries: u64,
@@ -76,7 +75,7 @@ impl World {
         };
         Ok(Arc::new(Self {
             setup,
-            network: Network::new(setup.latency_ms),
+            network: Network::new(setup.links),
             miners: (0..setup.nodes).map(miner).collect(),
             chain,
             machines: Mutex::default(),

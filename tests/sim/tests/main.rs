@@ -58,10 +58,12 @@ passes! {
     ledger_equals_the_wallet_after_disasters: "--scenario=disasters --seeds=6 --jobs=1",
     side_blocks_raise_no_alarm_and_start_no_rescan: "--scenario=side-blocks",
     killing_the_leader_delays_shares_by_less_than_a_second: "--scenario=election",
+    loss_of_a_leader_on_another_continent_costs_three_seconds: "--scenario=continents",
     overload_of_all_nodes_causes_no_election: "--scenario=overload",
     node_without_a_quorum_accepts_nothing_and_releases_its_miners: "--scenario=lost-majority",
     drained_leader_gives_up_its_miners_and_its_leadership: "--scenario=drain",
     add_through_a_partitioned_leader_is_completed_by_its_successor: "--scenario=interrupted-add",
+    interrupted_swap_and_removal_are_finished: "--scenario=interrupted-changes",
     miners_are_paid_once_whenever_the_leader_fails: "--scenario=payout-crashes",
     pool_mines_credits_and_pays_for_400_days: "--scenario=calendar",
 }

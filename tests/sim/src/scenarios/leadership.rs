@@ -1,5 +1,6 @@
 //! When leadership must move, and when it must stay.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
@@ -8,12 +9,43 @@ use tokio::time::{Instant, sleep_until};
 use super::{all_are_served, pause};
 use crate::checks::{limit_elections, mark_faulty, payouts_continue, recover, watch_miners};
 use crate::disk::DiskState;
-use crate::faults::{HostLink, pick};
+use crate::faults::{Fault, HostLink, inject_on, pick};
+use crate::operator::{self, TASK_SECONDS};
 use crate::runtime::note;
 use crate::world::World;
 
 /// Guarantee P6: the longest wait for a response on a healthy node, with the default timing.
 const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// Guarantee P5: the longest wait after the loss of a voter on another continent.
+const DISTANT_PAUSE_MAX: Duration = Duration::from_secs(3);
+
+/// Guarantees P5 and P6 between continents. The seed selects the leader, which each fault strikes.
+pub(super) async fn continents(world: &Arc<World>, seed: u64) -> anyhow::Result<()> {
+    watch_miners(world);
+    limit_elections(world, 0, pause(15_000, 15_000)).await;
+    let target = world.machines()[seed as usize % world.setup.nodes].clone();
+    for fault in [Fault::Crash, Fault::MachineLoss, Fault::Partition] {
+        let leads = async || operator::leader(world)?.transfer(target.id).await.ok();
+        world.until("the target leads", TASK_SECONDS, leads).await;
+        pause(3_000, 4_000).await;
+        watch_miners(world);
+        let striking = inject_on(world, fault, target.clone(), pause(5_000, 5_000));
+        limit_elections(world, 2, striking).await?;
+        for miner in world.miners.iter().filter(|miner| miner.home != target.site) {
+            let state = miner.state.lock();
+            let (waited, lost) = (state.longest_response, state.lost);
+            note(format_args!("{fault:?}: miner {} waited for {waited:?}", miner.home));
+            let is_served = state.last_accepted.is_some_and(|(_, at)| at.elapsed().as_secs() < 2);
+            ensure!(
+                is_served && lost.is_zero() && waited < DISTANT_PAUSE_MAX,
+                "P5: miner {} waited for {waited:?}, and lost {lost:?} of work",
+                miner.home
+            );
+        }
+        recover(world).await;
+    }
+    Ok(())
+}
 
 /// Guarantees P6 and P10: the other nodes' miners stay connected and lose nothing. Even seeds strike
 /// the leader.
