@@ -38,7 +38,7 @@ use crate::chain::PoolWallet;
 use crate::chain::slots::{NonceInfo, PayoutSlot, UnknownSpend};
 use crate::context::{Context, Proposal};
 use crate::driver::auditing::AuditState;
-use crate::driver::backup::MissingBackup;
+use crate::driver::backup::{BackupDeadlines, MissingBackup};
 use crate::driver::isolation::AddressAudit;
 use crate::driver::lanes::{Lane, Turn};
 use crate::driver::snapshot::LedgerSnapshot;
@@ -55,6 +55,8 @@ pub struct PayoutDriver {
     state: VolatileState,
     /// The active lane. `alarms` is scoped to it.
     lane: Lane,
+    /// Outlasts a change of leader. `None` until this node has read the ledger.
+    backup_deadlines: Option<BackupDeadlines>,
     driver_view: Arc<Mutex<DriverView>>,
 }
 
@@ -107,7 +109,8 @@ impl ControlLoop for PayoutDriver {
 impl PayoutDriver {
     pub fn new(ctx: Arc<Context>, alarms: Arc<Alarms>) -> Self {
         let state = VolatileState::new(&ctx);
-        Self { lane: Lane::new(&ctx), ctx, alarms, state, driver_view: Arc::default() }
+        let lane = Lane::new(&ctx);
+        Self { ctx, alarms, state, lane, backup_deadlines: None, driver_view: Arc::default() }
     }
 
     /// Returns a shared view of the driver's state, updated after each step.
@@ -120,6 +123,7 @@ impl PayoutDriver {
     }
 
     async fn run_step(&mut self) -> PayoutStep {
+        self.update_backup_deadlines();
         let Some(term) = leading_term(&*self.ctx.cluster) else {
             self.state = VolatileState::new(&self.ctx);
             self.lane = Lane::new(&self.ctx);

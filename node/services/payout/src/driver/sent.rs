@@ -16,8 +16,6 @@ pub(super) struct SentLog {
     send_count: u64,
     conflicts: u32,
     variants: HashMap<[u8; 32], Entry>,
-    /// When each variant was first ready to be sent.
-    ready_at: HashMap<[u8; 32], Instant>,
 }
 
 #[derive(Debug)]
@@ -51,11 +49,6 @@ impl SentLog {
             SendState { rejections: entry.rejections, order: entry.order, is_due }
         };
         payout.variants.iter().map(send_state).collect()
-    }
-
-    /// Records that `tx` is ready to be sent, and returns for how long it has been.
-    pub(super) fn time_since_ready(&mut self, tx: [u8; 32]) -> Duration {
-        self.ready_at.entry(tx).or_insert_with(Instant::now).elapsed()
     }
 
     /// Returns the daemons' latest response for `tx`.

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::Leadership;
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, BackedUp};
 use raftpool_payout_testkit::Node;
@@ -48,6 +50,83 @@ async fn payout_is_sent_after_the_timeout_with_an_alarm_until_backups_catch_up()
     backups.send_modify(|backup| backup.index = fixture.view(|view| view.index()));
     driver.step().await;
     assert_eq!(driver.alarms(), []);
+}
+
+/// Advances the timers and the wall clock.
+async fn pass(fixture: &PayoutFixture, time: Duration) {
+    fixture.clock.advance(time.as_millis().try_into().unwrap());
+    advance(time).await;
+}
+
+/// Reserves a payout whose backups never succeed.
+async fn reserve(backups: &watch::Sender<BackedUp>) -> (PayoutFixture, Node<PayoutDriver>) {
+    let mut fixture = PayoutFixture::new();
+    fixture.backups = Some(backups.subscribe());
+    fixture.credit(&miner(1), 1_000_000);
+    let mut driver = fixture.driver();
+    driver.step().await;
+    assert!(fixture.open_payout().unwrap().variants.is_empty());
+    (fixture, driver)
+}
+
+async fn assert_sent_after(
+    fixture: &PayoutFixture,
+    driver: &mut Node<PayoutDriver>,
+    wait: Duration,
+) {
+    pass(fixture, wait.saturating_sub(Duration::from_secs(1))).await;
+    assert_waiting(&driver.step().await, "once it is in a backup");
+    pass(fixture, Duration::from_secs(1)).await;
+    driver.step().await;
+    assert_eq!(fixture.chain.lock().submitted.len(), 1);
+    assert_eq!(driver.alarms(), [AlarmKind::NotBackedUp]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn wait_for_a_backup_continues_under_a_new_leader() {
+    let backups = watch::Sender::default();
+    let (fixture, mut first) = reserve(&backups).await;
+    let (leading, half) = (fixture.ledger.leadership(), fixture.config.backup_timeout / 2);
+    let following = Leadership { leader_id: Some(2), ..leading };
+    let mut second = fixture.driver();
+    fixture.ledger.set_leadership(following);
+    second.step().await;
+    fixture.ledger.set_leadership(leading);
+    first.run_steps(2).await;
+    fixture.ledger.set_leadership(following);
+    second.step().await;
+    pass(&fixture, half).await;
+    fixture.ledger.set_leadership(Leadership { term: leading.term + 1, ..leading });
+    assert_sent_after(&fixture, &mut second, half).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn wait_for_a_backup_continues_after_a_restart() {
+    let backups = watch::Sender::default();
+    let (fixture, mut driver) = reserve(&backups).await;
+    driver.run_steps(2).await;
+    let half = fixture.config.backup_timeout / 2;
+    pass(&fixture, half).await;
+    let mut restarted = fixture.driver();
+    restarted.step().await;
+    assert_sent_after(&fixture, &mut restarted, half).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn payout_that_is_signed_long_after_its_reservation_still_waits_for_a_backup() {
+    for (is_restarted, divisor) in [(false, 1), (true, 5)] {
+        let backups = watch::Sender::default();
+        let (fixture, mut driver) = reserve(&backups).await;
+        let timeout = fixture.config.backup_timeout;
+        pass(&fixture, timeout * 2).await;
+        driver.step().await;
+        assert_eq!(fixture.open_payout().unwrap().variants.len(), 1);
+        if is_restarted {
+            driver = fixture.driver();
+        }
+        assert_waiting(&driver.step().await, "once it is in a backup");
+        assert_sent_after(&fixture, &mut driver, timeout / divisor).await;
+    }
 }
 
 /// Why the first transaction of a payout is replaced.
