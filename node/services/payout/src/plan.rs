@@ -316,6 +316,7 @@ fn charge_pool(
         return Err(WaitReason::PoolFeesTooLow {
             budget_atomic,
             pool_fees_atomic: limits.pool_fees_atomic,
+            is_closed: limits.is_closed,
             currency: limits.currency,
         });
     }

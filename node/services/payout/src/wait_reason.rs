@@ -42,12 +42,17 @@ pub(crate) enum WaitReason {
     )]
     WalletLimit { allowance: Allowance, currency: Currency },
     #[error(
-        "the pool pays the network fee, but its fee balance of {} does not cover {}: wait for more \
-         blocks, or let miners pay the fee (network_fee_payer)",
+        "the pool pays the network fee, but its fee balance of {} does not cover {}: {}",
         .currency.amount(*.pool_fees_atomic),
-        .currency.amount(*.budget_atomic)
+        .currency.amount(*.budget_atomic),
+        fee_advice(*.is_closed)
     )]
-    PoolFeesTooLow { budget_atomic: u64, pool_fees_atomic: u128, currency: Currency },
+    PoolFeesTooLow {
+        budget_atomic: u64,
+        pool_fees_atomic: u128,
+        is_closed: bool,
+        currency: Currency,
+    },
     #[error("{0} payouts are open, which is the limit")]
     OpenLimit(usize),
     #[error("payout {0} has ended")]
@@ -224,6 +229,15 @@ impl WaitReason {
     /// Wraps a failed wallet call.
     pub(crate) fn wallet<E: Error>(operation: &'static str) -> impl FnOnce(E) -> Self {
         move |error| Self::Wallet { operation, error: error::chain(&error) }
+    }
+}
+
+/// A closed coin finds no more blocks, and its balances reach zero only if the pool pays the fee.
+fn fee_advice(is_closed: bool) -> &'static str {
+    if is_closed {
+        "the coin is closed, so add funds to the fee account (see `raftpool help PayoutAlarm`)"
+    } else {
+        "wait for more blocks, or let miners pay the fee (network_fee_payer)"
     }
 }
 

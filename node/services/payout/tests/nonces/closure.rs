@@ -6,7 +6,7 @@ use raftpool_ledger::testing::{close_coin, move_miner_funds};
 use raftpool_payout::AlarmKind;
 
 use super::fixtures::{miner, pool, settings};
-use super::harness::PayoutFixture;
+use super::harness::{PayoutFixture, assert_waiting};
 use super::rules::{AMOUNT, run_until_idle, set_threshold};
 
 #[tokio::test]
@@ -26,6 +26,14 @@ async fn closed_coin_pays_dust_and_balances_below_their_own_threshold() {
     assert_eq!(received, [AMOUNT - AMOUNT / 10, 9]);
     assert!(fixture.view(|view| view.is_finished()));
     assert_eq!(driver.alarms(), []);
+}
+
+#[tokio::test]
+async fn closed_coin_without_fees_asks_for_funds() {
+    let fixture = PayoutFixture::new();
+    fixture.credit(&miner(1), AMOUNT);
+    fixture.apply(close_coin(true));
+    assert_waiting(&fixture.driver().step().await, "the coin is closed, so add funds");
 }
 
 #[tokio::test]
