@@ -19,7 +19,8 @@ pub const PENDING_BLOCKS_MAX: u64 = 5;
 /// transaction that returns to the mempool after a deep reorganization is evicted immediately.
 pub(super) struct Pending {
     tx: [u8; 32],
-    /// The topoheight at which it was first seen, or last evicted.
+    /// The topoheight at which it was first seen or last evicted, or at which it was signed if an
+    /// earlier leader sent it.
     since: u64,
     /// Why the last eviction failed.
     problem: Option<String>,
@@ -36,7 +37,14 @@ impl PayoutDriver {
         let tx = payout.variants[variant].tx_hash;
         let seen_now = |problem| Pending { tx, since: topoheight, problem };
         let known = self.lane.pending.take().filter(|pending| pending.tx == tx);
-        let pending = known.unwrap_or_else(|| seen_now(None));
+        let pending = known.unwrap_or_else(|| {
+            if self.lane.sent.contains(tx) {
+                return seen_now(None);
+            }
+            // Counting from now would let frequent elections postpone the eviction forever.
+            let since = payout.variants[variant].reference_topoheight.max(payout.reserved_height);
+            Pending { tx, since, problem: None }
+        });
         let is_overdue = topoheight.saturating_sub(pending.since) >= PENDING_BLOCKS_MAX;
         let coin = self.ctx.chain.coin.clone();
         // Do not evict while payouts are paused, as the transaction could not be resent.

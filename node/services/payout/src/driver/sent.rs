@@ -51,6 +51,10 @@ impl SentLog {
         payout.variants.iter().map(send_state).collect()
     }
 
+    pub(super) fn contains(&self, tx: [u8; 32]) -> bool {
+        self.variants.contains_key(&tx)
+    }
+
     /// Returns the daemons' latest response for `tx`.
     pub(super) fn response(&self, tx: [u8; 32]) -> String {
         self.variants.get(&tx).map_or_else(|| "none yet".into(), |entry| entry.response.clone())

@@ -278,8 +278,6 @@ async fn invalid_pending_transaction_is_evicted_and_replaced() {
         let (fixture, mut leader) = reorganized().await;
         if is_new_leader {
             leader = fixture.driver();
-            fixture.run(&mut leader, PENDING_BLOCKS_MAX).await;
-            assert_eq!(variants(&fixture), 1);
         }
         leader.run_until_idle().await;
         assert_eq!(variants(&fixture), 2);
