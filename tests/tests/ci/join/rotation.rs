@@ -1,4 +1,5 @@
-//! Removes a host that has the CA key, which the leader's rotation makes useless.
+//! Removes a host that has the CA key, which the leader's rotation makes useless, and interrupts a
+//! rotation.
 
 use std::path::Path;
 
@@ -9,7 +10,7 @@ use raftpool_tests::processes::{DEADLINE, MINERS};
 use raftpool_tests::wait;
 use tokio::time::Instant;
 
-use super::certificates::{ROTATE, STATUS, issue_arguments, printed};
+use super::certificates::{ROTATE, STATUS, issue_arguments, path, printed, start_three_voters};
 use crate::fixtures::health::wait_until_serving;
 use crate::fixtures::join::{
     LIST, PATIENT, address, invite, join, new_host, start_cluster, wait_for_members,
@@ -80,6 +81,23 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     sixth.start(&[]).await?;
     wait_for_members(&third, &[(2, true), (3, true), (5, false), (6, true)]).await?;
     rotate_after_replacement(&sixth, &replacement, &pool.directory().join("data/ca")).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn interrupted_rotation_is_finished_by_the_next_leader() -> Result<()> {
+    let (pool, second, third) = start_three_voters().await?;
+    // Node 3 cannot store the new CA while a file has the name of its directory.
+    let file = path(&third, "data/ca");
+    std::fs::write(&file, "")?;
+    ensure_contains(&pool.node.cli_error(ROTATE, &[])?, "cannot finish the rotation")?;
+    std::fs::remove_file(&file)?;
+    second.retry_cli(&["cluster", "transfer"], &["2"]).await?;
+    wait::until_ok("the CA is rotated", || async {
+        ensure_contains(&third.run_cli(&["pool", "history"], &[])?, "rotated to CA")
+    })
+    .await?;
+    third.retry_cli(STATUS, &[]).await?;
+    invite(&third, &[]).map(drop)
 }
 
 async fn wait_for_problem(node: &NodeProcess, command: &[&str]) -> Result<()> {
