@@ -125,7 +125,9 @@ impl ClusterAdmin {
             return Err("a rotation would cancel the open invitations".to_owned());
         }
         match self.raft.member_statuses().await.iter().find(|(_, status)| status.is_err()) {
-            Some((member, _)) => Err(format!("node {} does not respond", member.node_id)),
+            Some((member, _)) => {
+                Err(format!("node {} does not respond (start it or remove it)", member.node_id))
+            }
             None => Ok(()),
         }
     }
