@@ -230,7 +230,10 @@ impl ClusterAdmin {
             if let Some(links) = statuses.values().find_map(|it| it.missing_links(|_, _| true)) {
                 return waiting(format!("node {id} is waiting to be promoted, but {links}"));
             }
-            return waiting(format!("node {id} is waiting for the leader to promote it"));
+            return waiting(match replication_blocker(own) {
+                Some(blocker) => format!("node {id} is waiting to be promoted, but {blocker}"),
+                None => format!("node {id} is waiting for the leader to promote it"),
+            });
         }
         Ok(MemberChangeStatus::Done(format!(
             "node {id} has joined and serves miners; it becomes a voter together with the next \
@@ -249,9 +252,7 @@ impl ClusterAdmin {
         let mut ready = Vec::new();
         for (member, invitation) in joining(members, invitations) {
             if !member.is_mining_only
-                && member.is_responsive()
-                && member.has_caught_up()
-                && !member.is_stalled
+                && replication_blocker(member).is_none()
                 && self.report_of(member).await.is_ok_and(|report| report.serving)
             {
                 ready.push(invitation.clone());
@@ -291,6 +292,19 @@ fn joining<'a>(
     learners.filter_map(|member| Some((member, invitation_of(member.node_id)?))).collect()
 }
 
+/// Returns why the cluster would have to wait for a learner if it were a voter.
+fn replication_blocker(learner: &Member) -> Option<&'static str> {
+    if !learner.is_responsive() {
+        Some("the leader receives no timely response from it: check the network between them")
+    } else if learner.is_stalled {
+        Some("it is not storing the leader's entries: check its disk and its link to the leader")
+    } else if !learner.has_caught_up() {
+        Some("it has not caught up with the leader")
+    } else {
+        None
+    }
+}
+
 /// Chooses the next change. The number of voters never becomes even.
 fn plan(members: &[Member], ready: &[NodeInvitation]) -> Option<Promotion> {
     if let Some(it) = ready.iter().find(|it| is_voter(members, it.replaces_node_id)) {
@@ -320,9 +334,8 @@ fn unavailable(reason: impl ToString) -> ChangeError {
 mod tests {
     use super::*;
 
-    /// `ready` holds each ready learner's ID and the ID that it replaces.
-    fn plan_for(voters: u64, ready: &[(u64, u64)]) -> Option<Promotion> {
-        let voter = |node_id| Member {
+    fn voter(node_id: u64) -> Member {
+        Member {
             node_id,
             address: String::new(),
             is_voter: true,
@@ -332,7 +345,11 @@ mod tests {
             matched_index: None,
             lag: None,
             since_contact_ms: None,
-        };
+        }
+    }
+
+    /// `ready` holds each ready learner's ID and the ID that it replaces.
+    fn plan_for(voters: u64, ready: &[(u64, u64)]) -> Option<Promotion> {
         let invitation = |&(node_id, replaces_node_id): &(u64, u64)| NodeInvitation {
             node_id,
             replaces_node_id,
@@ -342,6 +359,19 @@ mod tests {
             &Vec::from_iter((1..=voters).map(voter)),
             &Vec::from_iter(ready.iter().map(invitation)),
         )
+    }
+
+    #[test]
+    fn learner_that_is_not_ready_has_a_reason() {
+        let ready = Member { is_voter: false, lag: Some(0), since_contact_ms: Some(0), ..voter(2) };
+        assert_eq!(replication_blocker(&ready), None);
+        for (learner, reason) in [
+            (Member { since_contact_ms: Some(60_000), ..ready.clone() }, "no timely response"),
+            (Member { is_stalled: true, ..ready.clone() }, "not storing"),
+            (Member { lag: None, ..ready }, "not caught up"),
+        ] {
+            assert!(replication_blocker(&learner).unwrap().contains(reason), "{learner:?}");
+        }
     }
 
     #[test]
