@@ -213,28 +213,13 @@ fn public_name_finding(status: &ClusterStatus) -> Option<Finding> {
         .then(|| Finding::warning("public.miner_host", problems.join("; "), advice))
 }
 
-/// Reports round-trip times to the other nodes, which limit how quickly a leader failure can be
-/// detected.
+/// Lists the round-trip times to the other nodes. A link that is too slow is among the cluster's
+/// findings.
 fn latency_finding(status: &ClusterStatus) -> Option<Finding> {
-    let limit_ms = status.round_trip_max_ms;
-    let measured = status.nodes.iter().filter_map(|node| {
-        let round_trip_ms = node.round_trip_ms?;
-        Some((round_trip_ms, format!("node {}: {round_trip_ms} ms", node.id)))
-    });
-    let measured: Vec<_> = measured.collect();
-    let slowest_ms = measured.iter().map(|(time, _)| *time).max()?;
-    let texts: Vec<_> = measured.into_iter().map(|(_, text)| text).collect();
-    let message = format!(
-        "round-trip time to {}; the limit for stable leadership is {limit_ms} ms",
-        texts.join(", ")
-    );
-    let advice = "raise `cluster.election_timeout_ms` on every node to three times the longest \
-                  round-trip time";
-    Some(if slowest_ms > limit_ms {
-        Finding::warning("latency", message, advice)
-    } else {
-        Finding::fine("latency", message)
-    })
+    let describe =
+        |node: &ClusterNode| Some(format!("node {}: {} ms", node.id, node.round_trip_ms?));
+    let times = Vec::from_iter(status.nodes.iter().filter_map(describe)).join(", ");
+    (!times.is_empty()).then(|| Finding::note("latency", format!("round-trip time to {times}")))
 }
 
 fn difference_finding(difference: &Difference, coin: &PoolCoin) -> Finding {

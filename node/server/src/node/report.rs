@@ -229,7 +229,6 @@ impl Reporter {
 
     /// Returns the node-level alarms, which apply whether or not the node is serving.
     fn node_alarms(&self, status: RaftStatus) -> Vec<Alarm> {
-        let limit = self.raft.round_trip_max();
         let (peer, now_ms) = (status.peer.as_ref(), now_ms());
         let is_mining_only = self.raft.is_mining_only(self.raft.identity().node_id);
         let expired = peer.and_then(|peer| expired_error(peer, is_mining_only, now_ms));
@@ -259,7 +258,6 @@ impl Reporter {
             (AlarmKind::Diverged, status.divergence),
             (AlarmKind::Twin, status.duplicate),
             (AlarmKind::CutOff, status.address_problem),
-            (AlarmKind::Distance, latency_error(&status.round_trips, limit)),
             (
                 AlarmKind::CertificateExpiring,
                 expiring.and_then(|peer| certificate_error(peer, now_ms)),
@@ -307,20 +305,6 @@ impl Sample {
         let at = Instant::now();
         Self { at, shares, work }
     }
-}
-
-/// Reports a round-trip time above `limit`. Late heartbeat responses make leadership unstable.
-fn latency_error(round_trips: &BTreeMap<u64, Duration>, limit: Duration) -> Option<String> {
-    let (node_id, slowest) = round_trips.iter().max_by_key(|(_, time)| **time)?;
-    (*slowest > limit).then(|| {
-        format!(
-            "the round-trip time to node {node_id} is {} ms, above the {} ms limit for stable \
-             leadership: set `cluster.election_timeout_ms` to {} or more on every node",
-            slowest.as_millis(),
-            limit.as_millis(),
-            3 * slowest.as_millis()
-        )
-    })
 }
 
 fn disk_error(free_bytes: u64) -> String {
@@ -459,15 +443,6 @@ mod tests {
         assert_eq!(clock_error(9_999_999, 0, &follower), None);
         let error = clock_error(CLOCK_AHEAD_MAX_MS + 7_001, 7_000, &leader).unwrap();
         assert!(error.contains("1 minute ahead"), "{error}");
-    }
-
-    #[test]
-    fn high_latency_error_suggests_an_election_timeout() {
-        let ms = Duration::from_millis;
-        let round_trips = BTreeMap::from([(2, ms(1)), (3, ms(210))]);
-        assert_eq!(latency_error(&round_trips, ms(210)), None);
-        let error = latency_error(&round_trips, ms(125)).unwrap();
-        assert!(error.contains("node 3") && error.contains("to 630 or"), "{error}");
     }
 
     #[test]

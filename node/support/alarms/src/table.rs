@@ -355,9 +355,6 @@ kinds! {
         /// The node cannot reach the leader or, if it was the leader, a majority.
         CutOff "cut_off" => None, ReleasesMiners
             => "A node is cut off from the cluster";
-        /// The round-trip time to a peer is too long for stable leadership.
-        Distance "distance" => LeaderChangesOften
-            => "The latency between nodes is too high";
         /// A voter lacks log entries and is not storing them.
         NotReplicating "not_replicating" => FollowerLags;
         /// The node lacks a key that the ledger's secrets need.

@@ -43,9 +43,6 @@ fn explains(cause: &HealthFinding, finding: &HealthFinding, all: &[HealthFinding
         return finding.is(Alert::LeaderChangesOften)
             || is_same_node && finding.is(Alert::NodeStoppedBefore);
     }
-    if finding.is(Alert::LeaderChangesOften) {
-        return cause.kind() == Some(AlarmKind::Distance);
-    }
     if cause.alert() == Some(Alert::LinkFaulty) {
         let is_symptom = finding.is(Check::NotServing)
             || finding.kind() == Some(AlarmKind::CutOff)

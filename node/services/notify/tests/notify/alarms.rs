@@ -10,7 +10,7 @@ mod subjects;
 
 use raftpool_alarms::AlarmKind;
 use raftpool_base::time::HOUR_MS;
-use raftpool_health::{Certificate, ClusterNode, Episodes};
+use raftpool_health::{Certificate, ClusterNode, Episodes, Fault};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Finding, NotificationEvent, NotificationKind, RaiseNotifications};
 use raftpool_ledger::testing;
@@ -296,4 +296,22 @@ async fn coin_has_its_own_alarms_but_not_those_of_the_nodes() {
     let subject =
         "Resolved: A node is unreachable (node 3). Still open: [Monero] A payout needs approval";
     assert_eq!(fixture.run(600, healthy).await, [subject]);
+}
+
+/// The ledger stores only the finding's key, so this is also the alarm that a leader of 0.11.0 leaves.
+#[tokio::test]
+async fn alarm_of_a_kind_that_only_the_previous_release_knows_ends_with_its_upgrade() {
+    let report_distance = |nodes: &mut [ClusterNode]| {
+        let fault = Fault { kind: "distance".into(), detail: "the details".into() };
+        nodes[1].vitals.as_mut().unwrap().faults.push(fault);
+    };
+    let mut fixture = Fixture::new().await;
+    assert_eq!(fixture.run(600, report_distance).await.len(), 1);
+    assert_eq!(fixture.last_names(), ["2/distance"]);
+
+    fixture.restart();
+    fixture.run_silently(600, report_distance).await;
+    let subjects = fixture.run(1_200, healthy).await;
+    assert!(matches!(subjects.as_slice(), [end] if end.starts_with("Resolved: ")), "{subjects:?}");
+    assert_eq!(fixture.last_names(), ["2/distance"]);
 }

@@ -11,6 +11,7 @@ use raftpool_ledger::testing::SAMPLE_COIN;
 use crate::support::{NOW_MS, cluster, with_fault};
 
 /// Each kind with its alert (which names its runbook), severity, scope and public status.
+/// Only 0.11.0 reports `distance`, which counts as an unknown kind.
 const KINDS: &str = "
     accounts_key             AccountsKeyMismatch     Warning   node  -
     approval_wanted          ApprovalWanted          Warning   coin  delayed
@@ -38,7 +39,7 @@ const KINDS: &str = "
     damaged                  LedgerUnreadable        Warning   node  -
     disk_full                DiskFull                Critical  node  degraded
     disk_low                 DiskLow                 Warning   node  -
-    distance                 LeaderChangesOften      Warning   node  -
+    distance                 PayoutAlarm             Warning   coin  -
     diverged                 LedgerDiverged          Critical  node  degraded
     dry_run                  CommandRejected         Critical  node  -
     foreign_miner            StrayBlocks             Warning   coin  -

@@ -32,7 +32,6 @@ const OWN_ALARMS: &[AlarmKind] = &[
     AlarmKind::Diverged,
     AlarmKind::Twin,
     AlarmKind::CutOff,
-    AlarmKind::Distance,
     AlarmKind::ArchiveFile,
     AlarmKind::TestMode,
     AlarmKind::NoDaemon,
