@@ -80,7 +80,6 @@ use serving::Serving;
 use watchdog::Watchdog;
 
 pub use bootstrap::BootstrapError;
-pub use drain::rejoin_blocker;
 pub use last_stop::{LastStop, path_in as file_of_last_stop};
 pub use price::Poller as PricePoller;
 pub use test_hooks::TestHooks;

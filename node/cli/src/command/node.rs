@@ -33,8 +33,8 @@ pub(crate) enum NodeCommand {
     /// pending shares.
     ///
     /// The command shows the progress and exits when all miners have left. The drain continues if
-    /// the command is interrupted. The request is rejected while another member is draining or not
-    /// responding, unless this node's own network explains the missing responses.
+    /// the command is interrupted. The request is rejected unless `raftpool cluster check` allows
+    /// stopping the node, and another node serves its miners.
     #[command(after_help = examples::NODE_DRAIN)]
     Drain(DrainArgs),
     /// Return a draining or drained node to service

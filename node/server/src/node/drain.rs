@@ -17,12 +17,11 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use parking_lot::Mutex;
-use raftpool_alarms::AlarmKind;
 use raftpool_api::DrainControl;
 use raftpool_api::cluster::drain::DrainStatus;
-use raftpool_api::cluster::types::ClusterStatus;
+use raftpool_api::cluster::types::{ClusterNode, ClusterStatus};
 use raftpool_api::dto::enums::DrainPhase as Phase;
-use raftpool_api::dto::open_enum::{ApiEnum, OpenEnum};
+use raftpool_api::dto::open_enum::ApiEnum;
 use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::CoinId;
@@ -159,11 +158,17 @@ impl Drainer {
         self.state.set(Some(Phase::Drained));
     }
 
-    /// Returns the reason why the node cannot be drained now, if any.
+    /// Returns the reason why the node cannot be drained now, if any: it must not be stopped, or its
+    /// miners have nowhere else to go.
     async fn blocker(&self) -> Option<String> {
         let statuses = self.cluster_admin.refresh_statuses().await;
         let status = &statuses[&CoinId::DEFAULT];
-        drain_blocker(status).or_else(|| {
+        if status.trusted_nodes().all(|node| node.id == status.node_id) {
+            let reason = "this is the only node that stores shares, so its miners have no other \
+                          node to connect to";
+            return Some(reason.to_owned());
+        }
+        status.stop_blocker(status.node_id).or_else(|| {
             if status.is_expendable(status.node_id) {
                 return None;
             }
@@ -254,66 +259,25 @@ pub async fn leave(raft: &RaftNode, exits: &[DrainHandle], over: Duration) {
     join_all(exits.iter().map(|exit| exit.disconnect_all(over))).await;
 }
 
-/// Returns whether another node serves the miners of this status's coin.
-fn is_served_elsewhere(status: &ClusterStatus) -> bool {
-    let mut nodes = status.nodes.iter();
-    nodes.any(|node| node.id != status.node_id && node.serving && node.drain_phase.is_none())
+/// Returns whether `node` is another node, and serves the miners of this status's coin.
+fn takes_miners(status: &ClusterStatus, node: &ClusterNode) -> bool {
+    node.id != status.node_id && node.serving && node.drain_phase.is_none()
 }
 
-/// Also counts a member that missed the status request, which may only be slow as long as this
-/// node hears from a leader.
+/// Returns whether another node takes the miners. Also counts a member that missed the status
+/// request, which may only be slow as long as this node hears from a leader.
 fn may_be_served_elsewhere(status: &ClusterStatus, has_leader: bool) -> bool {
     let mut nodes = status.nodes.iter();
     let is_unknown = nodes.any(|node| node.id != status.node_id && node.version.is_none());
-    is_served_elsewhere(status) || is_unknown && has_leader
+    status.nodes.iter().any(|node| takes_miners(status, node)) || is_unknown && has_leader
 }
 
 /// Returns whether draining would leave the miners of this status's coin without a node. A coin
 /// that has no jobs here either has no miners to lose, and its outage must not block maintenance or
-/// an upgrade.
+/// an upgrade. A mining-only node does not count, because no miner is sent to it.
 fn is_served_only_here(status: &ClusterStatus) -> bool {
-    let mut nodes = status.nodes.iter();
-    nodes.any(|node| node.id == status.node_id && node.serving) && !is_served_elsewhere(status)
-}
-
-/// Returns the reason why the node that produced `status` should not be drained, if any.
-fn drain_blocker(status: &ClusterStatus) -> Option<String> {
-    let others = || status.trusted_nodes().filter(|node| node.id != status.node_id);
-    if status.nodes.iter().all(|node| node.id == status.node_id) {
-        return Some(
-            "this is the only node, so its miners have no other node to connect to".to_owned(),
-        );
-    }
-    let expired = rejoin_blocker(status);
-    let busy = others().find_map(|node| {
-        let phase = node.drain_phase.as_ref()?;
-        Some(match phase {
-            OpenEnum::Known(Phase::Drained) => {
-                format!("node {} is drained: undrain or start it first", node.id)
-            }
-            _ => format!("node {} is being drained: drain one node at a time", node.id),
-        })
-    });
-    if status.is_expendable(status.node_id) {
-        return expired.or(busy);
-    }
-    let absent = others().find(|node| !node.reachable);
-    let absent = absent.map(|node| format!("node {} is unreachable", node.id));
-    // A node that serves nobody has no miners to lose, as when every daemon is down.
-    let is_serving = status.nodes.iter().any(|node| node.id == status.node_id && node.serving);
-    let idle = others().find(|node| is_serving && node.reachable && !node.serving);
-    let idle = idle.map(|node| format!("node {} is not serving miners yet", node.id));
-    expired.or(busy).or(absent).or(idle).or_else(|| status.links_needed_without(status.node_id))
-}
-
-/// Returns the reason why a stopped node could not rejoin, if any. Existing connections survive a
-/// certificate's expiry, but new ones cannot be established.
-pub fn rejoin_blocker(status: &ClusterStatus) -> Option<String> {
-    let trusted = Vec::from_iter(status.trusted_nodes().map(|node| node.id));
-    let is_relevant = |id: u64| id == status.node_id || trusted.contains(&id);
-    let mut findings = status.findings.iter().filter(|it| it.node_id.is_none_or(is_relevant));
-    let expired = findings.find(|finding| finding.kind() == Some(AlarmKind::CertificateExpired))?;
-    Some(format!("the node could not rejoin; {}", expired.line()))
+    status.node(status.node_id).is_some_and(|own| own.serving)
+        && !status.trusted_nodes().any(|node| takes_miners(status, node))
 }
 
 #[cfg(test)]
@@ -382,47 +346,9 @@ mod tests {
     }
 
     #[test]
-    fn node_with_a_faulty_network_is_drained_although_the_others_seem_to_fail() {
-        let mut cluster = status(&[(1, true, Some("asking")), (2, false, None), (3, false, None)]);
-        assert!(drain_blocker(&cluster).is_some(), "it commits, so its peers are only slow");
-        cluster.nodes[0].serving = false;
-        assert_eq!(drain_blocker(&cluster), None, "it is isolated");
-
-        cluster.nodes[0].serving = true;
-        for node in &mut cluster.nodes[1..] {
-            (node.reachable, node.connections, node.unreachable_ids) = (true, Some(0), vec![1]);
-        }
-        assert_eq!(drain_blocker(&cluster), None, "its port is closed");
-        cluster.nodes[1].unreachable_ids.push(3);
-        assert!(drain_blocker(&cluster).is_some(), "it does not explain that link");
-    }
-
-    #[test]
-    fn a_node_is_drained_only_when_all_others_serve() {
-        let blocker = |others: &[(u64, bool, Option<&str>)]| {
-            let mut nodes = vec![(1, true, Some("asking"))];
-            nodes.extend(others);
-            drain_blocker(&status(&nodes)).unwrap_or_default()
-        };
-        assert_eq!(blocker(&[(2, true, None), (3, true, None)]), "");
-        let text = blocker(&[(2, true, None), (3, true, Some("leaving"))]);
-        assert!(text.contains("node 3 is being drained"), "{text}");
-        let text = blocker(&[(2, true, Some("drained")), (3, true, None)]);
-        assert!(text.contains("node 2 is drained"), "{text}");
-        let text = blocker(&[(2, false, None), (3, true, None)]);
-        assert!(text.contains("node 2 is unreachable"), "{text}");
-        assert!(blocker(&[]).contains("only node"));
-
-        for liar in [(3, false, None), (3, true, Some("leaving"))] {
-            let mut cluster = status(&[(1, true, Some("asking")), (2, true, None), liar]);
-            (cluster.nodes[2].is_voter, cluster.nodes[2].is_mining_only) = (false, true);
-            assert_eq!(drain_blocker(&cluster), None, "a mining-only node has no say");
-        }
-
-        let mut cluster = status(&[(1, true, Some("asking")), (2, true, None)]);
-        cluster.nodes[1].serving = false;
-        assert!(drain_blocker(&cluster).unwrap().contains("node 2 is not serving"));
-        cluster.nodes[0].serving = false;
-        assert_eq!(drain_blocker(&cluster), None, "an outage on every node");
+    fn miners_are_not_left_to_a_mining_only_node() {
+        let mut coin = status(&[(1, true, Some("asking")), (2, true, None)]);
+        (coin.nodes[1].is_voter, coin.nodes[1].is_mining_only) = (false, true);
+        assert!(is_served_only_here(&coin));
     }
 }

@@ -400,6 +400,11 @@ checks! {
     /// The cluster stops if either of its two voters does.
     TwoVoters "two_voters" => None, Warning, Pool, 60 min, Fault, Once, Minutes(2), []
         => "The cluster needs a third voter";
+    /// The quorum depends on one voter until a membership change is finished, which normally takes
+    /// seconds.
+    UnfinishedChange "unfinished_change" => None, Warning, Pool, 5 min,
+        Decision, Once, Minutes(2), []
+        => "A membership change is unfinished";
     /// Only one node votes, although the cluster has enough for three voters.
     Learners "learners" => None, Info, Pool, 60 min, Decision, Once, Minutes(2), []
         => "Only one node votes";

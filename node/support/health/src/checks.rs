@@ -154,7 +154,20 @@ impl FindingCollector {
             self.add(Alert::NoLeader, "no leader is known");
         }
         if let Some(links) = cluster.missing_links(|from, to| from.is_voter || to.is_voter) {
-            self.add(Check::Links, format!("{links}; open the peer port between them"));
+            let summary = format!(
+                "{links}; open the peer port between them, and keep their round trip within {} ms",
+                cluster.round_trip_max_ms
+            );
+            self.add(Check::Links, summary);
+        }
+        let needed = Vec::from_iter(cluster.voters_needed_by_change().iter().map(u64::to_string));
+        if !needed.is_empty() {
+            let summary = format!(
+                "a membership change is unfinished, so the pool stops if node {} fails; if this \
+                 lasts, repeat the command that began the change",
+                needed.join(" or ")
+            );
+            self.add(Check::UnfinishedChange, summary);
         }
         if all == 2 {
             let summary = "a cluster with two voters stops if either one fails; add a third voter";

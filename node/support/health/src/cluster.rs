@@ -41,9 +41,12 @@ pub struct ClusterStatus {
     pub term: u64,
     /// Lowest ID available for a new node.
     pub next_node_id: u64,
-    /// Maximum round-trip time between two nodes at which leadership remains stable, according to
-    /// the responding node's configuration.
+    /// Round-trip time above which a link between two nodes counts as missing.
     pub round_trip_max_ms: u64,
+    /// The voters before and after an unfinished membership change, as the responding node knows
+    /// them; otherwise empty. A quorum then needs a majority of each set.
+    #[serde(default)]
+    pub joint_voters: Vec<Vec<u64>>,
     /// Highest command version that may be used; null if the responding node has no ledger yet.
     pub finalized_version: Option<u32>,
     /// The coin's closure; null while the pool mines it. A node then counts as serving the coin if it
@@ -92,7 +95,7 @@ pub struct ClusterNode {
     /// Round-trip time from the responding node; null for the responding node itself and for nodes
     /// that have not responded to it recently.
     pub round_trip_ms: Option<u64>,
-    /// IDs of the running nodes that this node cannot reach.
+    /// IDs of the running nodes that this node cannot reach, or only too slowly.
     pub unreachable_ids: Vec<u64>,
     /// Prefix of the node's ledger digest at the latest index common to all nodes.
     pub digest: Option<String>,

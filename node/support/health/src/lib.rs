@@ -8,6 +8,7 @@
 //! |---|---|
 //! | [`outcomes`] | Whether a node credits work, and the chain pays the pool's blocks |
 //! | `report`, `cluster` | What a node says about itself; the reports of all members |
+//! | `quorum` | Which voters form a quorum, and whether a member can be stopped |
 //! | `finding` | One thing that is wrong |
 //! | `checks`, `links`, `losses` | Derive one coin's findings |
 //! | `closure` | Removes those that are expected of a closed coin |
@@ -42,6 +43,7 @@ mod losses;
 mod offer;
 pub mod outcomes;
 mod problems;
+mod quorum;
 pub mod recurrence;
 mod report;
 mod service;

@@ -11,7 +11,6 @@ use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_health::{Service, Severity};
 use raftpool_server::host::disk::forecast_text;
-use raftpool_server::node::rejoin_blocker;
 use raftpool_server::terminal::formatting;
 use serde::Serialize;
 
@@ -32,10 +31,6 @@ const COLUMNS: [&str; 13] = [
     "MINERS",
     "SHARES/S",
 ];
-
-/// Maximum lag, in log entries, at which a voter counts as up to date when another node is stopped.
-/// That many entries replicate almost immediately.
-const LAG_MAX: u64 = 100;
 
 /// Node statuses for each non-default coin, keyed by coin name.
 type OtherCoins = BTreeMap<String, Vec<ClusterNode>>;
@@ -93,7 +88,8 @@ fn coin_table(coins: &OtherCoins) -> String {
 
 pub(super) async fn check(args: &QueryArgs) -> anyhow::Result<ExitCode> {
     let status = args.node.client()?.get(paths::CLUSTER).await?;
-    let (table, all_safe) = stop_blockers(&status);
+    let table = Vec::from_iter(status.nodes.iter().map(|it| (it.id, status.stop_blocker(it.id))));
+    let all_safe = table.iter().all(|(_, blocker)| blocker.is_none());
     if args.output == OutputFormat::Json {
         let nodes: serde_json::Map<_, _> =
             table.iter().map(|(id, blocker)| (id.to_string(), blocker.clone().into())).collect();
@@ -245,54 +241,6 @@ fn mebibytes(bytes: u64) -> String {
     format!("{}.{} MiB", tenths / 10, tenths % 10)
 }
 
-/// Returns, for each node, the reason why it must not be stopped now, if any, and whether every
-/// node is safe to stop.
-fn stop_blockers(status: &ClusterStatus) -> (Vec<(u64, Option<String>)>, bool) {
-    let voters = status.nodes.iter().filter(|node| node.is_voter).count();
-    let blocker = |node: &ClusterNode| {
-        if !node.is_voter {
-            return None;
-        }
-        if node.id != status.node_id && !node.has_reported() && Service::of(status).is_cut_off {
-            return Some("this node is cut off, and cannot tell; check on another node".into());
-        }
-        if !status.is_running(node) {
-            return None;
-        }
-        if let Some(blocker) =
-            rejoin_blocker(status).or_else(|| status.links_needed_without(node.id))
-        {
-            return Some(blocker);
-        }
-        let mut others = status.trusted_nodes().filter(|other| other.id != node.id);
-        if let Some(other) = others.find(|other| other.drain_phase.is_some()) {
-            return Some(format!(
-                "node {} is draining or drained; stop one node at a time",
-                other.id
-            ));
-        }
-        if status.is_expendable(node.id) {
-            return None;
-        }
-        let remains = |other: &ClusterNode| {
-            other.id != node.id
-                && other.lag.is_some_and(|lag| lag <= LAG_MAX)
-                && other.has_reported()
-                && other.fault(AlarmKind::NotReplicating).is_none()
-                && !status.is_expendable(other.id)
-        };
-        let others = status.nodes.iter().filter(|it| it.is_voter && it.reachable && remains(it));
-        let others = others.count();
-        let is_enough = status.has_quorum(remains) || status.trusted_nodes().count() == 1;
-        (!is_enough).then(|| {
-            format!("only {others} of {voters} voters would remain reachable and up to date")
-        })
-    };
-    let table: Vec<_> = status.nodes.iter().map(|node| (node.id, blocker(node))).collect();
-    let all_safe = table.iter().all(|(_, blocker)| blocker.is_none());
-    (table, all_safe)
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -356,25 +304,11 @@ mod tests {
     }
 
     #[test]
-    fn draining_node_blocks_stopping_other_nodes() {
+    fn draining_node_is_marked() {
         let mut status = status();
-        status.nodes[2].reachable = true;
-        status.nodes[2].lag = Some(0);
         status.nodes[0].drain_phase = Some("leaving".into());
-        let (table, _) = stop_blockers(&status);
-        assert_eq!(table[0], (1, None));
-        let blocker = table[1].1.clone().unwrap();
-        assert!(blocker.contains("node 1 is draining"), "{blocker}");
         let text = node_table(&status);
         assert!(text.contains("leader (draining)"), "{text}");
-    }
-
-    #[test]
-    fn node_needed_for_quorum_must_not_be_stopped() {
-        let (table, all_safe) = stop_blockers(&status());
-        assert!(!all_safe);
-        assert!(table[0].1.is_some() && table[1].1.is_some());
-        assert_eq!(table[2], (3, None), "it is stopped already");
     }
 
     #[test]

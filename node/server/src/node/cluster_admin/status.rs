@@ -81,6 +81,7 @@ impl ClusterAdmin {
             term: leadership.term,
             next_node_id: self.raft.ids_up_to() + 1,
             round_trip_max_ms: ceil_ms(self.raft.round_trip_max()),
+            joint_voters: status.joint_voters.clone(),
             finalized_version: Some(status.finalized_version).filter(|version| *version > 0),
             closure: None,
             problems: Vec::new(),

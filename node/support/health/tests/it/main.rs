@@ -12,5 +12,6 @@ mod history;
 mod links;
 mod meanings;
 mod outcomes;
+mod quorum;
 mod service;
 mod support;

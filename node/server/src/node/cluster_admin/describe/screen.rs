@@ -233,7 +233,8 @@ mod tests {
             });
             let mut status: ClusterStatus = serde_json::from_value(status).unwrap();
             evaluate(&mut status, None, 1);
-            assert_eq!(crate::node::rejoin_blocker(&status).is_some(), is_trusted);
+            let blocker = status.stop_blocker(3).unwrap_or_default();
+            assert_eq!(blocker.contains("could not rejoin"), is_trusted);
             let public = Nodes::from(status);
             assert_eq!(public.are_payouts_delayed, is_trusted);
             assert_eq!(public.items[0].api_url.is_some(), is_trusted);
