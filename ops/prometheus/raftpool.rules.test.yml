@@ -31,7 +31,7 @@ tests:
       - { series: 'up{job="raftpool",instance="node-1:9100"}', values: '1x10' }
       - { series: 'up{job="raftpool",instance="node-2:9100"}', values: '0x10' }
       - { series: 'up{job="raftpool",instance="node-3:9100"}', values: '0x10' }
-      - { series: 'raftpool_raft_voters{instance="node-1:9100"}', values: '3x10' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="InsufficientMembers"}', values: '1x10' }
     alert_rule_test:
       - alertname: InsufficientMembers
         eval_time: 2m
@@ -50,7 +50,9 @@ tests:
       - { series: 'up{job="raftpool",instance="node-3:9100"}', values: '1x5 0x90' }
       - { series: 'raftpool_raft_is_leader{instance="node-1:9100"}', values: '1x5 stale' }
       - { series: 'raftpool_raft_is_leader{instance="node-2:9100"}', values: '0x5 stale' }
-      - { series: 'raftpool_raft_voters{instance="node-1:9100"}', values: '3x5 stale' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="InsufficientMembers"}', values: '0x5 stale' }
+      - { series: 'raftpool_health_findings{instance="node-2:9100",alert="InsufficientMembers"}', values: '0x5 stale' }
+      - { series: 'raftpool_health_findings{instance="node-3:9100",alert="InsufficientMembers"}', values: '0x5 stale' }
     alert_rule_test:
       - { alertname: InsufficientMembers, eval_time: 5m, exp_alerts: [] }
       - { alertname: NoLeader, eval_time: 5m, exp_alerts: [] }
@@ -76,7 +78,7 @@ tests:
     input_series:
       - { series: 'up{job="raftpool",instance="node-1:9100"}', values: '1x5 0x10' }
       - { series: 'raftpool_raft_is_leader{instance="node-1:9100"}', values: '1x5 stale' }
-      - { series: 'raftpool_raft_voters{instance="node-1:9100"}', values: '1x5 stale' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="InsufficientMembers"}', values: '0x5 stale' }
     alert_rule_test:
       - { alertname: InsufficientMembers, eval_time: 5m, exp_alerts: [] }
       - *dead
@@ -96,9 +98,28 @@ tests:
       - { series: 'up{job="raftpool",instance="node-3:9100"}', values: '0x10' }
       - { series: 'raftpool_raft_stopped{instance="node-1:9100"}', values: '0x10' }
       - { series: 'raftpool_raft_stopped{instance="node-2:9100"}', values: '1x10' }
-      - { series: 'raftpool_raft_voters{instance="node-1:9100"}', values: '3x10' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="InsufficientMembers"}', values: '1x10' }
+      - { series: 'raftpool_health_findings{instance="node-2:9100",alert="InsufficientMembers"}', values: '0x10' }
     alert_rule_test:
       - *dead
+  - interval: 1m
+    name: most nodes run, but form no quorum
+    input_series:
+      - { series: 'up{job="raftpool",instance="node-2:9100"}', values: '1x10' }
+      - { series: 'up{job="raftpool",instance="node-3:9100"}', values: '1x10' }
+      - { series: 'raftpool_raft_voters{instance="node-2:9100"}', values: '3x10' }
+      - { series: 'raftpool_health_findings{instance="node-2:9100",alert="InsufficientMembers"}', values: '1x10' }
+      - { series: 'raftpool_health_findings{instance="node-3:9100",alert="InsufficientMembers"}', values: '1x10' }
+      - { series: 'raftpool_health_findings{instance="node-3:9100",alert="InsufficientMembers",coin="monero"}', values: '0x10' }
+    alert_rule_test:
+      - *dead
+  - interval: 1m
+    name: one node is cut off from a quorum
+    input_series:
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="InsufficientMembers"}', values: '1x10' }
+      - { series: 'raftpool_health_findings{instance="node-2:9100",alert="InsufficientMembers"}', values: '0x10' }
+    alert_rule_test:
+      - { alertname: InsufficientMembers, eval_time: 8m, exp_alerts: [] }
   - interval: 1m
     name: a voter that nobody lists
     input_series:
@@ -1024,6 +1045,7 @@ tests:
       - { series: 'up{job="raftpool",instance="node-1:9100"}', values: '1x130' }
       - { series: 'raftpool_raft_is_leader{instance="node-1:9100"}', values: '1x130' }
       - { series: 'raftpool_raft_voters{instance="node-1:9100"}', values: '1x130' }
+      - { series: 'raftpool_health_findings{instance="node-1:9100",alert="InsufficientMembers"}', values: '0x130' }
       - { series: 'raftpool_raft_diverged{instance="node-1:9100"}', values: '0x130' }
       - { series: 'raftpool_raft_stopped{instance="node-1:9100"}', values: '0x130' }
       - { series: 'raftpool_raft_last_stop_timestamp_seconds{instance="node-1:9100"}', values: '0x130' }

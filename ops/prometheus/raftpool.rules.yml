@@ -22,8 +22,9 @@ groups:
         annotations:
           summary: 'the cluster has no leader'
           runbook: raftpool help NoLeader
+      # One node that finds a quorum proves it, whereas one that finds none may be cut off.
       - alert: InsufficientMembers
-        expr: '(count(up{job="raftpool"} == 1 unless on (instance) raftpool_raft_stopped == 1) or vector(0)) < floor((max(raftpool_raft_voters) or vector(1)) / 2) + 1'
+        expr: '(min(raftpool_health_findings{alert="InsufficientMembers",coin=""} unless on (instance) raftpool_raft_stopped == 1) or vector(1)) > 0'
         for: 1m
         labels: { severity: page }
         annotations:
