@@ -19,6 +19,9 @@ pub(crate) const CERTIFICATE_FILE: &str = "api-certificate.pem";
 /// Maximum HSTS max-age: two years, the value that browsers ask for to list a site as HTTPS-only.
 const HSTS_SECONDS_MAX: u64 = 2 * 365 * 86_400;
 
+/// One IP address gets at most one in this many of the connections for requests.
+const ADDRESSES_TO_FILL_MIN: usize = 4;
+
 /// `[api]`
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
@@ -159,16 +162,21 @@ impl ApiSection {
         let wanted = self.event_streams_max.saturating_add(defaults.connections_max);
         let connections_max = wanted.min(files_max);
         let for_requests = defaults.connections_max.min(connections_max / 2);
+        let event_streams_max = self.event_streams_max.min(connections_max - for_requests);
+        // One address must not be able to occupy the connections that the streams leave.
+        let requests_per_ip_max = defaults
+            .connections_per_ip_max
+            .min((connections_max - event_streams_max).div_ceil(ADDRESSES_TO_FILL_MIN));
         ApiConfig {
             additional_listen: self.additional_listen.clone(),
             serves_diagnostics: self.serves_diagnostics,
             cors_origins: self.cors_origins.clone(),
             proxied_from: self.proxied_from.clone(),
             requests_per_minute_per_ip_max: self.requests_per_minute_per_ip_max,
-            event_streams_max: self.event_streams_max.min(connections_max - for_requests),
+            event_streams_max,
             event_streams_per_ip_max: self.event_streams_per_ip_max,
             connections_max,
-            connections_per_ip_max: defaults.connections_per_ip_max + self.event_streams_per_ip_max,
+            connections_per_ip_max: requests_per_ip_max + self.event_streams_per_ip_max,
             ..defaults
         }
     }

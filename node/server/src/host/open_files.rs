@@ -104,6 +104,7 @@ mod tests {
             let api = ApiSection { files_max, ..ApiSection::default() }.to_config();
             let allowed = (files.connections_allowed(), api.connections_max, api.event_streams_max);
             assert_eq!(allowed, expected, "{low_limit:?}");
+            assert!(2 * api.connections_per_ip_max < api.connections_max, "{low_limit:?}");
         }
     }
 }

@@ -54,6 +54,11 @@ impl ConnectionLimiter {
         self.counts.lock().open
     }
 
+    /// Returns the number of permits that the group of `ip` holds.
+    pub fn open_of(&self, ip: IpAddr) -> usize {
+        self.counts.lock().by_group.get(&(self.group_of)(ip)).copied().unwrap_or(0)
+    }
+
     /// Returns whether the total limit is reached.
     pub fn is_full(&self) -> bool {
         self.open() >= self.open_max
@@ -69,6 +74,13 @@ impl ConnectionLimiter {
         counts.open += 1;
         counts.by_group.insert(group, group_count + 1);
         Some(Permit { counts: Arc::clone(&self.counts), group })
+    }
+}
+
+impl Permit {
+    /// Returns the address that stands for the permit's group.
+    pub fn group(&self) -> IpAddr {
+        self.group
     }
 }
 

@@ -5,6 +5,8 @@ mod client;
 mod event_stream;
 mod http2;
 pub(crate) mod https;
+mod idle;
+mod requests;
 pub(crate) mod serving;
 mod socket;
 pub(crate) mod tls;

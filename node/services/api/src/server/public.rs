@@ -37,7 +37,7 @@ pub struct ApiConfig {
     pub additional_listen: Vec<SocketAddr>,
     /// Whether `/metrics` and the conditions of `/readyz` are served.
     pub serves_diagnostics: bool,
-    /// Maximum number of open connections. Excess connections are closed immediately.
+    /// Maximum number of open connections. Another one evicts an idle one, or is closed immediately.
     pub connections_max: usize,
     /// Maximum number of open connections per IP address. An unlisted proxy counts as one address.
     pub connections_per_ip_max: usize,

@@ -114,9 +114,9 @@ async fn probes_succeed_while_api_is_at_connection_and_rate_limits() -> anyhow::
         config.requests_per_minute_per_ip_max = 2;
     });
     let probes = Probes::start(pool.await?).await?;
-    // Occupy the only connection slot with a keep-alive connection.
+    // Occupy the only connection slot with an event stream.
     let mut hog = TcpStream::connect(probes.pool.server.local_addr()).await?;
-    hog.write_all(b"GET /livez HTTP/1.1\r\nhost: pool\r\n\r\n").await?;
+    hog.write_all(b"GET /api/v1/events HTTP/1.1\r\nhost: pool\r\n\r\n").await?;
     ensure!(hog.read(&mut [0; 64]).await? > 0);
     ensure!(probes.pool.get("/livez").await.is_err(), "the API should be full");
     let probes = Arc::new(probes);

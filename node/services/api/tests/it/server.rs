@@ -13,10 +13,11 @@ use axum::routing::get;
 use futures_util::{SinkExt, StreamExt};
 use prometheus::proto::MetricFamily;
 use raftpool_api::ApiConfig;
+use raftpool_testkit::DEADLINE;
 use reqwest::Method;
 use serde_json::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream};
 use tokio_tungstenite::MaybeTlsStream;
 use tokio_tungstenite::tungstenite::Message;
 
@@ -208,6 +209,55 @@ async fn upgraded_connection_has_peer_address_and_outlives_api() -> anyhow::Resu
     socket.send(Message::text("still there?")).await?;
     let received = socket.next().await.context("closed")??;
     assert_eq!(received.to_text()?, "still there?");
+    Ok(())
+}
+
+/// Connects from 127.0.0.`host`, requests `path`, and waits until the response begins.
+async fn visit(pool: &TestPool, host: u8, path: &str) -> anyhow::Result<TcpStream> {
+    let socket = TcpSocket::new_v4()?;
+    socket.bind(([127, 0, 0, host], 0).into())?;
+    let mut stream = socket.connect(pool.server.local_addr()).await?;
+    stream.write_all(format!("GET {path} HTTP/1.1\r\nHost: x\r\n\r\n").as_bytes()).await?;
+    let mut status = [0; 12];
+    tokio::time::timeout(DEADLINE, stream.read_exact(&mut status)).await??;
+    anyhow::ensure!(&status == b"HTTP/1.1 200", "{status:?}");
+    Ok(stream)
+}
+
+#[tokio::test]
+async fn full_listener_evicts_idle_visitors_but_no_miner_or_response() -> anyhow::Result<()> {
+    /// More than the kernel's buffers hold.
+    const LARGE_BYTES: usize = 32 << 20;
+    let large = get(|| async { vec![0_u8; LARGE_BYTES] });
+    let routes = Router::new().route("/echo", get(echo)).route("/large", large);
+    let limits = |config: &mut ApiConfig| {
+        config.connections_max = 3;
+        config.header_timeout_ms = 3_600_000;
+    };
+    let pool = TestPool::with_miners(limits, routes).await?;
+    pool.set_up()?;
+    let url = pool.url("/echo").replacen("http", "ws", 1);
+    let mut download = visit(&pool, 2, "/large").await?;
+    let page = visit(&pool, 2, "/api/v1/events").await?;
+    let mut miners = Vec::new();
+    for _ in 0..2 {
+        let mut idle = visit(&pool, 2, "/livez").await?;
+        miners.push(tokio_tungstenite::connect_async(&url).await?.0);
+        tokio::time::timeout(DEADLINE, idle.read_to_end(&mut Vec::new())).await??;
+    }
+    let _second_page = visit(&pool, 2, "/api/v1/events").await?;
+    assert!(visit(&pool, 3, "/livez").await.is_err(), "no connection is idle");
+
+    for miner in &mut miners {
+        miner.send(Message::text("still there?")).await?;
+        let received = miner.skip(1).next().await.context("closed")??;
+        assert_eq!(received.to_text()?, "still there?");
+    }
+    download.read_exact(&mut vec![0; LARGE_BYTES]).await?;
+    let mut buffer = vec![0; 1 << 16];
+    while let Ok(length) = page.try_read(&mut buffer) {
+        assert_ne!(length, 0, "the stream has ended");
+    }
     Ok(())
 }
 

@@ -1,12 +1,12 @@
 //! The accept loop, with connection limits and graceful shutdown.
 
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
 use ipnet::IpNet;
-use raftpool_net::limit::ConnectionLimiter;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
@@ -27,7 +27,7 @@ const BACKLOG: u32 = 4_096;
 
 #[derive(Debug, Clone)]
 pub(crate) struct ListenerLimits {
-    /// Maximum number of open connections. Excess connections are closed immediately.
+    /// Maximum number of open connections. Another one evicts an idle one, or is closed immediately.
     pub(crate) connections_max: usize,
     /// Maximum number of open connections per IP address.
     pub(crate) connections_per_ip_max: usize,
@@ -93,12 +93,10 @@ pub(crate) struct Acceptor {
 
 impl Acceptor {
     pub(crate) fn new(router: Router, tls: Option<TlsPort>, limits: ListenerLimits) -> Self {
-        let connections =
-            ConnectionLimiter::new(limits.connections_max, limits.connections_per_ip_max);
         Self {
             router,
             tls,
-            gate: Gate::new(connections, &limits.proxies),
+            gate: Gate::new(limits.connections_max, limits.connections_per_ip_max, &limits.proxies),
             limits: Arc::new(limits),
             peers: Arc::default(),
         }
@@ -123,17 +121,20 @@ impl Acceptor {
     ) {
         let timeouts = self.limits.timeouts;
         let accepted = match &self.tls {
-            None => Some(AcceptedConnection { stream: Stream::Plain(Socket::new(stream)), client }),
+            None => {
+                let stream = Stream::Plain(Socket::new(stream, client.slot.open.clone()));
+                Some(AcceptedConnection { stream, client })
+            }
             Some(tls) => tokio::select! {
                 accepted = Box::pin(tls.accept(stream, client, timeouts.header_timeout)) => accepted,
                 _ = stopped.changed() => None,
             },
         };
-        // The client holds its permit until this function returns.
         let Some(AcceptedConnection { stream, client }) = accepted else {
             return;
         };
-        let responder = |kind| Responder::new(self.router, Some(client.peer), kind);
+        let open = client.slot.open.clone();
+        let responder = |kind| Responder::new(self.router, Some(client.peer), kind, open);
         match stream {
             Stream::Plain(stream) => {
                 let kind = client.is_forwarded.then_some(ConnectionKind::Forwarded);
@@ -180,8 +181,13 @@ async fn accept(listener: TcpListener, acceptor: Acceptor, mut stopped: watch::R
                     tracing::debug!(%peer, "rejected connection: too many connections");
                     continue;
                 };
-                let serving = acceptor.clone();
-                tasks.spawn(serving.serve(stream, client, requests.clone(), stopped.clone()));
+                let (acceptor, requests, stopped) =
+                    (acceptor.clone(), requests.clone(), stopped.clone());
+                tasks.spawn(async move {
+                    let slot = Arc::clone(&client.slot);
+                    let connection = pin!(acceptor.serve(stream, client, requests, stopped));
+                    slot.run(connection).await;
+                });
             }
             Err(error) => {
                 tracing::warn!(%error, "cannot accept an HTTP connection");

@@ -6,12 +6,15 @@ use std::sync::Arc;
 use ipnet::IpNet;
 use raftpool_net::limit::{ConnectionLimiter, Permit};
 
+use super::idle::{IdleConnections, Slot};
 use crate::foundation::client_ip::is_in_networks;
 
-/// Admits clients while connection permits are available.
+/// Admits clients while connection permits are available, or an idle connection can be evicted.
 #[derive(Clone)]
 pub(super) struct Gate {
     connections: ConnectionLimiter,
+    per_ip_max: usize,
+    idle: Arc<IdleConnections>,
     /// Networks of proxies, which are exempt from the per-IP limit.
     proxies: Arc<[IpNet]>,
 }
@@ -24,13 +27,14 @@ pub(super) struct Client {
     pub(super) is_proxy: bool,
     /// Whether the address came from a PROXY protocol header.
     pub(super) is_forwarded: bool,
-    permit: Permit,
+    pub(super) slot: Arc<Slot>,
     gate: Gate,
 }
 
 impl Gate {
-    pub(super) fn new(connections: ConnectionLimiter, proxies: &[IpNet]) -> Self {
-        Self { connections, proxies: proxies.into() }
+    pub(super) fn new(open_max: usize, per_ip_max: usize, proxies: &[IpNet]) -> Self {
+        let connections = ConnectionLimiter::new(open_max, per_ip_max);
+        Self { connections, per_ip_max, idle: Arc::default(), proxies: proxies.into() }
     }
 
     /// Admits a new connection unless a limit is reached.
@@ -40,12 +44,20 @@ impl Gate {
             peer,
             is_proxy,
             is_forwarded: false,
-            permit: self.permit(peer, is_proxy)?,
+            slot: Arc::new(Slot::new(Arc::clone(&self.idle), self.permit(peer, is_proxy)?)),
             gate: self.clone(),
         })
     }
 
     fn permit(&self, peer: SocketAddr, is_proxy: bool) -> Option<Permit> {
+        if self.connections.is_full() {
+            let held = self.connections.open_of(peer.ip());
+            // A client with many requests in progress must not evict a miner that is about to send
+            // its only one.
+            if is_proxy || held < self.per_ip_max {
+                self.idle.evict(|client| self.connections.open_of(client) >= held);
+            }
+        }
         if is_proxy {
             self.connections.admit_proxy(peer.ip())
         } else {
@@ -58,10 +70,9 @@ impl Client {
     /// Reassigns a load balancer's connection to the original client. Returns `None` if that client
     /// has reached its limit.
     pub(super) fn forward(self, source: SocketAddr) -> Option<Self> {
-        let Self { permit, gate, .. } = self;
-        drop(permit);
-        let client = gate.admit(source)?;
-        Some(Self { is_forwarded: true, ..client })
+        let is_proxy = is_in_networks(&self.gate.proxies, source.ip());
+        self.slot.exchange_permit(|| self.gate.permit(source, is_proxy))?;
+        Some(Self { peer: source, is_proxy, is_forwarded: true, ..self })
     }
 
     /// Acquires another permit for this client unless a limit is reached.
@@ -72,14 +83,52 @@ impl Client {
 
 #[cfg(test)]
 mod tests {
+    use std::future::pending;
+    use std::pin::pin;
+
+    use futures_util::FutureExt;
+
     use super::*;
+
+    fn connect(gate: &Gate, host: u8) -> Option<Client> {
+        let client = gate.admit(SocketAddr::from(([192, 0, 2, host], 4_711)))?;
+        is_open(&client).then_some(client)
+    }
+
+    /// Lets the connection run until it waits.
+    fn is_open(client: &Client) -> bool {
+        client.slot.run(pin!(pending::<()>())).now_or_never().is_none()
+    }
+
+    #[test]
+    fn newcomer_evicts_the_oldest_idle_connection_of_the_client_with_the_most() {
+        let gate = Gate::new(4, 3, &[]);
+        let clients = [1, 2, 2, 2].map(|host| connect(&gate, host).unwrap());
+        let _request = clients[1].slot.open.begin();
+        assert!(is_open(&clients[1]));
+        assert!(connect(&gate, 2).is_none(), "at its own limit, which evicts nobody");
+        let newcomer = connect(&gate, 3).unwrap();
+        assert_eq!(clients.each_ref().map(is_open), [true, true, false, true]);
+        drop((clients, newcomer));
+        assert_eq!(gate.connections.open(), 0);
+    }
+
+    #[test]
+    fn busy_client_evicts_no_client_that_has_fewer_connections() {
+        let gate = Gate::new(3, 3, &[]);
+        let clients = [1, 2, 2].map(|host| connect(&gate, host).unwrap());
+        let _requests = [1, 2].map(|position| clients[position].slot.open.begin());
+        assert!(clients.iter().all(is_open));
+        assert!(connect(&gate, 2).is_none());
+        assert!(clients.iter().all(is_open));
+    }
 
     #[test]
     fn forwarded_client_counts_against_its_own_address() {
         let [balancer, alice, bob] = [[10, 0, 0, 1], [203, 0, 113, 7], [203, 0, 113, 8]]
             .map(|ip| SocketAddr::from((ip, 4_711)));
         let proxies = ["10.0.0.0/8".parse().unwrap()];
-        let gate = Gate::new(ConnectionLimiter::new(3, 1), &proxies);
+        let gate = Gate::new(3, 1, &proxies);
         let forward = |source| gate.admit(balancer).and_then(|client| client.forward(source));
         let first = forward(alice).unwrap();
         assert!(first.is_forwarded && !first.is_proxy && first.peer == alice);

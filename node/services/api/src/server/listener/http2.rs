@@ -6,25 +6,23 @@
 //! connections, so that HTTP/2 gives a client no more concurrency than HTTP/1.
 
 use std::convert::Infallible;
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, Request, header};
 use axum::response::{IntoResponse, Response};
-use hyper::body::{Frame, Incoming, SizeHint};
+use hyper::body::Incoming;
 use hyper::rt::Executor;
 use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use raftpool_net::limit::Permit;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::client::Client;
+use super::requests::{CountedBody, OpenRequests};
 use super::serving::{ConnectionTimeouts, Responder, run};
 use crate::foundation::transport::StreamingFlag;
 use crate::foundation::{Problem, problem};
@@ -38,9 +36,6 @@ const REQUESTS_MAX: u32 = 64;
 const RESET_STREAMS_MAX: usize = 20;
 /// Maximum number of buffered bytes for a response, and for a request.
 const WINDOW_BYTES: u32 = 64 * 1024;
-/// Maximum size of a response chunk. If the body were handed over at once, it would count as sent
-/// before the client had read it.
-const CHUNK_BYTES_MAX: usize = 16 * 1024;
 /// How often an idle client is pinged, and how long it may take to respond.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(20);
@@ -82,7 +77,7 @@ pub(super) async fn serve_http_2(
     stopped: watch::Receiver<bool>,
 ) {
     let streaming = responder.streaming.clone();
-    let open = OpenRequests::default();
+    let open = responder.open.clone();
     let counted = open.clone();
     let service = service_fn(move |mut request| {
         // The connection's own permit covers one request at a time.
@@ -97,12 +92,8 @@ pub(super) async fn serve_http_2(
                 Some(pending) => pending.await?,
                 None => busy_response(),
             };
-            Ok::<_, Infallible>(response.map(|body| CountedBody {
-                body,
-                buffered: Bytes::new(),
-                _open_request: open_request,
-                _permit: permit,
-            }))
+            let count = |body| CountedBody::new(body, open_request).multiplexed(permit);
+            Ok::<_, Infallible>(response.map(count))
         }
     });
     let connection = http2::Builder::new(requests)
@@ -147,128 +138,4 @@ async fn expiry(
         () = open.idle_for(timeouts.header_timeout) => {}
     }
     if streaming.is_set() { CLOSE_TIMEOUT_LONG } else { CLOSE_TIMEOUT }
-}
-
-/// Counts a connection's open requests, including those whose response is still being sent.
-#[derive(Clone, Default)]
-struct OpenRequests(Arc<watch::Sender<usize>>);
-
-/// Counts as an open request until dropped.
-struct OpenRequest(OpenRequests);
-
-impl OpenRequests {
-    fn is_empty(&self) -> bool {
-        *self.0.borrow() == 0
-    }
-
-    fn begin(&self) -> OpenRequest {
-        self.0.send_modify(|open| *open += 1);
-        OpenRequest(self.clone())
-    }
-
-    /// Waits until no request has been open for `time`.
-    async fn idle_for(&self, time: Duration) {
-        let mut open = self.0.subscribe();
-        loop {
-            let is_idle = *open.borrow_and_update() == 0;
-            let changed = open.changed();
-            if !is_idle {
-                // Cannot fail, because `self` holds the sender.
-                let _ = changed.await;
-            } else if tokio::time::timeout(time, changed).await.is_err() {
-                return;
-            }
-        }
-    }
-}
-
-impl Drop for OpenRequest {
-    fn drop(&mut self) {
-        self.0.0.send_modify(|open| *open -= 1);
-    }
-}
-
-/// A response body that keeps its request open until it is fully sent.
-struct CountedBody {
-    body: Body,
-    /// Data from `body` that has not been yielded yet.
-    buffered: Bytes,
-    _open_request: OpenRequest,
-    _permit: Option<Permit>,
-}
-
-impl hyper::body::Body for CountedBody {
-    type Data = Bytes;
-    type Error = axum::Error;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        if self.buffered.is_empty() {
-            let Some(frame) = ready!(Pin::new(&mut self.body).poll_frame(context)?) else {
-                return Poll::Ready(None);
-            };
-            match frame.into_data() {
-                Ok(data) => self.buffered = data,
-                Err(trailers) => return Poll::Ready(Some(Ok(trailers))),
-            }
-        }
-        let length = self.buffered.len().min(CHUNK_BYTES_MAX);
-        let chunk = self.buffered.split_to(length);
-        Poll::Ready(Some(Ok(Frame::data(chunk))))
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.buffered.is_empty() && self.body.is_end_stream()
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        let remaining = self.body.size_hint().exact();
-        remaining.map_or_else(SizeHint::default, |bytes| {
-            SizeHint::with_exact(bytes + self.buffered.len() as u64)
-        })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn connection_is_idle_only_without_open_requests() {
-        let open = OpenRequests::default();
-        let time = Duration::from_secs(10);
-        let request = open.begin();
-        let idle = tokio::time::timeout(time * 10, open.idle_for(time));
-        assert!(idle.await.is_err());
-        drop(request);
-        assert!(tokio::time::timeout(time * 2, open.idle_for(time)).await.is_ok());
-    }
-
-    #[tokio::test]
-    async fn request_stays_open_until_last_chunk_is_read() {
-        use futures_util::StreamExt;
-
-        let text = vec![7; 2 * CHUNK_BYTES_MAX + 1];
-        let open = OpenRequests::default();
-        let response = CountedBody {
-            body: Body::from(text.clone()),
-            buffered: Bytes::new(),
-            _open_request: open.begin(),
-            _permit: None,
-        };
-        let whole = Some(text.len() as u64);
-        assert_eq!(hyper::body::Body::size_hint(&response).exact(), whole);
-        let mut chunks = Body::new(response).into_data_stream();
-        let mut received = Vec::new();
-        for _ in 0..3 {
-            assert!(!open.is_empty());
-            received.extend(chunks.next().await.unwrap().unwrap());
-        }
-        assert_eq!(received, text);
-        assert!(chunks.next().await.is_none());
-        drop(chunks);
-        assert!(open.is_empty());
-    }
 }

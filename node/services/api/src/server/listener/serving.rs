@@ -22,6 +22,7 @@ use tokio::task::JoinSet;
 
 use super::event_stream::{self, is_event_stream};
 use super::https::ConnectionKind;
+use super::requests::{CountedBody, OpenRequests};
 use crate::foundation::transport::StreamingFlag;
 
 /// Size of a connection's buffer, which must hold the request headers.
@@ -43,6 +44,7 @@ pub(super) struct Responder {
     peer: Option<SocketAddr>,
     kind: Option<ConnectionKind>,
     pub(super) streaming: StreamingFlag,
+    pub(super) open: OpenRequests,
 }
 
 impl Responder {
@@ -50,12 +52,14 @@ impl Responder {
         router: Router,
         peer: Option<SocketAddr>,
         kind: Option<ConnectionKind>,
+        open: OpenRequests,
     ) -> Self {
         Self {
             router: TowerToHyperService::new(router),
             peer,
             kind,
             streaming: StreamingFlag::default(),
+            open,
         }
     }
 
@@ -87,7 +91,7 @@ pub(crate) async fn serve(
     timeouts: ConnectionTimeouts,
     stopped: watch::Receiver<bool>,
 ) {
-    let responder = Responder::new(router, peer, None);
+    let responder = Responder::new(router, peer, None, OpenRequests::default());
     serve_http_1(stream, responder, timeouts, stopped).await;
 }
 
@@ -101,15 +105,17 @@ pub(super) async fn serve_http_1(
     let sender = Arc::new(Mutex::new(Some(sender)));
     let service = service_fn(move |request: Request<Incoming>| {
         let sender = (request.method() == Method::GET).then(|| Arc::clone(&sender));
+        let open_request = responder.open.begin();
         let responding = responder.respond(request);
         async move {
             let response = responding.await?;
             let sender = sender.filter(|_| is_event_stream(&response));
+            let response = response.map(|body| CountedBody::new(body, open_request));
             let Some(sender) = sender.and_then(|it| it.lock().ok()?.take()) else {
                 return Ok::<_, Infallible>(response);
             };
             // The receiver outlives the connection, and takes it apart.
-            let _ = sender.send(response);
+            let _ = sender.send(response.map(Body::new));
             std::future::pending().await
         }
     });

@@ -11,18 +11,37 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::runtime::{self, Handle};
 
+use super::requests::{OpenRequest, OpenRequests};
+
 /// Moves to the first other runtime that polls it, and stays there.
 pub(super) struct Socket {
     /// `None` after a failed move.
     stream: Option<TcpStream>,
     /// `None` once it has moved.
     accepted_by: Option<runtime::Id>,
+    open: OpenRequests,
+    /// Set while a write waits for the client, because the response is then still in progress.
+    blocked: Option<OpenRequest>,
 }
 
 impl Socket {
     /// Wraps a stream of the current runtime.
-    pub(super) fn new(stream: TcpStream) -> Self {
-        Self { stream: Some(stream), accepted_by: Some(Handle::current().id()) }
+    pub(super) fn new(stream: TcpStream, open: OpenRequests) -> Self {
+        Self {
+            stream: Some(stream),
+            accepted_by: Some(Handle::current().id()),
+            open,
+            blocked: None,
+        }
+    }
+
+    fn track(&mut self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
+        if written.is_ready() {
+            self.blocked = None;
+        } else if self.blocked.is_none() {
+            self.blocked = Some(self.open.begin());
+        }
+        written
     }
 
     fn stream(&mut self) -> io::Result<Pin<&mut TcpStream>> {
@@ -52,7 +71,8 @@ impl AsyncWrite for Socket {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.stream()?.poll_write(context, bytes)
+        let written = self.stream()?.poll_write(context, bytes);
+        self.track(written)
     }
 
     fn poll_write_vectored(
@@ -60,7 +80,8 @@ impl AsyncWrite for Socket {
         context: &mut Context<'_>,
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.stream()?.poll_write_vectored(context, slices)
+        let written = self.stream()?.poll_write_vectored(context, slices);
+        self.track(written)
     }
 
     fn is_write_vectored(&self) -> bool {

@@ -97,7 +97,7 @@ impl TlsPort {
             }
             first = first_byte(&stream).await?;
         }
-        let stream = Socket::new(stream);
+        let stream = Socket::new(stream, client.slot.open.clone());
         let stream = match first {
             TLS_HANDSHAKE => Stream::Encrypted(Box::new(self.0.accept(stream).await?)),
             _ => Stream::Plain(stream),
