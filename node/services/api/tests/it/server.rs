@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use axum::Router;
+use axum::body::Body;
 use axum::extract::ws::Message as ServerMessage;
 use axum::extract::{ConnectInfo, WebSocketUpgrade};
 use axum::response::Response;
@@ -259,6 +260,25 @@ async fn full_listener_evicts_idle_visitors_but_no_miner_or_response() -> anyhow
         assert_ne!(length, 0, "the stream has ended");
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn stalled_reader_loses_its_event_stream() -> anyhow::Result<()> {
+    // Each stream keeps a receiver for as long as it is open.
+    let streams = tokio::sync::watch::Sender::new(());
+    let sender = streams.clone();
+    let endless = move || {
+        let receiver = sender.subscribe();
+        let chunks = futures_util::stream::repeat_with(move || {
+            receiver.has_changed().map(|_| vec![b'\n'; 1 << 20])
+        });
+        async { ([("content-type", "text/event-stream")], Body::from_stream(chunks)) }
+    };
+    let pool = TestPool::with_miners(|_| {}, Router::new().route("/endless", get(endless))).await?;
+    let _unread = visit(&pool, 1, "/endless").await?;
+    assert_eq!(streams.receiver_count(), 1);
+    tokio::time::pause();
+    tokio::time::timeout(Duration::from_secs(600), streams.closed()).await.context("still open")
 }
 
 async fn peer_ip(ConnectInfo(peer): ConnectInfo<SocketAddr>) -> String {

@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::client::Client;
-use super::requests::{CountedBody, OpenRequests};
+use super::requests::{CountedBody, OpenRequests, until_stalled};
 use super::serving::{ConnectionTimeouts, Responder, run};
 use crate::foundation::transport::StreamingFlag;
 use crate::foundation::{Problem, problem};
@@ -52,7 +52,8 @@ impl<F: Future<Output = ()> + Send + 'static> Executor<F> for RequestTasks {
     fn execute(&self, request: F) {
         let mut tasks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         while tasks.try_join_next().is_some() {}
-        tasks.spawn(request);
+        // Boxed, or the task would have room for several copies.
+        tasks.spawn(until_stalled(Box::pin(request)));
     }
 }
 
@@ -138,4 +139,44 @@ async fn expiry(
         () = open.idle_for(timeouts.header_timeout) => {}
     }
     if streaming.is_set() { CLOSE_TIMEOUT_LONG } else { CLOSE_TIMEOUT }
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::Router;
+    use axum::body::Body;
+    use axum::routing::get;
+    use futures_util::{StreamExt, stream};
+    use hyper::client::conn::http2::handshake;
+
+    use super::*;
+    use crate::server::listener::client::Gate;
+
+    #[tokio::test(start_paused = true)]
+    async fn stalled_reader_loses_its_stream_and_a_waiting_one_does_not() {
+        let chunks = |count| stream::repeat(vec![0_u8; 4_096]).take(count).map(Ok::<_, Infallible>);
+        let endless = get(move || async move { Body::from_stream(chunks(usize::MAX)) });
+        let quiet = move || async move { Body::from_stream(chunks(1).chain(stream::pending())) };
+        let router = Router::new().route("/endless", endless).route("/quiet", get(quiet));
+        let client = Gate::new(9, 9, &[]).admit(([192, 0, 2, 1], 4_711).into()).unwrap();
+        let open = client.slot.open.clone();
+        let responder = Responder::new(router, None, None, open.clone());
+        let day = Duration::from_secs(86_400);
+        let timeouts = ConnectionTimeouts { header_timeout: day, connection_age_max: day };
+        let (near, far) = tokio::io::duplex(1 << 16);
+        let (_stop, stopped) = watch::channel(false);
+        let tasks = RequestTasks::default();
+        tokio::spawn(serve_http_2(far, responder, client, tasks, timeouts, stopped));
+        let (mut http, connection) =
+            handshake(RequestTasks::default(), TokioIo::new(near)).await.unwrap();
+        tokio::spawn(connection);
+
+        for (path, is_closed) in [("endless", true), ("quiet", false)] {
+            let request = Request::get(format!("https://pool/{path}")).body(Body::empty());
+            let _unread = http.send_request(request.unwrap()).await.unwrap();
+            assert!(!open.is_empty());
+            tokio::time::sleep(Duration::from_secs(150)).await;
+            assert_eq!(open.is_empty(), is_closed, "{path}");
+        }
+    }
 }

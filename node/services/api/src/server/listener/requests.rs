@@ -1,5 +1,8 @@
 //! Counts the requests in progress on a connection. One that has none is idle.
+//!
+//! A response whose client has stopped reading ends after [`STALL_TIMEOUT`].
 
+use std::cell::Cell;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -9,10 +12,46 @@ use axum::body::{Body, Bytes};
 use hyper::body::{Frame, SizeHint};
 use raftpool_net::limit::Permit;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
+/// How long a response may wait for its client to read. An event stream's backlog is about as long.
+pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum size of a response chunk in HTTP/2. If the body were handed over at once, it would
 /// count as sent before the client had read it.
 const CHUNK_BYTES_MAX: usize = 16 * 1024;
+
+tokio::task_local! {
+    /// When the task's response yielded a chunk, unless the next one has been requested since.
+    static UNREAD_SINCE: Cell<Option<Instant>>;
+}
+
+/// Runs the task of an HTTP/2 request until it ends or its client stalls.
+///
+/// Such a client withholds the stream's window, while the socket and the pings keep working. hyper
+/// then stops polling the body, which therefore cannot end by itself.
+pub(super) async fn until_stalled(request: impl Future<Output = ()>) {
+    let stalled = async {
+        let mut unread_for = Duration::ZERO;
+        while unread_for < STALL_TIMEOUT {
+            tokio::time::sleep(STALL_TIMEOUT.saturating_sub(unread_for)).await;
+            let since = UNREAD_SINCE.with(Cell::get);
+            unread_for = since.map_or(Duration::ZERO, |since| since.elapsed());
+        }
+    };
+    let either = async {
+        tokio::select! {
+            biased;
+            () = request => {}
+            () = stalled => {}
+        }
+    };
+    UNREAD_SINCE.scope(Cell::new(None), either).await;
+}
+
+/// Does nothing outside [`until_stalled`].
+fn set_unread_since(since: Option<Instant>) {
+    let _ = UNREAD_SINCE.try_with(|cell| cell.set(since));
+}
 
 /// Counts a connection's open requests, including those whose response is still being sent.
 #[derive(Clone, Default)]
@@ -83,6 +122,7 @@ impl hyper::body::Body for CountedBody {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
+        set_unread_since(None);
         if self.buffered.is_empty() {
             let Some(frame) = ready!(Pin::new(&mut self.body).poll_frame(context)?) else {
                 return Poll::Ready(None);
@@ -94,6 +134,7 @@ impl hyper::body::Body for CountedBody {
         }
         let length = self.buffered.len().min(self.chunk_bytes_max);
         let chunk = self.buffered.split_to(length);
+        set_unread_since(Some(Instant::now()));
         Poll::Ready(Some(Ok(Frame::data(chunk))))
     }
 

@@ -135,7 +135,7 @@ pub(super) async fn serve_http_1(
         Ok(response) = event_stream => response,
     };
     if let Some(stream) = connection.into_parts().map(|parts| parts.io.into_inner()) {
-        // A stream ends by itself, at the latest when the server stops. Errors are the client's.
+        // A stream ends by itself, or when the socket gives up on its client. Errors are the client's.
         let _ = event_stream::send(stream, response).await;
     }
 }

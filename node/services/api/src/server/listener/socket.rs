@@ -1,17 +1,18 @@
-//! A TCP connection that can move to another runtime.
+//! A TCP connection that can move to another runtime, and that fails once its client stops reading.
 //!
 //! A socket's readiness is reported by the runtime with which it is registered. A miner whose
 //! upgraded connection stayed with the listener's runtime would wait behind every visitor.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::runtime::{self, Handle};
+use tokio::time::{Sleep, sleep};
 
-use super::requests::{OpenRequest, OpenRequests};
+use super::requests::{OpenRequest, OpenRequests, STALL_TIMEOUT};
 
 /// Moves to the first other runtime that polls it, and stays there.
 pub(super) struct Socket {
@@ -21,7 +22,7 @@ pub(super) struct Socket {
     accepted_by: Option<runtime::Id>,
     open: OpenRequests,
     /// Set while a write waits for the client, because the response is then still in progress.
-    blocked: Option<OpenRequest>,
+    blocked: Option<(OpenRequest, Pin<Box<Sleep>>)>,
 }
 
 impl Socket {
@@ -35,13 +36,22 @@ impl Socket {
         }
     }
 
-    fn track(&mut self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
+    /// Passes on the result of a write, unless the client has stalled.
+    fn track(
+        &mut self,
+        written: Poll<io::Result<usize>>,
+        context: &mut Context<'_>,
+    ) -> Poll<io::Result<usize>> {
         if written.is_ready() {
             self.blocked = None;
-        } else if self.blocked.is_none() {
-            self.blocked = Some(self.open.begin());
+            return written;
         }
-        written
+        let block = || (self.open.begin(), Box::pin(sleep(STALL_TIMEOUT)));
+        let (_, deadline) = self.blocked.get_or_insert_with(block);
+        ready!(deadline.as_mut().poll(context));
+        // The kernel would otherwise keep the unsent bytes after the close.
+        self.stream()?.set_zero_linger()?;
+        Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
     }
 
     fn stream(&mut self) -> io::Result<Pin<&mut TcpStream>> {
@@ -72,7 +82,7 @@ impl AsyncWrite for Socket {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let written = self.stream()?.poll_write(context, bytes);
-        self.track(written)
+        self.track(written, context)
     }
 
     fn poll_write_vectored(
@@ -81,7 +91,7 @@ impl AsyncWrite for Socket {
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let written = self.stream()?.poll_write_vectored(context, slices);
-        self.track(written)
+        self.track(written, context)
     }
 
     fn is_write_vectored(&self) -> bool {
