@@ -59,6 +59,17 @@ impl LiveInfo {
         self.heartbeat.is_hung()
     }
 
+    /// Reports the mining server's commit check. A coin without a server uses another coin's.
+    fn quorum_condition(&self) -> Condition {
+        const NAME: &str = "quorum_confirmed";
+        let mut coins = std::iter::once(&self.coin).chain(self.coins.iter());
+        match coins.find_map(|it| it.serving.inspect_mining(|it| it.availability.can_commit())) {
+            Some(Ok(())) => Condition::new(NAME, true, "a majority has recently confirmed the log"),
+            Some(Err(problem)) => Condition::new(NAME, false, problem),
+            None => Condition::new(NAME, false, self.coin.wait_reason(&self.raft)),
+        }
+    }
+
     fn serving_condition(&self) -> Condition {
         match self.coin.availability(&self.raft) {
             // The node stays behind a load balancer, for the site and to tell miners the reason.
@@ -148,8 +159,13 @@ impl NodeInfoSource for LiveInfo {
             None => Condition::new("storage", true, "the log accepts writes"),
             Some(reason) => Condition::new("storage", false, reason),
         };
-        let mut conditions =
-            vec![storage, self.lag_condition(), self.drain_condition(), self.serving_condition()];
+        let mut conditions = vec![
+            self.quorum_condition(),
+            storage,
+            self.lag_condition(),
+            self.drain_condition(),
+            self.serving_condition(),
+        ];
         let closure = self.coin.closure();
         self.coin.serving.inspect(|serving| match &closure {
             None => {

@@ -136,6 +136,14 @@ impl Availability {
         self.0.borrow().current()
     }
 
+    /// Returns the problem if the node cannot store shares, whatever the state of its jobs.
+    pub fn can_commit(&self) -> Result<(), String> {
+        match self.current() {
+            Err(Unavailable::CannotCommit(problem)) => Err(problem),
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the reason if miners must be rejected now.
     pub(crate) fn admission(&self) -> Result<(), Unavailable> {
         self.0.borrow().admission()

@@ -107,12 +107,11 @@ fn router(deps: HealthDeps) -> Router {
     let reader = Reader::new(cluster.clone(), READS_MAX, Duration::ZERO);
     let registries = coins.iter().map(|coin| (coin.id, coin.registry.clone()));
     let scraped = MetricsScraper::new(reader.clone(), &default_coin, registries.collect());
-    let (mut routers, mut shared) = (BTreeMap::new(), None);
+    let mut routers = BTreeMap::new();
     for HealthCoinDeps { id, live, .. } in coins {
-        let new = || Checks::new(cluster.clone(), live.clone(), reader.clone());
-        let shared = shared.get_or_insert_with(new);
         let own_reader = reader.for_cluster(&CoinCluster::wrap(cluster.clone(), id));
-        let health = Health { checks: shared.for_coin(live, own_reader), scraped: scraped.clone() };
+        let checks = Checks::new(cluster.clone(), live, own_reader);
+        let health = Health { checks, scraped: scraped.clone() };
         routers.insert(id, coin_router(health));
     }
     let served = Coins::new(&reader, &default_coin, routers.keys().copied());

@@ -29,6 +29,7 @@ use crate::support::NOW_MS;
 /// Live node state that a test can modify.
 pub struct TestNodeInfo {
     pub liveness: Mutex<Condition>,
+    pub quorum_confirmed: Mutex<Condition>,
     pub template_fresh: Mutex<Condition>,
     pub caught_up: Mutex<Condition>,
     /// The details of the payout alarms, which only the conditions have.
@@ -45,6 +46,7 @@ impl Default for TestNodeInfo {
             node: None,
             commit_checks: AtomicU64::new(0),
             liveness: Mutex::new(Condition::new("main_loop", true, "ticked 1 s ago")),
+            quorum_confirmed: Mutex::new(Condition::new("quorum_confirmed", true, "recently")),
             template_fresh: Mutex::new(Condition::new("template_fresh", true, "1 s old")),
             caught_up: Mutex::new(Condition::new("caught_up", true, "0 entries behind")),
             payout_alarms: Mutex::default(),
@@ -353,6 +355,7 @@ impl NodeInfoSource for TestNodeInfo {
     fn conditions(&self) -> Vec<Condition> {
         let alarms = self.payout_alarms.lock().expect("no panic").clone();
         let mut conditions = vec![
+            self.quorum_confirmed.lock().expect("no panic").clone(),
             self.template_fresh.lock().expect("no panic").clone(),
             Condition::new("storage", true, "the log accepts writes"),
             Condition::new("serving", true, "1 listener for miners is open"),

@@ -1,11 +1,8 @@
 //! Liveness, readiness and `min_index` reads.
 
-use std::time::Duration;
-
 use raftpool_coin_traits::Condition;
 use raftpool_ledger::cluster::Leadership;
 use serde_json::Value;
-use tokio::time::Instant;
 
 use crate::support::{ALICE, TestPool};
 
@@ -14,16 +11,10 @@ async fn readiness(pool: &TestPool) -> anyhow::Result<(u16, Value)> {
     Ok((response.status().as_u16(), response.json().await?))
 }
 
-/// Polls until readiness has the given status, because quorum confirmations are cached briefly.
-async fn wait_for_readiness(pool: &TestPool, status: u16) -> anyhow::Result<Value> {
-    let deadline = Instant::now() + Duration::from_secs(10);
-    loop {
-        let (actual, body) = readiness(pool).await?;
-        if actual == status {
-            return Ok(body);
-        }
-        anyhow::ensure!(Instant::now() < deadline, "still {actual}: {body}");
-    }
+async fn expect_readiness(pool: &TestPool, status: u16) -> anyhow::Result<Value> {
+    let (actual, body) = readiness(pool).await?;
+    anyhow::ensure!(actual == status, "{actual}: {body}");
+    Ok(body)
 }
 
 fn unmet(body: &Value) -> Vec<&str> {
@@ -39,32 +30,31 @@ async fn node_is_ready_when_all_conditions_are_met() -> anyhow::Result<()> {
     assert_eq!((status, unmet(&body)), (503, vec!["ledger_readable"]), "not set up");
 
     pool.set_up()?;
-    let body = wait_for_readiness(&pool, 200).await?;
+    let body = expect_readiness(&pool, 200).await?;
     assert_eq!(body["ready"], true);
     let names: Vec<_> = body["conditions"].as_array().expect("conditions").iter().collect();
     assert_eq!(names.len(), 8, "{body}");
 
     *pool.info.template_fresh.lock().expect("lock") =
         Condition::new("template_fresh", false, "61 s old, at most 60 s are allowed");
-    let body = wait_for_readiness(&pool, 503).await?;
+    let body = expect_readiness(&pool, 503).await?;
     assert_eq!(unmet(&body), ["template_fresh"]);
     assert!(body.to_string().contains("61 s old"));
     Ok(())
 }
 
 #[tokio::test]
-async fn readiness_follows_leader_and_quorum() -> anyhow::Result<()> {
+async fn readiness_follows_only_the_commit_check_of_the_mining_server() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
+    pool.cluster.fail_linearize("the leader is far away");
+    expect_readiness(&pool, 200).await?;
     pool.cluster.set_leadership(Leadership { node_id: 1, term: 2, leader_id: None });
-    assert_eq!(unmet(&wait_for_readiness(&pool, 503).await?), ["leader_known"]);
-    pool.cluster.set_leadership(Leadership { node_id: 1, term: 3, leader_id: Some(2) });
-    wait_for_readiness(&pool, 200).await?;
-    pool.cluster.fail_linearize("two of three nodes do not answer");
-    let body = wait_for_readiness(&pool, 503).await?;
-    assert_eq!(unmet(&body), ["quorum_confirmed"]);
-    assert!(body.to_string().contains("two of three nodes do not answer"));
-    pool.cluster.heal();
-    wait_for_readiness(&pool, 200).await?;
+    assert_eq!(unmet(&expect_readiness(&pool, 200).await?), ["leader_known"]);
+    *pool.info.quorum_confirmed.lock().expect("lock") =
+        Condition::new("quorum_confirmed", false, "two of three nodes do not respond");
+    let body = expect_readiness(&pool, 503).await?;
+    assert_eq!(unmet(&body), ["leader_known", "quorum_confirmed"]);
+    assert!(body.to_string().contains("two of three nodes do not respond"));
     Ok(())
 }
 

@@ -65,11 +65,14 @@ async fn readiness_conditions_depend_on_purpose() -> anyhow::Result<()> {
     set(&info.caught_up, "caught_up", false);
     assert_eq!(probes.ready().await?, [503, 503, 200], "a lagging ledger");
     set(&info.caught_up, "caught_up", true);
+    set(&info.quorum_confirmed, "quorum_confirmed", false);
+    assert_eq!(probes.ready().await?, [503, 200, 503], "cut off");
+    set(&info.quorum_confirmed, "quorum_confirmed", true);
     let leader = |leader_id| Leadership { node_id: 1, term: 2, leader_id };
     cluster.set_leadership(leader(Some(2)));
     assert_eq!(probes.ready().await?, [200, 200, 503], "another one leads");
     cluster.set_leadership(leader(None));
-    assert_eq!(probes.ready().await?, [503, 200, 503], "nobody leads");
+    assert_eq!(probes.ready().await?, [200, 200, 503], "an election");
     Ok(())
 }
 

@@ -137,6 +137,29 @@ async fn slow_batches_release_nobody_and_failing_ones_release_everybody() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn distant_node_can_commit_without_jobs_but_not_without_a_leader() {
+    let (availability, has_leader) = (Availability::new(), Mutex::new(true));
+    let check_commit = || async {
+        sleep(Duration::from_millis(1_500)).await;
+        has_leader.lock().then_some(()).ok_or_else(|| "no leader".to_owned())
+    };
+    let probes = async {
+        sleep(Duration::from_secs(4)).await;
+        for _ in 0..100 {
+            assert_eq!(availability.can_commit(), Ok(()));
+            sleep(TICK).await;
+        }
+        *has_leader.lock() = false;
+        sleep(RELEASE_WITHIN).await;
+        assert_eq!(availability.can_commit(), Err("no leader".to_owned()));
+    };
+    tokio::select! {
+        () = availability.monitor(check_commit, || Err("no template".to_owned())) => {}
+        () = probes => {}
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_stall_of_the_process_releases_nobody() {
     let node = Node::serving(HOUR).await;
     node.has_leader.send_replace(false);

@@ -16,8 +16,8 @@ pub trait NodeInfoSource: Send + Sync + 'static {
     /// daemon, because a restart would fix neither.
     fn liveness(&self) -> Condition;
 
-    /// Returns the readiness conditions beyond those that the API checks itself (a readable ledger,
-    /// a known leader and a confirmed quorum).
+    /// Returns the readiness conditions beyond those that the API checks itself (a readable ledger
+    /// and a known leader).
     fn conditions(&self) -> Vec<Condition>;
 
     /// Returns whether commits have recently been so slow that the node may release its miners.

@@ -59,7 +59,6 @@ pub(super) struct Shared<'a> {
     account_service: Option<UserService>,
     scraper: MetricsScraper,
     http_metrics: HttpMetrics,
-    checks: Arc<Checks>,
     site: Arc<Site>,
     streams: ConnectionLimiter,
     rate_limiter: Option<Arc<IpRateLimiter>>,
@@ -113,7 +112,6 @@ impl<'a> Shared<'a> {
             account_service,
             scraper: MetricsScraper::new(scrapes, &deps.default_coin, registries.collect()),
             http_metrics: http_metrics.map_err(ApiError::RegisterMetrics)?,
-            checks: Checks::new(cluster(), Arc::clone(&default.live), probes.clone()),
             probes,
             site: Arc::new(Site::new(deps.site.clone(), &deps.default_coin)),
             streams: ConnectionLimiter::new(
@@ -159,9 +157,11 @@ impl<'a> Shared<'a> {
         let farms = Arc::default();
         let miner_stats = Arc::new(MinerStatsCache::new(&farms));
         let state = ApiState {
-            checks: self
-                .checks
-                .for_coin(Arc::clone(&coin.live), self.probes.for_cluster(&app.cluster)),
+            checks: Checks::new(
+                Arc::clone(&app.cluster),
+                Arc::clone(&coin.live),
+                self.probes.for_cluster(&app.cluster),
+            ),
             compatibility: CoinState {
                 app: app.clone(),
                 miner_stats: Arc::clone(&miner_stats),

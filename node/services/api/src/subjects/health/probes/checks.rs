@@ -5,20 +5,11 @@ use std::time::Duration;
 
 use raftpool_coin_traits::Condition;
 use raftpool_ledger::Cluster;
-use tokio::sync::Mutex;
-use tokio::time::Instant;
 
 use crate::foundation::dto::open_enum::ApiEnum;
 use crate::foundation::node::info::NodeInfoSource;
 use crate::foundation::privacy::redact;
 use crate::foundation::{EnumParam, Reader};
-
-/// Time allowed for the cluster to confirm that this node is up to date.
-const QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// How long a confirmation is cached. `/readyz` is public, and each confirmation costs the cluster
-/// a round of messages.
-const QUORUM_CACHE_TTL: Duration = Duration::from_millis(200);
 
 /// How long a public probe waits for the ledger to redact a detail.
 const REDACTION_TIMEOUT: Duration = Duration::from_secs(1);
@@ -62,7 +53,8 @@ impl Purpose {
             Self::Everything => true,
             Self::Stratum => !matches!(name, "daemon" | "payouts"),
             Self::Api => matches!(name, "storage" | "caught_up"),
-            Self::Leader => name == "storage",
+            // A partitioned node may still believe that it is the leader.
+            Self::Leader => matches!(name, "quorum_confirmed" | "storage"),
         }
     }
 }
@@ -77,8 +69,6 @@ pub(crate) struct Checks {
     cluster: Arc<dyn Cluster>,
     live: Arc<dyn NodeInfoSource>,
     reader: Reader,
-    /// The latest quorum confirmation, shared by concurrent probes.
-    quorum: Arc<Mutex<Option<(Instant, Condition)>>>,
 }
 
 impl Checks {
@@ -87,17 +77,7 @@ impl Checks {
         live: Arc<dyn NodeInfoSource>,
         reader: Reader,
     ) -> Arc<Self> {
-        Arc::new(Self { cluster, live, reader, quorum: Arc::default() })
-    }
-
-    /// Returns the checks for another coin, which share the cached quorum confirmation.
-    pub(crate) fn for_coin(&self, live: Arc<dyn NodeInfoSource>, reader: Reader) -> Arc<Self> {
-        Arc::new(Self {
-            cluster: Arc::clone(&self.cluster),
-            live,
-            reader,
-            quorum: Arc::clone(&self.quorum),
-        })
+        Arc::new(Self { cluster, live, reader })
     }
 
     pub(super) fn liveness(&self) -> Condition {
@@ -107,15 +87,10 @@ impl Checks {
     /// Evaluates every condition that applies to `purpose`.
     pub(super) async fn readiness(&self, purpose: Purpose) -> Vec<Condition> {
         let mut conditions = match purpose {
-            Purpose::Everything => vec![
-                self.ledger_readable().await,
-                self.leader_known(),
-                self.quorum_confirmed().await,
-            ],
-            Purpose::Stratum => vec![self.leader_known(), self.quorum_confirmed().await],
+            Purpose::Everything => vec![self.ledger_readable().await, self.leader_known()],
+            Purpose::Stratum => vec![self.leader_known()],
             Purpose::Api => vec![self.ledger_readable().await],
-            // A partitioned node may still believe that it is the leader.
-            Purpose::Leader => vec![self.is_leader(), self.quorum_confirmed().await],
+            Purpose::Leader => vec![self.is_leader()],
         };
         let live = self.live.conditions().into_iter();
         conditions.extend(live.filter(|condition| purpose.requires(condition.name)));
@@ -137,29 +112,6 @@ impl Checks {
         }
     }
 
-    async fn quorum_confirmed(&self) -> Condition {
-        const NAME: &str = "quorum_confirmed";
-        let mut cached = self.quorum.lock().await;
-        if let Some((at, condition)) = &*cached
-            && at.elapsed() < QUORUM_CACHE_TTL
-        {
-            return condition.clone();
-        }
-        let confirmed = tokio::time::timeout(QUORUM_TIMEOUT, self.cluster.linearize()).await;
-        let condition = match confirmed {
-            Ok(Ok(index)) => {
-                Condition::new(NAME, true, format!("a majority confirmed index {index}"))
-            }
-            Ok(Err(error)) => Condition::new(NAME, false, error.to_string()),
-            Err(_) => {
-                let waited_ms = QUORUM_TIMEOUT.as_millis();
-                Condition::new(NAME, false, format!("no confirmation within {waited_ms} ms"))
-            }
-        };
-        *cached = Some((Instant::now(), condition.clone()));
-        condition
-    }
-
     async fn ledger_readable(&self) -> Condition {
         const NAME: &str = "ledger_readable";
         match self.reader.read(None, |view| view.settings()).await {
@@ -171,15 +123,16 @@ impl Checks {
         }
     }
 
+    /// Only a hint, because the node keeps its miners during an election.
     fn leader_known(&self) -> Condition {
         const NAME: &str = "leader_known";
         let leadership = self.cluster.leadership();
         let term = leadership.term;
         match leadership.leader_id {
             Some(id) => {
-                Condition::new(NAME, true, format!("node {id} is the leader in term {term}"))
+                Condition::hint(NAME, true, format!("node {id} is the leader in term {term}"))
             }
-            None => Condition::new(NAME, false, format!("no leader is known in term {term}")),
+            None => Condition::hint(NAME, false, format!("no leader is known in term {term}")),
         }
     }
 
