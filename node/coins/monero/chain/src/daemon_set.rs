@@ -10,9 +10,10 @@ use std::{collections::HashSet, sync::Arc, time::Duration};
 pub use broadcast::{Broadcast, Outcome};
 use futures_util::future::join_all;
 pub use health::{Health, LAG_BLOCKS_MAX, MemberStatus};
+pub use polling::ANNOUNCEMENT_INTERVAL;
 use tip::Tip;
 pub use tip::{STALL_TIMEOUT, TIP_AGE_MAX};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 use crate::daemon::{BlockOutcome, Info, SendOutcome};
@@ -26,13 +27,21 @@ pub struct DaemonSet {
     now_ms: Option<fn() -> u64>,
     stall_timeout: Duration,
     members: Arc<watch::Sender<Vec<MemberStatus>>>,
+    /// Wakes the polling when a lender has announced its daemons.
+    announced: Arc<Notify>,
 }
 
 impl DaemonSet {
     /// Creates a set. No member is healthy until it has been polled.
     pub fn new(network: Network, daemons: Vec<Daemon>) -> Self {
         let members = Arc::new(watch::Sender::new(Vec::new()));
-        let set = Self { network, now_ms: None, stall_timeout: STALL_TIMEOUT, members };
+        let set = Self {
+            network,
+            now_ms: None,
+            stall_timeout: STALL_TIMEOUT,
+            members,
+            announced: Arc::default(),
+        };
         set.set_members(daemons);
         set
     }
@@ -70,6 +79,8 @@ impl DaemonSet {
                         health: known.map_or(Health::Unchecked, |old| old.health.clone()),
                         info: known.and_then(|old| old.info.clone()),
                         polled_at: known.and_then(|old| old.polled_at),
+                        announced_at: known.and_then(|old| old.announced_at),
+                        polled_announcement: known.and_then(|old| old.polled_announcement),
                         missing_blocks: known.map_or(0, |old| old.missing_blocks),
                         peers_height: known.and_then(|old| old.peers_height),
                         tip: known.and_then(|old| old.tip),
@@ -172,7 +183,7 @@ impl DaemonSet {
 
     /// Polls one member and updates its status.
     async fn poll_member(&self, member: MemberStatus) {
-        let MemberStatus { daemon, mut tip, .. } = member;
+        let MemberStatus { daemon, mut tip, announced_at, .. } = member;
         let name = daemon.name();
         let highest = self.highest_tip_except(name);
         let result = daemon.info().await;
@@ -201,6 +212,7 @@ impl DaemonSet {
             };
             member.health = Health::from_poll(&result, tip, age_max, self.network);
             member.polled_at = Some(Instant::now());
+            member.polled_announcement = announced_at;
             member.tip = tip;
             member.missing_blocks = missing_blocks;
             member.peers_height = peers_height;

@@ -26,7 +26,9 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::config::{self, Options};
-use super::peers::{CALL_WALLET, DaemonServer, PeerWallets, borrow_daemons, is_mining_request};
+use super::peers::{
+    CALL_WALLET, DaemonServer, PeerWallets, announce_daemons, borrow_daemons, is_mining_request,
+};
 
 /// One hour of blocks.
 const SAMPLE_BLOCKS: u64 = 30;
@@ -85,6 +87,9 @@ impl MoneroChain {
         let (mut tasks, polled) = (JoinSet::new(), daemons.clone());
         tasks.spawn(async move { polled.run(interval).await });
         tasks.spawn(borrow_daemons(daemons.clone(), own.clone(), peers.clone()));
+        if !own.is_empty() {
+            tasks.spawn(announce_daemons(daemons.clone(), peers.clone()));
+        }
         if let Some(wallet) = &wallet {
             tasks.spawn(WalletSaver::new(wallet.clone(), cluster.clone(), clock.clone()).run());
         }
@@ -148,7 +153,7 @@ impl MoneroChain {
                 let wallet = wallet.ok_or("this node has no wallet")?;
                 wallet.respond(from_node, call).await
             }
-            call => self.daemon_server.respond(call).await,
+            call => self.daemon_server.respond(from_node, call).await,
         };
         response.map(Response::Opaque)
     }

@@ -10,9 +10,9 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use raftpool_adapter::{CoinPeers, PeerRpc, PeerRpcError};
 use raftpool_ledger::cluster::BoxFuture;
-use raftpool_monero_chain::daemon_set::Health;
+use raftpool_monero_chain::daemon_set::{ANNOUNCEMENT_INTERVAL, Health, MemberStatus};
 use raftpool_monero_chain::transport::Bytes;
-use raftpool_monero_chain::{Daemon, DaemonSet, Transport, TransportError};
+use raftpool_monero_chain::{Daemon, DaemonSet, Hash, Transport, TransportError};
 use raftpool_monero_payout::WalletPeers;
 use serde_json::Value;
 use tokio::sync::Semaphore;
@@ -24,6 +24,8 @@ const LIST_DAEMONS: u8 = 1;
 const CALL_DAEMON: u8 = 2;
 /// Followed by a request for a `WalletServer`.
 pub(super) const CALL_WALLET: u8 = 3;
+/// Asks the receiver to poll the sender's daemons. The response is empty.
+const ANNOUNCE_DAEMONS: u8 = 4;
 
 // The first byte of the response to `CALL_DAEMON`.
 /// Followed by the daemon's response.
@@ -33,6 +35,9 @@ const OUTCOME_UNKNOWN: u8 = 1;
 
 /// Time between two listings of the other nodes' daemons.
 const LIST_INTERVAL: Duration = Duration::from_secs(2);
+/// The same while every other node lends a daemon, when there is little to discover.
+const COMPLETE_LIST_INTERVAL: Duration = Duration::from_secs(5);
+/// Timeout for a listing or an announcement.
 const LIST_TIMEOUT: Duration = Duration::from_secs(2);
 /// Timeout for a call to another node's daemon.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
@@ -74,10 +79,14 @@ impl DaemonServer {
     }
 
     /// Handles a peer's request. An error means that nothing was executed.
-    pub(super) async fn respond(&self, request: &[u8]) -> Result<Vec<u8>, String> {
+    pub(super) async fn respond(&self, from_node: u64, request: &[u8]) -> Result<Vec<u8>, String> {
         match request {
             [LIST_DAEMONS] => Ok(self.usable()),
             [CALL_DAEMON, position, call @ ..] => self.call(*position, call).await,
+            [ANNOUNCE_DAEMONS] => {
+                self.set.note_announcement(from_node);
+                Ok(Vec::new())
+            }
             _ => Err("the request type is not supported".into()),
         }
     }
@@ -123,8 +132,39 @@ pub(super) async fn borrow_daemons(set: DaemonSet, own: Vec<Daemon>, peers: Arc<
         if !names.eq(members.iter().map(Daemon::name)) {
             set.set_members(members);
         }
-        tokio::time::sleep(LIST_INTERVAL).await;
+        let is_complete = !borrowed.is_empty() && borrowed.iter().all(|it| !it.is_empty());
+        tokio::time::sleep(if is_complete { COMPLETE_LIST_INTERVAL } else { LIST_INTERVAL }).await;
     }
+}
+
+/// Tells the other nodes when one of this node's own daemons changes its tip or its health.
+pub(super) async fn announce_daemons(set: DaemonSet, peers: Arc<CoinPeers>) {
+    let mut members = set.subscribe();
+    loop {
+        let announced = own_tips(&members.borrow_and_update());
+        let announce = async {
+            // A node that rejects or misses the announcements polls instead.
+            let send =
+                |node_id| peers.request_opaque(node_id, vec![ANNOUNCE_DAEMONS], LIST_TIMEOUT);
+            join_all(peers.other_members().into_iter().map(send)).await;
+        };
+        let pause = async { tokio::join!(announce, tokio::time::sleep(ANNOUNCEMENT_INTERVAL)) };
+        // `set` keeps the sender, so this cannot fail.
+        let changed = async { members.wait_for(|it| own_tips(it) != announced).await.is_ok() };
+        // A node that does not respond must not delay the next announcement to the others.
+        tokio::select! {
+            _ = pause => {}
+            _ = changed => {}
+        }
+    }
+}
+
+/// Returns the tip of each own daemon, or `None` for one that is not healthy.
+fn own_tips(members: &[MemberStatus]) -> Vec<Option<Hash>> {
+    let tip = |member: &MemberStatus| {
+        member.info.as_ref().filter(|_| member.health == Health::Healthy).map(|info| info.tip_hash)
+    };
+    members.iter().filter(|member| member.is_own()).map(tip).collect()
 }
 
 /// Returns a node's usable daemons, or none if it is down or does not have the coin.
@@ -219,6 +259,8 @@ fn tagged(tag: u8, content: &[u8]) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
     use parking_lot::Mutex;
     use prost::Message;
     use raftpool_ledger::coin::CoinId;
@@ -227,6 +269,7 @@ mod tests {
     use raftpool_proto::node::node_response::Response;
     use raftpool_proto::node::{NodeRequest, NodeResponse};
     use serde_json::json;
+    use tokio::time::sleep;
 
     use super::*;
 
@@ -259,7 +302,7 @@ mod tests {
                 else {
                     panic!("the request is not opaque");
                 };
-                let response = self.respond(&request).await.map_err(PeerRpcError::Rejected)?;
+                let response = self.respond(2, &request).await.map_err(PeerRpcError::Rejected)?;
                 let response = Some(Response::Opaque(response));
                 Ok(Bytes::from(NodeResponse { response }.encode_to_vec()))
             })
@@ -270,22 +313,83 @@ mod tests {
         }
     }
 
-    #[tokio::test]
-    async fn lends_only_usable_daemons_and_preserves_unknown_outcome() {
+    fn info(height: u8) -> Bytes {
         let info = json!({"result": {
-            "status": "OK", "nettype": "fakechain", "height": 8, "wide_difficulty": "0x1",
-            "top_block_hash": "00".repeat(32), "synchronized": true,
+            "status": "OK", "nettype": "fakechain", "height": height, "wide_difficulty": "0x1",
+            "top_block_hash": format!("{height:02x}").repeat(32), "synchronized": true,
             "incoming_connections_count": 0, "outgoing_connections_count": 0,
         }});
+        info.to_string().into()
+    }
+
+    /// Counts the requests to one other node, which it calls node 2.
+    struct Link(Arc<DaemonServer>, AtomicUsize);
+
+    impl PeerRpc for Link {
+        fn request(
+            &self,
+            node_id: u64,
+            sent: Bytes,
+            timeout: Duration,
+        ) -> BoxFuture<'_, Result<Bytes, PeerRpcError>> {
+            self.1.fetch_add(1, Ordering::Relaxed);
+            self.0.request(node_id, sent, timeout)
+        }
+
+        fn other_members(&self) -> Vec<u64> {
+            vec![2]
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn idle_nodes_rarely_call_each_other_but_learn_of_a_block_at_once() {
+        const POLL_INTERVAL: Duration = Duration::from_millis(50);
+        let [(lent, lender), (_, borrower)] = ["lent", "own"].map(|name| {
+            let transport = Arc::new(FixedTransport(name, Mutex::new(Ok(info(8)))));
+            let own = vec![Daemon::new(transport.clone())];
+            let set = DaemonSet::new(Network::Regtest, own.clone());
+            let polled = set.clone();
+            tokio::spawn(async move { polled.run(POLL_INTERVAL).await });
+            (transport, Arc::new(DaemonServer::new(own, set)))
+        });
+        let links = [&lender, &borrower].map(|to| Arc::new(Link(to.clone(), AtomicUsize::new(0))));
+        let [to_lender, to_borrower] =
+            links.clone().map(|link| Arc::new(CoinPeers::new(link, CoinId::DEFAULT)));
+        tokio::spawn(borrow_daemons(borrower.set.clone(), borrower.own.clone(), to_lender));
+        let announcing = tokio::spawn(announce_daemons(lender.set.clone(), to_borrower));
+        let calls = || links.iter().map(|it| it.1.swap(0, Ordering::Relaxed)).sum::<usize>();
+        let height = || borrower.set.statuses()[1].info.as_ref().map(|info| info.tip_height + 1);
+
+        sleep(Duration::from_secs(15)).await;
+        calls();
+        sleep(Duration::from_secs(60)).await;
+        let idle_calls = calls();
+        assert!(idle_calls <= 26, "{idle_calls}");
+        *lent.1.lock() = Ok(info(9));
+        sleep(2 * POLL_INTERVAL).await;
+        assert_eq!(height(), Some(9));
+
+        // A lender that falls silent is polled like one that never announces.
+        *lent.1.lock() = Ok(info(8));
+        sleep(Duration::from_secs(1)).await;
+        announcing.abort();
+        sleep(Duration::from_secs(13)).await;
+        *lent.1.lock() = Ok(info(9));
+        sleep(Duration::from_millis(500)).await;
+        assert_eq!(height(), Some(9));
+    }
+
+    #[tokio::test]
+    async fn lends_only_usable_daemons_and_preserves_unknown_outcome() {
         let not_sent = TransportError::NotSent("refused".into());
         let down = Arc::new(FixedTransport("down", Mutex::new(Err(not_sent.clone()))));
-        let up = Arc::new(FixedTransport("up", Mutex::new(Ok(Bytes::from(info.to_string())))));
+        let up = Arc::new(FixedTransport("up", Mutex::new(Ok(info(8)))));
         let own = vec![Daemon::new(down), Daemon::new(up.clone())];
         let set = DaemonSet::new(Network::Regtest, own.clone());
         set.poll().await;
         let server = Arc::new(DaemonServer::new(own, set));
         for request in [&b""[..], b"\x09", b"\x02\x07/json_rpc\n{}", b"\x02\x01{}"] {
-            assert!(server.respond(request).await.is_err(), "{request:?}");
+            assert!(server.respond(1, request).await.is_err(), "{request:?}");
         }
 
         let borrowed = daemons_of(Arc::new(CoinPeers::new(server, CoinId::DEFAULT)), 2).await;

@@ -42,6 +42,10 @@ pub struct MemberStatus {
     /// The response to the last poll.
     pub info: Option<Info>,
     pub(super) polled_at: Option<Instant>,
+    /// When the daemon's lender last announced it.
+    pub(super) announced_at: Option<Instant>,
+    /// The value of `announced_at` when the last poll began.
+    pub(super) polled_announcement: Option<Instant>,
     /// The number of blocks that the daemon lacked at its last poll, although another had reported
     /// them before that poll began. The age of a poll therefore cannot make a daemon seem behind.
     pub(super) missing_blocks: u64,
@@ -104,7 +108,8 @@ impl MemberStatus {
         (self.is_own() && self.missing_blocks > LAG_BLOCKS_MAX).then_some(self.missing_blocks)
     }
 
-    pub(super) fn is_own(&self) -> bool {
+    /// Returns whether the daemon is this node's own, and not borrowed.
+    pub fn is_own(&self) -> bool {
         self.daemon.lender().is_none()
     }
 

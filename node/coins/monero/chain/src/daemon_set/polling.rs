@@ -1,5 +1,8 @@
 //! When the members are polled: the node's own daemons often and cheaply, because miners wait for
 //! their blocks, and borrowed ones rarely, because each poll crosses the network.
+//!
+//! A lender announces each change of its daemons, so they need no other poll while all are level.
+//! Without announcements, as from an older release or on a mining-only node, they are polled in rounds.
 
 use std::{collections::HashSet, time::Duration};
 
@@ -9,6 +12,10 @@ use tokio::time::{Instant, MissedTickBehavior, sleep_until, timeout};
 use super::{DaemonSet, Health, MemberStatus};
 use crate::Hash;
 
+/// The interval at which a lender announces daemons that have not changed.
+pub const ANNOUNCEMENT_INTERVAL: Duration = Duration::from_secs(10);
+/// How late an announcement may be before the rounds resume.
+const ANNOUNCEMENT_DELAY_MAX: Duration = Duration::from_secs(2);
 /// How often the whole status of an own daemon is read while its tip is unchanged.
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 /// The interval for an own daemon that is down, synchronizing or otherwise unusable.
@@ -23,6 +30,18 @@ impl DaemonSet {
     /// future is dropped. A slow member does not delay the others.
     pub async fn run(&self, interval: Duration) {
         tokio::join!(self.run_own(interval), self.run_borrowed(interval));
+    }
+
+    /// Makes [`Self::run`] poll a lender's daemons now, and then await its next announcement.
+    pub fn note_announcement(&self, lender: u64) {
+        // Subscribers learn of a change from the poll.
+        self.members.send_if_modified(|members| {
+            for member in members.iter_mut().filter(|it| it.daemon.lender() == Some(lender)) {
+                member.announced_at = Some(Instant::now());
+            }
+            false
+        });
+        self.announced.notify_one();
     }
 
     async fn run_own(&self, interval: Duration) {
@@ -59,7 +78,7 @@ impl DaemonSet {
                     let is_level = are_level(&members);
                     let pause = if is_level { BORROWED_LEVEL_INTERVAL } else { BORROWED_INTERVAL };
                     next_round = Instant::now() + pause.max(interval);
-                    members.retain(|member| !member.is_own());
+                    members.retain(|it| !(it.is_own() || (is_level && it.awaits_announcement())));
                     turn = (turn + 1) % members.len().max(1);
                     skipped = (is_level && members.len() > 1).then(|| members.remove(turn));
                     members
@@ -68,8 +87,10 @@ impl DaemonSet {
                     pending.remove(&name);
                     Vec::from_iter(skipped.take_if(|_| !are_level(&self.members.borrow())))
                 }
+                () = self.announced.notified() => Vec::new(),
             };
-            for member in due {
+            let announced = self.statuses().into_iter().filter(MemberStatus::has_news);
+            for member in due.into_iter().chain(announced) {
                 if pending.insert(member.daemon.name().to_owned()) {
                     polls.push(self.refresh(member));
                 }
@@ -115,6 +136,17 @@ impl DaemonSet {
                 info.tip_hash = hash;
             }
         });
+    }
+}
+
+impl MemberStatus {
+    fn has_news(&self) -> bool {
+        self.announced_at != self.polled_announcement
+    }
+
+    fn awaits_announcement(&self) -> bool {
+        let age_max = ANNOUNCEMENT_INTERVAL + ANNOUNCEMENT_DELAY_MAX;
+        self.health == Health::Healthy && self.announced_at.is_some_and(|at| at.elapsed() < age_max)
     }
 }
 
