@@ -105,6 +105,15 @@ impl ClusterAdmin {
         Arc::new(CoinControl { admin, coin })
     }
 
+    /// Returns the latest statuses with their age, or new ones if they have reached `age_max`.
+    pub(super) async fn recent_statuses(&self, age_max: Duration) -> (Statuses, Duration) {
+        let cached = self.cached.lock().await.clone();
+        match cached.map(|(at, statuses)| (statuses, time::now() - at)) {
+            Some((statuses, age)) if age < age_max => (statuses, age),
+            _ => (self.statuses().await, Duration::ZERO),
+        }
+    }
+
     /// Enables certificate synchronization with peers if this node uses ACME.
     pub(super) fn set_acme_store(&self, store: Option<&Arc<AcmeStore>>) {
         if let Some(store) = store {

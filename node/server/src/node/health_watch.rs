@@ -58,9 +58,12 @@ impl HealthWatch {
     /// Never returns.
     pub(super) async fn run(mut self) {
         let coins = self.admin.coins.clone();
+        let mut pause = INTERVAL;
         loop {
-            tokio::time::sleep(INTERVAL).await;
-            let statuses = self.admin.statuses().await;
+            tokio::time::sleep(pause).await;
+            // The site surveys the nodes just as often, so this falls into step and shares its surveys.
+            let (statuses, age) = self.admin.recent_statuses(INTERVAL).await;
+            pause = INTERVAL.saturating_sub(age);
             for coin in coins.iter().filter(|coin| coin.is_added()) {
                 let mut status = statuses[&coin.id].clone();
                 if !coin.id.is_default() {
