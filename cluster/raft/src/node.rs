@@ -294,6 +294,9 @@ impl RaftNode {
         if let Err(error) = self.raft.shutdown().await {
             tracing::error!(%error, "the consensus task panicked");
         }
+        if let Some(channels) = &self.channels {
+            channels.closing.cancel();
+        }
         close(store).await;
     }
 

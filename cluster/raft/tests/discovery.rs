@@ -118,7 +118,7 @@ async fn duplicate_node_stops_and_the_original_reports_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn idle_cluster_with_high_latency_keeps_its_leader() {
-    const DELAY: Duration = Duration::from_millis(60);
+    const DELAY: Duration = Duration::from_millis(110);
     let mut nodes = Nodes::new();
     let timing = nodes.config(1).timing;
     // No heartbeat is acknowledged before the next one is due.

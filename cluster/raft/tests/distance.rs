@@ -177,7 +177,7 @@ async fn defaults_keep_and_replace_a_leader_at_the_longest_distance() {
 async fn timing_follows_a_network_that_changes() {
     let local = Duration::from_millis(2);
     let (mut nodes, network) = form(local, default_timing).await;
-    let before = nodes.get(1).leadership();
+    let before = nodes.get(2).leadership();
     network.set_round_trip(FARTHEST);
     sleep(3 * SETTLING).await;
     // A lost packet delays a heartbeat this long.

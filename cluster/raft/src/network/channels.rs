@@ -15,6 +15,7 @@ use raftpool_ledger::COMMAND_VERSION_MIN;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_util::sync::CancellationToken;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};
 
@@ -122,6 +123,8 @@ pub(crate) struct Channels {
     entries: Mutex<BTreeMap<(u64, Purpose), Entry>>,
     /// Keeps a slow reconnection from replacing the channels of a later one.
     reconnecting: tokio::sync::Mutex<()>,
+    /// Ends every connection, and with it the calls for which openraft's tasks keep the store open.
+    pub(crate) closing: CancellationToken,
     pub(crate) peers: Arc<Peers>,
     /// The lowest command version that a peer may advertise.
     pub(crate) peer_version_min: u32,
@@ -195,6 +198,7 @@ impl Channels {
             runtime: Handle::current(),
             entries: Mutex::default(),
             reconnecting: tokio::sync::Mutex::default(),
+            closing: CancellationToken::new(),
             peers: Arc::default(),
             peer_version_min: COMMAND_VERSION_MIN,
             timing: Timing::default(),

@@ -8,6 +8,7 @@ use hyper_util::rt::TokioIo;
 use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_util::sync::CancellationToken;
 use tonic::codegen::http::Uri;
 use tonic::transport::Endpoint;
 use tower::Service;
@@ -39,6 +40,7 @@ pub(super) struct Connector {
     registry: Arc<MemberRegistry>,
     certificates: Arc<CertificateStore>,
     peers: Arc<Peers>,
+    closing: CancellationToken,
 }
 
 impl Connector {
@@ -60,6 +62,7 @@ impl Connector {
             registry: channels.registry.clone(),
             certificates: channels.certificates.clone(),
             peers: channels.peers.clone(),
+            closing: channels.closing.clone(),
         }
     }
 
@@ -101,7 +104,7 @@ impl Connector {
         let closing = async move {
             let stalled = self.progress.until_stalled(|at| self.keep_alive_timeout(at));
             tokio::select! {
-                () = distrusted => ErrorKind::ConnectionAborted,
+                _ = self.closing.run_until_cancelled(distrusted) => ErrorKind::ConnectionAborted,
                 () = stalled => ErrorKind::TimedOut,
             }
         };
