@@ -250,8 +250,9 @@ pub async fn any_voter_can_fail(world: &World) -> anyhow::Result<()> {
         machine.kill();
         let killed_at = Instant::now();
         let is_served = async || {
-            let mut latest = world.miners.iter().filter_map(|it| it.state.lock().last_accepted);
-            latest.any(|(_, sent_at)| sent_at > killed_at).then_some(())
+            let others = world.miners.iter().filter(|miner| miner.home != machine.site);
+            let mut latest = others.map(|miner| miner.state.lock().last_accepted);
+            latest.all(|it| it.is_some_and(|(_, sent_at)| sent_at > killed_at)).then_some(())
         };
         let expectation = format!("P6: shares are accepted without node {}", machine.id);
         world.until(&expectation, RELEASE_SECONDS, is_served).await;
