@@ -31,7 +31,7 @@ const MISPLACED_KEY: &str = "this mining-only node has the CA key, with which it
 const EXPOSED_KEY: &str = "the host of a removed or restricted node may still have the CA key, with \
                            which it can pose as a voter: a leader with that key rotates the CA once \
                            every member runs and no invitation is open, or run `raftpool cluster ca \
-                           rotate` on a voter";
+                           rotate` on a voter; remove a member that stays down";
 
 #[derive(Default)]
 pub(crate) struct Renewal {
@@ -72,9 +72,14 @@ impl RaftNode {
     }
 
     /// Returns why this node cannot use the CA that it holds, which is known long before a renewal
-    /// is due, or that it holds the CA although it is mining-only. The leader also reports a key
-    /// that a former member may have.
+    /// is due, or that it holds the CA although it is mining-only. A key that a former member may
+    /// have is reported by the leader, and by each node that is in the middle of a rotation.
     pub fn authority_problem(&self) -> Option<String> {
+        let is_rotating =
+            self.certificates.as_ref().is_some_and(|it| it.current().trust.is_rotating());
+        if is_rotating && self.is_authority_exposed() {
+            return Some(EXPOSED_KEY.into());
+        }
         let own = self.renewal.authority_problem.lock().clone();
         own.or_else(|| {
             (self.is_leader() && self.is_authority_exposed()).then(|| EXPOSED_KEY.into())

@@ -78,7 +78,7 @@ impl Trust {
         !self.history.is_empty()
     }
 
-    pub(super) fn is_rotating(&self) -> bool {
+    pub(crate) fn is_rotating(&self) -> bool {
         self.is_rotated() && self.authorities.len() > 1
     }
 

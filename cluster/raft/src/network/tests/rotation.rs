@@ -257,6 +257,18 @@ async fn removal_exposes_the_newest_ca_until_the_next_rotation() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn member_that_misses_the_last_step_reports_the_exposed_key() {
+    let cluster = cluster_with_key_on(&[1, 2, 3]).await;
+    cluster.nodes[&1].remove(3, true).await.unwrap();
+    let second = &cluster.nodes[&2];
+    eventually_async("node 2 knows of it", async || second.is_authority_exposed()).await;
+    rotate_partly(&cluster, 1, 7).await;
+    assert_eq!(trusted_counts(&cluster)[..2], [1, 2]);
+    assert_contains(second.authority_problem().unwrap(), "may still have the CA key");
+    cluster.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rotation_needs_a_voter() {
     let mut cluster = cluster_with_key_on(&[1]).await;
     let one = cluster.nodes[&1].clone();
