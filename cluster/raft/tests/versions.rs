@@ -213,3 +213,20 @@ async fn leader_finalizes_automatically_once_all_members_are_upgraded() {
     assert!(record.author.starts_with("node "), "{record:?}");
     nodes.assert_converged().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn changes_of_leader_do_not_postpone_the_finalization() {
+    let network = Network::new(Duration::from_millis(10));
+    let adjust = |config: &mut RaftNodeConfig| {
+        config.finalize_after = Some(Duration::from_secs(60));
+    };
+    let mut nodes = Nodes::form_on(&network, &[1, 2, 3], adjust).await;
+    for (successor, expected) in
+        [(2, FIRST_COMMAND_VERSION), (3, COMMAND_VERSION), (1, COMMAND_VERSION)]
+    {
+        nodes.get(1).transfer(successor).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(40)).await;
+        assert_eq!(finalized(&nodes.get(1)), expected, "under node {successor}");
+    }
+    nodes.stop_all().await;
+}

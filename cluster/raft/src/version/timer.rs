@@ -3,7 +3,7 @@
 use std::sync::Weak;
 use std::time::Duration;
 
-use tokio::time::Instant;
+use futures_util::future::join_all;
 
 use crate::monitor::every;
 use crate::node::RaftNode;
@@ -14,23 +14,17 @@ const POLL_INTERVAL_MAX: Duration = Duration::from_secs(10);
 /// Finalizes the newest version once every member has supported it for `after`. Runs until the node
 /// stops.
 ///
-/// The timer runs only while this node is the leader, and restarts after any poll in which a member
-/// does not confirm support.
+/// The time is the members' own uptime, because a node cannot change its version without a restart.
+/// A change of leader therefore does not postpone the finalization.
 pub(crate) async fn run_auto_finalize(node: Weak<RaftNode>, after: Duration) {
     let interval = (after / 8).clamp(Duration::from_millis(50), POLL_INTERVAL_MAX);
     let mut ticks = every(interval);
-    let mut supported_since: Option<Instant> = None;
     loop {
         ticks.tick().await;
         let Some(node) = node.upgrade().filter(|node| node.stop_reason().is_none()) else {
             return;
         };
-        if !is_supported_by_all(&node).await {
-            supported_since = None;
-            continue;
-        }
-        let since = *supported_since.get_or_insert_with(Instant::now);
-        if since.elapsed() < after {
+        if !is_due(&node, after).await {
             continue;
         }
         let supported = node.config.command_version;
@@ -45,13 +39,22 @@ pub(crate) async fn run_auto_finalize(node: Weak<RaftNode>, after: Duration) {
     }
 }
 
-/// Returns whether this node is the leader and every member supports a version that is not
-/// finalized yet.
-async fn is_supported_by_all(node: &RaftNode) -> bool {
+/// Returns whether this node is the leader and every member has, for `after`, supported a version
+/// that is not finalized yet.
+async fn is_due(node: &RaftNode, after: Duration) -> bool {
     let supported = node.config.command_version;
     let is_finalized = match node.finalized_version() {
         Ok(finalized) => finalized.version >= supported,
         Err(_) => true,
     };
-    node.is_leader() && !is_finalized && node.finalization_blocker(supported).await.is_none()
+    if is_finalized || !node.is_leader() {
+        return false;
+    }
+    let members = node.members_here();
+    let statuses = join_all(members.iter().map(|member| node.status_of(member))).await;
+    statuses.into_iter().all(|status| {
+        status.is_ok_and(|it| {
+            it.command_version >= supported && Duration::from_millis(it.uptime_ms) >= after
+        })
+    })
 }
