@@ -391,6 +391,19 @@ impl RaftNode {
         call.await.map(drop).or_else(|error| rejected(error.to_string()))
     }
 
+    /// Returns why the leader would not make the caught-up learners `new` voters, in place of the
+    /// voter `old` if there is one. It works on any member, and changes nothing.
+    pub async fn promotion_blocker(&self, new: &[u64], old: Option<u64>) -> Option<String> {
+        let members = self.members().await;
+        let new: BTreeSet<u64> = new.iter().copied().collect();
+        let mut voters = &voters(&members) | &new;
+        voters.retain(|node_id| Some(*node_id) != old);
+        if let Err(error) = check_majority(&members, &voters) {
+            return Some(error.into_reason());
+        }
+        self.query_links(members, &voters, &new).await.err()
+    }
+
     /// Returns the highest node ID that the cluster has ever used, as far as this node knows.
     pub fn ids_up_to(&self) -> u64 {
         ids_up_to(self.stored_membership().membership().nodes())

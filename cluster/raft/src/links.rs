@@ -78,7 +78,7 @@ impl RaftNode {
     ) -> Result<(), ChangeError> {
         let deadline = Instant::now() + FIRST_PING_WITHIN;
         loop {
-            let Err(reason) = self.query_links(voters, new).await else {
+            let Err(reason) = self.query_links(self.members_here(), voters, new).await else {
                 return Ok(());
             };
             if Instant::now() >= deadline {
@@ -88,8 +88,13 @@ impl RaftNode {
         }
     }
 
-    async fn query_links(&self, voters: &BTreeSet<u64>, new: &BTreeSet<u64>) -> Result<(), String> {
-        let mut members = self.members_here();
+    /// `members` must be the leader's view, because only it knows who is responsive.
+    pub(crate) async fn query_links(
+        &self,
+        mut members: Vec<Member>,
+        voters: &BTreeSet<u64>,
+        new: &BTreeSet<u64>,
+    ) -> Result<(), String> {
         members.retain(|it| {
             new.contains(&it.node_id) || voters.contains(&it.node_id) && it.is_responsive()
         });

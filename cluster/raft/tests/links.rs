@@ -30,6 +30,9 @@ async fn promotion_and_replacement_wait_for_every_link() {
     // No ping between them has ended yet.
     sleep(Duration::from_millis(500)).await;
     assert_rejected(leader.promote(&[2, 3], false).await, "node 2 cannot reach node 3");
+    let blocker = nodes.get(4).promotion_blocker(&[2, 3], None).await;
+    assert!(blocker.as_ref().is_some_and(|it| it.contains("cannot reach node 3")), "{blocker:?}");
+    assert_eq!(nodes.get(4).promotion_blocker(&[2, 4], None).await, None);
     leader.promote(&[2, 4], false).await.unwrap();
     assert_rejected(leader.swap(4, 3).await, "node 2 cannot reach node 3");
     assert_eq!(unreachable_ids(&leader).await, [vec![], vec![3], vec![2], vec![]]);

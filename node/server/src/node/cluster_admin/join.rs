@@ -225,12 +225,9 @@ impl ClusterAdmin {
             return Ok(MemberChangeStatus::Done(text));
         }
         let ready = self.ready(&members, &self.invitations()?).await;
-        if ready.iter().all(|it| it.node_id != id) || plan(&members, &ready).is_some() {
-            let statuses = self.statuses().await;
-            if let Some(links) = statuses.values().find_map(|it| it.missing_links(|_, _| true)) {
-                return waiting(format!("node {id} is waiting to be promoted, but {links}"));
-            }
-            return waiting(match replication_blocker(own) {
+        let promotion = plan(&members, &ready);
+        if ready.iter().all(|it| it.node_id != id) || promotion.is_some() {
+            return waiting(match self.promotion_blocker(own, promotion).await {
                 Some(blocker) => format!("node {id} is waiting to be promoted, but {blocker}"),
                 None => format!("node {id} is waiting for the leader to promote it"),
             });
@@ -239,6 +236,25 @@ impl ClusterAdmin {
             "node {id} has joined and serves miners; it becomes a voter together with the next \
              node that joins, because an even number of voters tolerates no more failures"
         )))
+    }
+
+    /// Returns why this node is not ready, or why the leader withholds the next `promotion`.
+    async fn promotion_blocker(
+        &self,
+        own: &Member,
+        promotion: Option<Promotion>,
+    ) -> Option<String> {
+        let statuses = self.statuses().await;
+        if let Some(links) = statuses.values().find_map(|it| it.missing_links(|_, _| true)) {
+            return Some(links);
+        }
+        if let Some(blocker) = replication_blocker(own) {
+            return Some(blocker.to_owned());
+        }
+        match promotion? {
+            Promotion::Swap { old, new } => self.raft.promotion_blocker(&[new], Some(old)).await,
+            Promotion::Promote(node_ids) => self.raft.promotion_blocker(&node_ids, None).await,
+        }
     }
 
     /// Returns the invitations of the learners that can become voters. A node must also serve
