@@ -2,7 +2,6 @@
 //! membership.
 
 mod certificates;
-mod compression;
 mod connections;
 mod describe;
 mod invitations;
@@ -127,14 +126,11 @@ impl ClusterAdmin {
         self.acme_store.get()
     }
 
-    async fn reply(&self, from_node: u64, encoded: Bytes) -> Result<Bytes, String> {
-        let request = decode(&encoded)?;
+    async fn reply(&self, from_node: u64, request: Bytes) -> Result<Bytes, String> {
+        let request = decode(&request)?;
         let _permit = self.admit_request(from_node, &request)?;
         let response = match request {
-            Request::Report(ReportRequest {}) => {
-                let response = encode(Response::Report(self.reporter.report()));
-                return Ok(compression::compress(&encoded, response).into());
-            }
+            Request::Report(ReportRequest {}) => Response::Report(self.reporter.report()),
             Request::Clock(ClockRequest {}) => {
                 Response::Clock(ClockResponse { wall_ms: wall_ms() })
             }
@@ -174,12 +170,11 @@ impl ClusterAdmin {
             return Ok(self.reporter.report());
         }
         let request = NodeRequest { request: Some(Request::Report(ReportRequest {})) };
-        let request = Bytes::from(compression::offer(request.encode_to_vec()));
+        let request = Bytes::from(request.encode_to_vec());
         let reply = self.raft.call_untrusted_peer(member.node_id, request, REPORT_TIMEOUT).await;
         let reply = reply.map_err(|error| error.to_string())?;
-        let reply = compression::decompress(&reply);
-        match reply.and_then(|reply| NodeResponse::decode(reply.as_slice()).ok()?.response) {
-            Some(Response::Report(report)) => Ok(report),
+        match NodeResponse::decode(reply).map(|reply| reply.response) {
+            Ok(Some(Response::Report(report))) => Ok(report),
             _ => {
                 Err("cannot decode the node's status report; the versions may be incompatible"
                     .into())
