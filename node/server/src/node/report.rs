@@ -16,7 +16,6 @@ use raftpool_api::{NodeInfoSource, is_ready_for_miners};
 use raftpool_base::time::DAY_MS;
 use raftpool_health::{Fault, MinerAccess, NodeHealth};
 use raftpool_leader::time;
-use raftpool_ledger::Cluster;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::coin::CoinId;
 use raftpool_proto::node::{DaemonReport, NodeReport, NotificationChannels, PublicInfo};
@@ -210,12 +209,8 @@ impl Reporter {
         report
     }
 
-    /// Leaves out the probe's confirmation by a quorum, for which a report cannot wait. The survey
-    /// that collects the reports finds out whether there is one.
     fn miner_access(&self, live: &LiveInfo, is_serving: bool) -> Option<MinerAccess> {
-        let is_ready = is_serving
-            && self.raft.leadership().leader_id.is_some()
-            && is_ready_for_miners(&live.conditions());
+        let is_ready = is_serving && is_ready_for_miners(&live.conditions());
         live.coin.serving.inspect_mining(|mining| MinerAccess {
             is_ready,
             is_full: mining.stratum.is_full(),

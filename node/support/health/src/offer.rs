@@ -11,7 +11,7 @@ use crate::{ClusterNode, ClusterStatus, Endpoint, Service};
 /// What a node reports about its mining listeners for one coin.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MinerAccess {
-    /// Whether the node meets the conditions of `/readyz?for=stratum` that need no other node.
+    /// Whether the node meets the conditions of `/readyz?for=stratum`.
     pub is_ready: bool,
     /// Whether the node has room only for known workers.
     pub is_full: bool,
