@@ -10,8 +10,8 @@ use raftpool_ledger::{COMMAND_VERSION, COMMAND_VERSION_MIN, Clock, FIRST_COMMAND
 use raftpool_store::{BUFFER_BYTES_MAX, Fault, FreeBytes, Identity, OnFatal};
 
 use crate::error::RaftNodeError;
+use crate::failover::timing::Timing;
 use crate::network::Transport;
-use crate::timing::Timing;
 
 const SCRUB_INTERVAL: Duration = Duration::from_secs(6 * 3_600);
 

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use raftpool_base::error::causes;
 use raftpool_store::StoreError;
 
-use crate::certificates::CertificateError;
+use crate::trust::certificates::CertificateError;
 
 /// An error that prevents a node from starting.
 #[derive(Debug, thiserror::Error)]

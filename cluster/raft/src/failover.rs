@@ -10,6 +10,13 @@
 //!
 //! The decision is kept in `RaftNode::peers`, from where the pings take this node's own report.
 
+pub(crate) mod leader_contact;
+pub(crate) mod links;
+pub(crate) mod peer_contact;
+pub(crate) mod peers;
+pub(crate) mod succession;
+pub(crate) mod timing;
+
 pub(crate) mod rules;
 
 use std::collections::BTreeMap;
@@ -20,11 +27,11 @@ use openraft::type_config::async_runtime::watch::WatchReceiver;
 use tokio::time::Instant;
 
 use self::rules::{Exit, Follower, Situation, TICK, decide};
+use crate::failover::peer_contact::keep_in_contact;
 use crate::monitor::every;
 use crate::network::Channels;
 use crate::node::RaftNode;
-use crate::peer_contact::keep_in_contact;
-use crate::stall::{DiskTimers, Timer};
+use crate::repair::stall::{DiskTimers, Timer};
 
 /// Pings the other members and applies the rules, until the node is dropped.
 pub(crate) async fn run_failover(node: Weak<RaftNode>, channels: Arc<Channels>) {

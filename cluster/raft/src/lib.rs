@@ -7,25 +7,12 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `network`, `certificates` | The peer transport, which is gRPC over mutual TLS, and the authentication of peers |
-//! | `renewal`, `rotation` | Replace a node's certificate, and the cluster's CA |
-//! | `joining` | Joining a cluster |
-//! | `enrollment` | Carries the request with which a host without a certificate redeems an invitation |
-//! | `leader` | Runs an operation on the leader, whether local or remote |
-//! | `propose`, `read`, `change` | Those operations: proposals, linearizable reads and membership changes |
-//! | `mining_only` | Restricts a learner to mining, and checks what such a node proposes and reports |
-//! | `commit_check` | Checks that this node can commit and is current |
-//! | `peer_rpc` | Carries other crates' requests as opaque bytes |
-//! | `succession` | Replaces a leader that has exited or is silent, after the times from `timing` |
-//! | `failover` | Decides whether this node gives way or stands for election; `failover::rules` has the rules |
-//! | `peers` | One record for each other member: the results of pings, and its report |
-//! | `peer_contact` | Keeps connections open, tests them, and logs when a peer goes and returns |
-//! | `outdated` | Rejects peers that are older than the previous release |
-//! | `links` | Reports which members reach each other, and checks that before a promotion |
-//! | `replicas`, `vote_floor` | Detect and repair a follower that has lost acknowledged entries |
-//! | `stall` | Stops the node if a disk operation hangs |
-//! | `scrub`, `repair` | Verify the stored data, and replace damaged data when that is safe |
-//! | `divergence` | Compares the nodes' ledger digests at every 64th entry |
+//! | `requests` | Proposals and linearizable reads |
+//! | `network` | The peer transport, which is gRPC over mutual TLS, and other crates' requests |
+//! | `membership` | Joining, changes of the members and their addresses, and command versions |
+//! | `failover` | Tests and times the links, and decides when leadership moves |
+//! | `trust` | Certificates, their renewal, and the rotation of the CA |
+//! | `repair` | Finds damaged, lost or diverged data, and replaces it when that is safe |
 //!
 //! The response to a proposal is its position in the log, and the proposing node reads the outcome
 //! from its own ledger.
@@ -49,103 +36,38 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-mod config;
-
-mod timing;
-
-mod node;
-
-mod joining;
-
-mod enrollment;
-
-mod leader;
-
-mod propose;
-
-mod admission;
-
-mod read;
-
-mod commit_check;
-
-mod handle;
-
-mod membership;
-
-mod member_registry;
-mod mining_only;
-
-mod leader_contact;
-
-mod succession;
-
-mod failover;
-
-mod peers;
-
-mod peer_contact;
-
-mod outdated;
-
-mod links;
-
-mod replicas;
-
-mod vote_floor;
-
-mod discovery;
-
-mod duplicate_node;
-
-mod renewal;
-
-mod rotation;
-
-mod change;
-
-mod version;
-
-mod monitor;
-
-mod stall;
-
-mod scrub;
-
-mod repair;
-
-mod divergence;
-
-mod status;
-
-mod peer_rpc;
-
 mod backup;
-
-pub mod certificates;
-
-mod network;
-
-mod dry_run;
+mod config;
 mod error;
+mod failover;
+mod membership;
+mod monitor;
+mod network;
+mod node;
+mod repair;
+mod requests;
+mod status;
+mod trust;
 
 #[cfg(test)]
 mod testing;
 
-pub use certificates::{
-    CertificateAuthority, CertificateError, CertificateOptions, PeerName, certified_name,
-};
 pub use config::{LogPolicy, PeerSettings, RaftNodeConfig};
-pub use enrollment::{Enrollment, EnrollmentError, Inviter, expect_greeting, send_greetings};
 pub use error::RaftNodeError;
-pub use leader::ChangeError;
+pub use failover::timing::Timing;
 pub use membership::Member;
-pub use mining_only::MINING_ONLY_NAME;
+pub use membership::mining_only::MINING_ONLY_NAME;
+pub use network::enrollment::{
+    Enrollment, EnrollmentError, Inviter, expect_greeting, send_greetings,
+};
+pub use network::peer_rpc::{NodeStatus, PeerService};
 pub use network::{Connection, Incoming, Transport};
 pub use network::{InvalidAddress, PeerAddress, PeerRpcError, ResolvePeerError, resolve_peer};
 pub use node::RaftNode;
-pub use peer_rpc::{NodeStatus, PeerService};
 pub use raftpool_store::{Identity, LatencyHistogram, LogStatus, StateStatus, stored_identity};
-pub use rotation::{CONSENT_LIFETIME, Rotation};
+pub use requests::leader::ChangeError;
 pub use status::{PeerStatus, ProposalCounts, RaftStatus, Role};
-pub use timing::Timing;
+pub use trust::certificates::{
+    self, CertificateAuthority, CertificateError, CertificateOptions, PeerName, certified_name,
+};
+pub use trust::rotation::{CONSENT_LIFETIME, Rotation};

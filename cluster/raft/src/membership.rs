@@ -1,11 +1,19 @@
 //! The public API for listing and changing cluster members.
 
+pub(crate) mod change;
+pub(crate) mod discovery;
+pub(crate) mod duplicate_node;
+pub(crate) mod joining;
+pub(crate) mod member_registry;
+pub(crate) mod mining_only;
+pub(crate) mod version;
+
 use openraft::Instant;
 use openraft::type_config::async_runtime::watch::WatchReceiver;
 
-use crate::leader::ChangeError;
 use crate::network::{PeerClient, member_of, peer};
 use crate::node::RaftNode;
+use crate::requests::leader::ChangeError;
 
 /// A membership change as it is forwarded to the leader. `peer.proto` documents the variants.
 pub(crate) type Change = peer::change_members_request::Change;

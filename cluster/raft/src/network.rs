@@ -4,6 +4,10 @@
 //! its own deadline, uses the channel for its peer and purpose, and carries an envelope that
 //! identifies the caller and the target.
 
+pub(crate) mod enrollment;
+pub(crate) mod outdated;
+pub(crate) mod peer_rpc;
+
 mod dial;
 
 mod channels;

@@ -14,6 +14,12 @@
 //!   votes for it, and stores the end of its log as the *vote floor*: it supports no candidate whose
 //!   log ends earlier. An intact state stays, because it has only committed entries.
 
+pub(crate) mod divergence;
+pub(crate) mod replicas;
+pub(crate) mod scrub;
+pub(crate) mod stall;
+pub(crate) mod vote_floor;
+
 mod state;
 
 use std::collections::BTreeSet;
@@ -41,7 +47,7 @@ use crate::monitor::every;
 use crate::network::peer::StatusResponse;
 use crate::network::{ANY_NODE, Channels};
 use crate::node::{RaftNode, Startup};
-use crate::vote_floor::VoteFloor;
+use crate::repair::vote_floor::VoteFloor;
 
 /// The other members' addresses, one per line, because the membership may be lost with the damage.
 const PEERS_FILE: &str = "peers";

@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::failover::peers::Peer;
 use crate::network::peer::FitnessReport;
-use crate::peers::Peer;
 
 /// The interval between decisions. Waits are counted in ticks, because a pause of the whole process
 /// says nothing about its disk or its links.

@@ -26,11 +26,11 @@ use super::peer::peer_client::PeerClient;
 use super::progress::Progress;
 use super::{MESSAGE_BYTES_MAX, envelope};
 use crate::Identity;
-use crate::certificates::{CertificateStore, PeerName};
 use crate::error::chain;
-use crate::member_registry::MemberRegistry;
-use crate::peers::Peers;
-use crate::timing::{Timeouts, Timing};
+use crate::failover::peers::Peers;
+use crate::failover::timing::{Timeouts, Timing};
+use crate::membership::member_registry::MemberRegistry;
+use crate::trust::certificates::{CertificateStore, PeerName};
 
 /// Timeout for establishing a connection, including DNS, TCP and TLS.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_millis(3_500);

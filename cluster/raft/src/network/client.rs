@@ -19,10 +19,10 @@ use tonic::Status;
 use super::pipeline::{Pipeline, Sent};
 use super::progress::TRANSFER_TIMEOUT;
 use super::{Channels, Method, PeerClient, Purpose, convert, peer, snapshot};
-use crate::member_registry::MemberRegistry;
-use crate::mining_only::denial;
-use crate::replicas::Replicas;
-use crate::vote_floor::VoteFloor;
+use crate::membership::member_registry::MemberRegistry;
+use crate::membership::mining_only::denial;
+use crate::repair::replicas::Replicas;
+use crate::repair::vote_floor::VoteFloor;
 
 /// How long a snapshot waits for an unreachable member, since openraft logs every failed attempt.
 /// It is limited because the waiting snapshot keeps its files and grows old.

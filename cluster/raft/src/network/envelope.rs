@@ -4,7 +4,7 @@ use tonic::metadata::{AsciiMetadataValue, MetadataMap};
 use tonic::{Request, Status};
 
 use crate::Identity;
-use crate::certificates::PeerCertificate;
+use crate::trust::certificates::PeerCertificate;
 
 /// Version of the peer protocol. Nodes with different versions reject each other's requests.
 pub(crate) const PROTOCOL_VERSION: u32 = 1;

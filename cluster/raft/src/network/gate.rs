@@ -8,7 +8,7 @@
 //! | rotate authority | voters, which the handler checks |
 //!
 //! A mining-only node may make only the calls in [`MINING_CALLS`], and a member whose
-//! release is [outdated](crate::outdated) may only query the status.
+//! release is [outdated](crate::network::outdated) may only query the status.
 
 use std::sync::{Arc, Weak};
 
@@ -17,10 +17,10 @@ use tonic::{Request, Status};
 
 use super::envelope::Caller;
 use super::listener::PeerInfo;
-use crate::leader::ChangeError;
-use crate::member_registry::MemberStatus;
-use crate::mining_only::{denial, is_certified_for_mining};
+use crate::membership::member_registry::MemberStatus;
+use crate::membership::mining_only::{denial, is_certified_for_mining};
 use crate::node::RaftNode;
+use crate::requests::leader::ChangeError;
 
 /// The calls that a mining-only node may make (guarantee P16). It is denied any other.
 const MINING_CALLS: [&str; 8] = [

@@ -22,10 +22,10 @@ use super::service::Service;
 use super::stream::PeerStream;
 use super::{Connection, Incoming, MESSAGE_BYTES_MAX, compression, envelope, gate};
 use crate::Identity;
-use crate::certificates::{CertificateStore, PeerCertificate, extra_names};
-use crate::enrollment::{self, Accepted};
+use crate::failover::succession::CloseSignal;
+use crate::network::enrollment::{self, Accepted};
 use crate::node::RaftNode;
-use crate::succession::CloseSignal;
+use crate::trust::certificates::{CertificateStore, PeerCertificate, extra_names};
 
 /// A connection that does not complete the TLS handshake within this time is closed.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);

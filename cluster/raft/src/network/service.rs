@@ -18,8 +18,8 @@ use super::gate::Gate;
 use super::listener::PeerInfo;
 use super::peer::peer_server::Peer;
 use super::{convert, peer, snapshot};
-use crate::leader::{ChangeError, Route};
 use crate::node::RaftNode;
+use crate::requests::leader::{ChangeError, Route};
 
 pub(crate) struct Service {
     gate: Gate,

@@ -24,8 +24,8 @@ use tonic::{Code, Request};
 use self::fixture::{DEADLINE, TestClient, TestCluster, now_ms};
 use super::envelope::Caller;
 use super::{ANY_NODE, PeerClient, PeerRpcError, Purpose, convert, envelope, peer, service};
-use crate::certificates::{PeerCertificate, PeerName};
 use crate::testing::{CLUSTER, identity};
+use crate::trust::certificates::{PeerCertificate, PeerName};
 use crate::{EnrollmentError, Identity, Inviter};
 
 #[tokio::test(flavor = "multi_thread")]

@@ -14,14 +14,14 @@ use tonic::transport::Endpoint;
 use tower::Service;
 
 use super::{CONNECT_TIMEOUT, Channels, Purpose};
-use crate::certificates::{CertificateStore, PeerCertificate, extra_names};
-use crate::member_registry::MemberRegistry;
-use crate::mining_only::{denial, is_certified_for_mining};
+use crate::failover::peers::Peers;
+use crate::failover::timing::Timing;
+use crate::membership::member_registry::MemberRegistry;
+use crate::membership::mining_only::{denial, is_certified_for_mining};
 use crate::network::progress::{KEEP_ALIVE_INTERVAL, Progress, TRANSFER_TIMEOUT};
 use crate::network::stream::PeerStream;
 use crate::network::{ANY_NODE, Dialer, compression};
-use crate::peers::Peers;
-use crate::timing::Timing;
+use crate::trust::certificates::{CertificateStore, PeerCertificate, extra_names};
 
 /// HTTP/2's own timeout for a ping, which leaves the decision to [`Progress`].
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(3_600);

@@ -14,9 +14,9 @@ use raftpool_testkit::eventually_async;
 use tempfile::TempDir;
 use tokio::sync::Mutex;
 
-use crate::certificates::CertificateStore;
 use crate::network::{Channels, Dialer, Method, PeerClient, PeerRpcError, Purpose, peer};
 use crate::testing::{CLUSTER, config, identity};
+use crate::trust::certificates::CertificateStore;
 use crate::{CertificateAuthority, PeerSettings, RaftNode};
 
 pub const DEADLINE: Duration = Duration::from_secs(10);

@@ -105,7 +105,7 @@ async fn mining_only_node_proposes_only_its_own_shares_by_any_route() {
 
     // A follower that does not know of the restriction still names the sender to the leader.
     for hops in [0, 1] {
-        let route = crate::leader::Route::from_peer(hops, 1, 4).next();
+        let route = crate::requests::leader::Route::from_peer(hops, 1, 4).next();
         let route = (route.hops, route.origin);
         let denial = propose(&cluster.client(2), &leader, &settings, route).await;
         assert_contains(denial.unwrap(), "node 4 is mining-only");

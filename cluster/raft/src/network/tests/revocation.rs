@@ -5,8 +5,8 @@ use std::fs;
 use raftpool_testkit::{assert_contains, eventually_async};
 
 use super::fixture::{TestClient, TestCluster, now_ms};
-use crate::certificates::NodeKey;
 use crate::network::{PeerClient, peer};
+use crate::trust::certificates::NodeKey;
 
 /// Has node 1 renew the certificate of node 2 that `holder` presents, and returns it with its key.
 async fn renew(cluster: &TestCluster, holder: &TestClient) -> (String, NodeKey) {

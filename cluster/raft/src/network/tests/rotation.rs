@@ -7,11 +7,11 @@ use raftpool_testkit::{assert_contains, eventually_async};
 use tokio::time::Instant;
 
 use super::fixture::{DEADLINE, TestClient, TestCluster, now_ms};
-use crate::certificates::{AuthorityKey, CertificateStore, Claim, NodeKey};
 use crate::network::peer::rotate_authority_request::{Authorization, Step};
 use crate::network::{Channels, Dialer, PeerClient, Purpose, peer};
-use crate::rotation::Rotation;
 use crate::testing::identity;
+use crate::trust::certificates::{AuthorityKey, CertificateStore, Claim, NodeKey};
+use crate::trust::rotation::Rotation;
 use crate::{CertificateAuthority, Identity};
 
 /// Loads a node's certificates from its disk, as after a restart.

@@ -379,7 +379,7 @@ fn adopt_owner(file: &File, path: &Path, mode: u32) -> std::io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::certificates::{Trust, self_signed};
+    use crate::trust::certificates::{Trust, self_signed};
 
     const NOW_MS: u64 = 1_800_000_000_000;
 

@@ -18,10 +18,10 @@ use raftpool_ledger::{command_name, is_allowed_from_mining_node};
 use raftpool_store::PoolNode;
 use tokio::sync::MutexGuard;
 
-use crate::leader::{ChangeError, Route, rejected};
 use crate::membership::Change;
 use crate::network::peer;
 use crate::node::RaftNode;
+use crate::requests::leader::{ChangeError, Route, rejected};
 use crate::status::Role;
 
 /// The additional name in a mining-only node's certificate. A renewal keeps it.

@@ -9,7 +9,7 @@ use raftpool_ledger::cluster::{Committed, ProposeError};
 use raftpool_ledger::coin::CoinId;
 
 use crate::config::RaftNodeConfig;
-use crate::leader::ChangeError;
+use crate::requests::leader::ChangeError;
 use crate::status::ProposalCounts;
 
 /// Sizes are rounded up to this unit, which covers the overhead of a small proposal.

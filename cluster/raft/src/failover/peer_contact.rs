@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::failover::rules::PING_INTERVAL;
-use crate::member_registry::MemberRegistry;
+use crate::membership::member_registry::MemberRegistry;
 use crate::network::peer::{PingRequest, PingResponse};
 use crate::network::{CONNECT_TIMEOUT, Channels, PeerClient, Purpose};
 use crate::node::RaftNode;

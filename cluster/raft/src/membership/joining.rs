@@ -11,9 +11,9 @@ use openraft::errors::{Fatal, InitializeError, RaftError};
 use raftpool_store::{PoolNode, TypeConfig};
 
 use crate::error::RaftNodeError;
-use crate::leader::ChangeError;
 use crate::network::{ANY_NODE, Incoming, Listener, Service, peer};
 use crate::node::RaftNode;
+use crate::requests::leader::ChangeError;
 
 impl RaftNode {
     /// Bootstraps, rejoins or waits for a cluster, depending on the data directory and the

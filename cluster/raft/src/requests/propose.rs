@@ -25,11 +25,11 @@ use raftpool_ledger::command::command::Body;
 use raftpool_store::{Proposal, TypeConfig};
 use tokio::time::Instant;
 
-use crate::admission::{Permit, Source};
-use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
-use crate::mining_only::check_command;
+use crate::membership::mining_only::check_command;
 use crate::network::{PeerClient, peer};
 use crate::node::RaftNode;
+use crate::requests::admission::{Permit, Source};
+use crate::requests::leader::{ChangeError, HOPS_MAX, Route, rejected};
 
 /// Maximum time by which a proposer's clock may be ahead of the leader's.
 ///

@@ -10,9 +10,9 @@ use raftpool_ledger::command::Command;
 use raftpool_store::Checkpoint;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::links::{running_ids, unreachable_ids};
+use crate::failover::links::{running_ids, unreachable_ids};
 use crate::membership::Member;
-use crate::mining_only::{denial, own_status};
+use crate::membership::mining_only::{denial, own_status};
 use crate::network::{
     Channels, Method, PeerClient, PeerRpcError, Purpose, checkpoints_of, member_of, peer,
 };

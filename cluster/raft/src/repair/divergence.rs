@@ -27,7 +27,7 @@ use parking_lot::Mutex;
 use raftpool_store::{FailStop, StateReader};
 
 use self::comparison::{Comparison, Difference, Finding};
-use crate::member_registry::MemberRegistry;
+use crate::membership::member_registry::MemberRegistry;
 use crate::monitor::every;
 use crate::network::{Channels, PeerClient, Purpose, checkpoints_of, peer};
 use crate::node::Raft;

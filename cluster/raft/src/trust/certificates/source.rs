@@ -183,7 +183,7 @@ mod tests {
     use tempfile::TempDir;
 
     use super::*;
-    use crate::certificates::{CertificateAuthority, CertificateStore, NodeKey};
+    use crate::trust::certificates::{CertificateAuthority, CertificateStore, NodeKey};
 
     const NOW_MS: u64 = 1_800_000_000_000;
     const IDENTITY: Identity = Identity { cluster_id: [3; 16], node_id: 7 };

@@ -16,11 +16,11 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{FIRST_COMMAND_VERSION, Outcome, compose, version_needed};
 
 use crate::error::RaftNodeError;
-use crate::leader::{ChangeError, rejected};
 use crate::membership::{Change, Member};
 use crate::network::peer;
+use crate::network::peer_rpc::NodeStatus;
 use crate::node::RaftNode;
-use crate::peer_rpc::NodeStatus;
+use crate::requests::leader::{ChangeError, rejected};
 
 pub(crate) use timer::run_auto_finalize;
 

@@ -6,8 +6,8 @@ use tokio::time::Instant;
 
 use super::checks::check_may_vote;
 use super::{Result, rejected};
-use crate::leader::ChangeError;
 use crate::node::RaftNode;
+use crate::requests::leader::ChangeError;
 
 /// Time allowed for the new leader to take over, in addition to an ordinary election.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);

@@ -17,10 +17,10 @@ use tokio_rustls::rustls::server::Acceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_rustls::{LazyConfigAcceptor, TlsConnector, rustls};
 
-use crate::certificates::{CertificateStore, PeerName, pinned_client_config};
 use crate::error::chain;
 use crate::network::resolve_peer;
 use crate::node::RaftNode;
+use crate::trust::certificates::{CertificateStore, PeerName, pinned_client_config};
 
 pub(crate) const PROTOCOL: &[u8] = b"raftpool-join/1";
 

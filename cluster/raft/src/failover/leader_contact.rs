@@ -12,10 +12,10 @@ use raftpool_store::Vote;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use crate::divergence::MembershipView;
-use crate::member_registry::MemberStatus;
+use crate::membership::member_registry::MemberStatus;
 use crate::network::ANY_NODE;
 use crate::node::RaftNode;
+use crate::repair::divergence::MembershipView;
 
 /// Timeout for asking the seeds whether a peer may add this node. It also delays that peer's
 /// request.

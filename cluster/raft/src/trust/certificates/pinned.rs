@@ -17,7 +17,7 @@ use tokio_rustls::rustls::{
     SignatureScheme,
 };
 
-use crate::enrollment::PROTOCOL;
+use crate::network::enrollment::PROTOCOL;
 
 pub(super) fn fingerprint(certificate: &[u8]) -> [u8; 32] {
     blake3::hash(certificate).into()

@@ -11,8 +11,8 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_store::Proposal;
 use tokio::time::Instant;
 
-use crate::leader::{ChangeError, rejected};
 use crate::node::RaftNode;
+use crate::requests::leader::{ChangeError, rejected};
 
 /// How long a failed dry run stays in the status. The leader's periodic tasks retry their commands
 /// much sooner.

@@ -5,8 +5,8 @@
 
 use raftpool_ledger::RELEASE_MIN;
 
+use crate::failover::peers::Peers;
 use crate::network::peer::StatusResponse;
-use crate::peers::Peers;
 
 /// Returns why a node is rejected and what to do, if its release is too old.
 pub(crate) fn outdated_reason(

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Result, rejected};
 use crate::membership::Member;
-use crate::mining_only::denial;
+use crate::membership::mining_only::denial;
 use crate::network::peer;
 
 /// Returns whether a non-member has a log that did not come from this cluster.

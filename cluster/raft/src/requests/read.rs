@@ -8,9 +8,9 @@ use openraft::errors::{LinearizableReadError, RaftError};
 use raftpool_ledger::cluster::ReadError;
 use tokio::time::Instant;
 
-use crate::leader::{ChangeError, reason_of};
 use crate::network::{PeerClient, peer};
 use crate::node::RaftNode;
+use crate::requests::leader::{ChangeError, reason_of};
 
 impl RaftNode {
     pub(crate) async fn linearize_anywhere(&self) -> Result<u64, ReadError> {

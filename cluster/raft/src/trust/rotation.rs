@@ -29,15 +29,15 @@ use std::time::Duration;
 use raftpool_ledger::Cluster;
 
 use crate::Identity;
-use crate::certificates::{
-    AuthorityKey, CertificateAuthority, CertificateStore, Claim, NodeKey, Trust,
-};
 use crate::error::chain;
-use crate::leader::{ChangeError, rejected};
 use crate::network::peer::rotate_authority_request::{Authorization, Step};
 use crate::network::peer::{RotateAuthorityRequest, RotateAuthorityResponse};
 use crate::network::{PeerClient, Purpose};
 use crate::node::RaftNode;
+use crate::requests::leader::{ChangeError, rejected};
+use crate::trust::certificates::{
+    AuthorityKey, CertificateAuthority, CertificateStore, Claim, NodeKey, Trust,
+};
 
 pub use consent::CONSENT_LIFETIME;
 pub(crate) use consent::Consent;

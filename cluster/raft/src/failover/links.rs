@@ -10,11 +10,11 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
-use crate::leader::{ChangeError, rejected};
 use crate::membership::Member;
 use crate::network::Purpose;
 use crate::network::peer::{Links, StatusResponse};
 use crate::node::RaftNode;
+use crate::requests::leader::{ChangeError, rejected};
 
 /// Time within which the other members have pinged a node that was started or added.
 const FIRST_PING_WITHIN: Duration = Duration::from_secs(5);

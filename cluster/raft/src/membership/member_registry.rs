@@ -10,7 +10,7 @@ use std::time::Duration;
 use parking_lot::RwLock;
 use raftpool_store::{LogId, PoolNode, StoredMembership};
 
-use crate::change::ids_up_to;
+use crate::membership::change::ids_up_to;
 
 /// Number of round-trip samples kept per member. The minimum is reported, because longer samples
 /// include other delays.

@@ -24,7 +24,7 @@ use super::tls::tls_configs;
 use super::trust::Trust;
 use super::{CertificateAuthority, NODE_CERTIFICATE, RENEWED, authority};
 use crate::Identity;
-use crate::mining_only::is_certified_for_mining;
+use crate::membership::mining_only::is_certified_for_mining;
 use crate::monitor::every;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -410,7 +410,7 @@ mod tests {
     use raftpool_base::time::DAY_MS;
 
     use super::*;
-    use crate::certificates::{AUTHORITY_CERTIFICATE, NODE_KEY};
+    use crate::trust::certificates::{AUTHORITY_CERTIFICATE, NODE_KEY};
 
     const NOW_MS: u64 = 1_800_000_000_000;
     const IDENTITY: Identity = Identity { cluster_id: [3; 16], node_id: 7 };

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use openraft::RaftMetrics;
 use raftpool_store::TypeConfig;
 
-use crate::change::ids_up_to;
+use crate::membership::change::ids_up_to;
 use crate::network::peer;
 
 /// One node's view of the membership.

@@ -16,11 +16,11 @@ use parking_lot::Mutex;
 use raftpool_store::PoolNode;
 use tokio::time::Instant;
 
-use crate::leader::{ChangeError, Route, rejected};
 use crate::membership::Change;
 use crate::monitor::every;
 use crate::network::{ANY_NODE, PeerAddress, peer};
 use crate::node::RaftNode;
+use crate::requests::leader::{ChangeError, Route, rejected};
 
 /// Interval between address checks.
 const INTERVAL: Duration = Duration::from_secs(1);

@@ -13,11 +13,11 @@ use parking_lot::Mutex;
 use raftpool_base::backoff::Backoff;
 use raftpool_store::PoolNode;
 
-use crate::certificates::{CertificateAuthority, CertificateStore, NodeKey};
-use crate::leader::{ChangeError, rejected};
 use crate::network::{PeerClient, Purpose, peer};
 use crate::node::RaftNode;
-use crate::rotation::{Consent, Pending};
+use crate::requests::leader::{ChangeError, rejected};
+use crate::trust::certificates::{CertificateAuthority, CertificateStore, NodeKey};
+use crate::trust::rotation::{Consent, Pending};
 
 /// Interval between checks of the certificate's age.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);

@@ -18,12 +18,12 @@ use tokio::time::Instant;
 use self::checks::{
     check_caught_up, check_majority, check_may_vote, check_not_two_voters, has_own_log,
 };
-use crate::leader::{ChangeError, HOPS_MAX, Route, rejected};
 use crate::membership::{Change, Member};
 use crate::monitor::every;
+use crate::network::outdated::outdated_reason;
 use crate::network::{PeerAddress, PeerClient, peer};
 use crate::node::RaftNode;
-use crate::outdated::outdated_reason;
+use crate::requests::leader::{ChangeError, HOPS_MAX, Route, rejected};
 
 /// Timeout for a whole change, including retries.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
