@@ -81,7 +81,7 @@ async fn log_crosses_a_link_of_one_megabit_without_being_sent_again() {
             let mut tx = vec![0; entry_bytes];
             noise.fill(&mut tx);
             // The ledger rejects it, but it is in the log.
-            let body = Body::SignPayout(SignPayout { tx: tx.into(), ..SignPayout::default() });
+            let body = Body::SignPayout(SignPayout { tx, ..SignPayout::default() });
             leader.propose(command(body)).await.unwrap();
         }
         network.limit_rate(125_000);

@@ -61,9 +61,8 @@ impl RaftNode {
     /// disprove that, because its last requests may still have been on their way.
     pub(crate) fn has_leader_exited(&self, vote: Vote) -> bool {
         let refusal = *self.leader_contact.refusal.lock();
-        refusal.is_some_and(|(refused, at)| {
-            refused == vote && at.elapsed() < self.timeouts().leader_silence
-        })
+        refusal
+            .is_some_and(|(refused, at)| refused == vote && at.elapsed() < self.silence_max(vote))
     }
 
     /// Records a leader's contact with its majority, which openraft forgets when the leader steps down.

@@ -23,8 +23,9 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::network::Channels;
 use crate::node::RaftNode;
 
-/// Number of rounds with short turns. Later rounds take an election timeout each.
-const QUICK_ROUNDS: u32 = 2;
+/// Number of rounds with short turns, which last until the leader is gone for a more distant voter
+/// too. Later rounds take an election timeout each.
+const QUICK_ROUNDS: u32 = 8;
 /// When the leader's port is tried after a connection has closed. A dying process closes its sockets
 /// one by one, so its listener may accept for a little longer.
 const ATTEMPTS_AT_MS: &[u64] = &[0, 2, 5, 10, 20, 40, 80];
@@ -81,16 +82,15 @@ impl Watcher {
         if node.is_leader() {
             return heartbeat;
         }
-        let timeouts = node.timeouts();
         let silence = node.time_since_leader_contact().min(self.voted_at.elapsed());
-        let remaining = timeouts.leader_silence.saturating_sub(silence);
+        let remaining = node.silence_max(vote).saturating_sub(silence);
         if remaining.is_zero() || node.has_leader_exited(vote) {
             let is_voter = node.take_turns(vote, self.rounds).await;
             self.rounds = self.rounds.saturating_add(1);
             return if is_voter { Duration::ZERO } else { heartbeat };
         }
         self.rounds = 0;
-        let overdue = heartbeat * 5 / 4 + timeouts.round_trip;
+        let overdue = heartbeat * 5 / 4 + node.timeouts().round_trip;
         if silence < overdue && !is_broken {
             return (overdue - silence).min(remaining);
         }
@@ -116,7 +116,7 @@ impl RaftNode {
         let vote = self.vote();
         self.is_another_leader(vote)
             && !self.has_leader_exited(vote)
-            && self.time_since_leader_contact() < self.timeouts().leader_silence
+            && self.time_since_leader_contact() < self.silence_max(vote)
     }
 
     fn is_another_leader(&self, vote: Vote) -> bool {

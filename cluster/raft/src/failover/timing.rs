@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use raftpool_store::Vote;
+
 use crate::node::RaftNode;
 
 /// The longest round trip for which the timeouts grow. It is assumed until one has been measured.
@@ -79,6 +81,14 @@ impl RaftNode {
     pub(crate) fn timeouts(&self) -> Timeouts {
         let round_trips = self.raft.voter_ids().filter_map(|id| self.registry.round_trip(id));
         self.config.timing.at(round_trips.max())
+    }
+
+    /// Returns how long the leader or candidate of `vote` may be silent.
+    pub(crate) fn silence_max(&self, vote: Vote) -> Duration {
+        let round_trip = self.registry.round_trip(vote.leader_id.node_id);
+        round_trip
+            .map_or_else(|| self.timeouts(), |it| self.config.timing.at(Some(it)))
+            .leader_silence
     }
 }
 
