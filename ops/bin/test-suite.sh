@@ -15,7 +15,7 @@ only_full='
   raftpool-monero-payout ^tests::real:: ^tests::audit::
   raftpool-sim::sim disk_and_clock chain_faults operator_actions 400_days after_disasters wallet_failover
   raftpool-sim::sim excessive host_links overload keeps_leading unnoticed_fork
-  raftpool-sim::sim process_faults network_faults wrong_pps_rate
+  raftpool-sim::sim process_faults network_faults wrong_pps_rate interrupted_swap
   raftpool-xelis-pow::it ^agreement::'
 # These need root or another program, so plain `cargo test` ignores them. No suite ignores a test.
 external='

@@ -39,29 +39,21 @@ pub(super) async fn interrupted_add(world: &Arc<World>) -> anyhow::Result<()> {
 
 /// Guarantee P10: a swap or a removal that has begun is finished without an operator.
 pub(super) async fn interrupted_changes(world: &Arc<World>) -> anyhow::Result<()> {
-    let old = pick(world, world.leader().as_deref());
-    let new = Machine::install(world, old.site)?;
-    operator::add_learner(world, &new).await?;
-    take_out(world, &old, async |leader| leader.swap(old.id, new.id).await.is_ok()).await?;
-    world.machines.lock()[old.site] = new;
-    recover(world).await;
-
-    // The miner of the removed node needs a home, so a learner takes the site.
-    let old = pick(world, world.leader().as_deref());
-    let new = Machine::install(world, old.site)?;
-    operator::add_learner(world, &new).await?;
-    take_out(world, &old, async |leader| leader.remove(old.id, false).await.is_ok()).await?;
-    world.machines.lock()[old.site] = new;
-    recover(world).await;
-    Ok(())
+    take_out(world, async |leader, old, new| leader.swap(old, new).await.is_ok()).await?;
+    take_out(world, async |leader, old, _| leader.remove(old, false).await.is_ok()).await
 }
 
-/// Interrupts a change that removes `old`. It is repeated only if it has left no trace.
+/// Adds a learner at a follower's site, and interrupts a change that removes the follower. The change
+/// gets the IDs of both.
 async fn take_out(
-    world: &World,
-    old: &Machine,
-    change: impl AsyncFn(&RaftNode) -> bool,
+    world: &Arc<World>,
+    change: impl AsyncFn(&RaftNode, u64, u64) -> bool,
 ) -> anyhow::Result<()> {
+    let old = pick(world, world.leader().as_deref());
+    let new = Machine::install(world, old.site)?;
+    operator::add_learner(world, &new).await?;
+    world.machines.lock().push(new.clone());
+    let change = async |leader: &RaftNode| change(leader, old.id, new.id).await;
     old.may_fail.store(true, Relaxed);
     let is_member = |node: &RaftNode| {
         let status = node.status();
@@ -70,5 +62,8 @@ async fn take_out(
     operator::interrupt_change(world, change, |node| !is_member(node)).await?;
     let is_gone = async || operator::leader(world).filter(|leader| !is_member(leader));
     world.until("P10: the node is no longer a member", TASK_SECONDS, is_gone).await;
-    old.stop().await
+    world.machines.lock().swap_remove(old.site);
+    old.stop().await?;
+    recover(world).await;
+    Ok(())
 }
