@@ -93,6 +93,11 @@ async fn join_is_resumed_and_repeated() -> Result<()> {
     }
     join_and_run(&host, &options).await?.kill().await?;
     let mut node = join_and_run(&host, &options).await?;
+    // Node 2 was removed, and no invitation can be created during the rotation that follows.
+    wait::until_ok("the CA is rotated", || async {
+        ensure_contains(&pool.node.run_cli(&["pool", "history"], &[])?, "rotated to CA")
+    })
+    .await?;
     let unused = invite(&pool.node, &[])?.remove(0);
     for invitation in [&invitations[1], &unused] {
         ensure_contains(&host.run_cli(JOIN, &[invitation])?, "node 3 has joined")?;
