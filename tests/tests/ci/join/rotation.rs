@@ -26,14 +26,14 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     for (host, invitation) in [&second, &third, &fourth].into_iter().zip(&invitations) {
         join(host, invitation, &address()?)?;
     }
-    second.start(&[]).await?;
-    third.start(&[]).await?;
+    second.start(&PATIENT).await?;
+    third.start(&PATIENT).await?;
     wait_for_members(&pool.node, &[(1, true), (2, true), (3, true), (4, false)]).await?;
     // Node 4 has not started and would miss the new CA, so the rotation is rejected.
     ensure_contains(&pool.node.cli_error(ROTATE, &[])?, "`raftpool cluster remove 4`")?;
 
     // A removed node stops cleanly, and the command names the secrets to replace.
-    fourth.start(&[]).await?;
+    fourth.start(&PATIENT).await?;
     fourth.wait_for_probe("/readyz?for=stratum", 200).await?;
     let removed = second.run_cli(&["cluster", "remove"], &["4"])?;
     for part in ["node 4 was removed", "move-wallet", "wallet.password_file"] {
@@ -59,7 +59,7 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     issue(&certificates)?;
     std::fs::remove_dir_all(path("fourth/data"))?;
     fourth.replace_in_config("id = 4", "id = 5")?;
-    fourth.start(&[]).await?;
+    fourth.start(&PATIENT).await?;
     let peer = fourth.addresses().and_then(|it| it.peer).context("no listener")?.to_string();
     ensure_contains(&third.cli_error(&["cluster", "add"], &["5", &peer])?, "certificate")?;
     issue(&path("third/data/ca"))?;
@@ -75,10 +75,10 @@ async fn removed_host_is_locked_out_while_shares_are_accepted() -> Result<()> {
     let error = third.cli_error(&["cluster", "invite"], &["--replace=1"])?;
     ensure_contains(&error, "no quorum: start or reconnect the other voters")?;
     ensure_contains(&error, "help LostQuorum")?;
-    second.start(&[]).await?;
+    second.start(&PATIENT).await?;
     let replacement = third.retry_cli(&["cluster", "invite"], &["--replace=1"]).await?;
     join(&sixth, &replacement, &address()?)?;
-    sixth.start(&[]).await?;
+    sixth.start(&PATIENT).await?;
     wait_for_members(&third, &[(2, true), (3, true), (5, false), (6, true)]).await?;
     rotate_after_replacement(&sixth, &replacement, &pool.directory().join("data/ca")).await
 }
