@@ -76,7 +76,7 @@ impl Default for ClusterOptions {
             nodes: 3,
             pool: PoolOptions::default(),
             // All processes of a test share few cores, so a leader must survive a 2 s stall. An
-            // unresponsive leader is replaced after 2.2 to 3.4 s; a killed one immediately if there
+            // unresponsive leader is replaced after about 2.4 s; a killed one immediately if there
             // are no proxies.
             heartbeat_ms: 150,
             election_timeout_ms: 1_000,
