@@ -122,8 +122,18 @@ pub(crate) fn duration(input: &str) -> Result<Duration, String> {
     if input.split(|character: char| !character.is_alphabetic()).any(|unit| unit == "M") {
         return Err("the unit `M` is ambiguous: write `m` for minutes, or `months`".into());
     }
+    // The library would join the digits, and read "1 30m" as 130 minutes.
+    let is_split =
+        |(left, right): (&str, &str)| left.ends_with(is_numeric) && right.starts_with(is_numeric);
+    if input.split_whitespace().zip(input.split_whitespace().skip(1)).any(is_split) {
+        return Err("a space separates two numbers: give each a unit, as in `1h 30m`".into());
+    }
     humantime::parse_duration(&trimmed(input).to_lowercase())
         .map_err(|error| format!("expected {DURATION}: {error}"))
+}
+
+fn is_numeric(character: char) -> bool {
+    character.is_ascii_digit() || character == '.'
 }
 
 fn non_empty(text: String) -> Result<String, String> {
@@ -154,6 +164,9 @@ mod tests {
             ("1H30M", "ambiguous"),
             ("1 M 2d", "ambiguous"),
             ("30", "unit needed"),
+            ("1 30m", "a space separates"),
+            ("1h 2\u{a0}5m", "a space separates"),
+            ("1 .5h", "a space separates"),
             ("2 fortnights", "unknown time unit"),
             ("1,5h", "invalid character"),
         ] {
