@@ -352,6 +352,20 @@ async fn failed_export_leaves_the_existing_file_unchanged() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn other_users_cannot_read_an_export() -> Result<()> {
+    let (pool, ..) = stopped_pool().await?;
+    let export = pool.directory().join("ledger.jsonl");
+    let exported_mode = || {
+        pool.node.run_cli(&["ledger", "export"], &["--output", &export.display().to_string()])?;
+        anyhow::Ok(fs::metadata(&export)?.mode() & 0o777)
+    };
+    ensure!(exported_mode()? == 0o600);
+    fs::set_permissions(&export, fs::Permissions::from_mode(0o644))?;
+    ensure!(exported_mode()? == 0o640);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_export_never_replaces_the_configuration() -> Result<()> {
     let (pool, ..) = stopped_pool().await?;
     let before = fs::read(pool.config_file())?;

@@ -22,8 +22,8 @@ const BASE_MODE: u32 = 0o666;
 static ORIGINAL_UMASK: OnceLock<u32> = OnceLock::new();
 
 /// Restricts every file that this process and its libraries create from now on, such as the ledger
-/// and backups, to its owner. Files that the user explicitly requests, such as exports, still
-/// follow the original umask.
+/// and backups, to its owner. Files without secrets that the user requests, such as manual pages,
+/// still follow the original umask.
 pub fn restrict_umask() {
     let original = umask(Mode::RWXG | Mode::RWXO);
     // Only the first call sees the original umask.
@@ -52,18 +52,28 @@ impl AtomicFile {
     /// Starts a file that may replace an existing one, preserving its mode and owner. Symlinks are
     /// followed, not replaced.
     pub fn replacing(path: &Path) -> io::Result<Self> {
+        Self::replacing_with(path, default_mode(), 0o777)
+    }
+
+    /// Like [`Self::replacing`], for content that other users must not read. A new file is
+    /// owner-only, and an existing one stays open to its group at most.
+    pub fn replacing_privately(path: &Path) -> io::Result<Self> {
+        Self::replacing_with(path, PRIVATE, 0o770)
+    }
+
+    fn replacing_with(path: &Path, new_mode: u32, kept_bits: u32) -> io::Result<Self> {
         let target = Place::file(path)?;
         let metadata = match target.open(OFlags::PATH).and_then(|file| file.metadata()) {
             Ok(metadata) => metadata,
             Err(error) if error.kind() == ErrorKind::NotFound => {
-                return Self::staged(target, default_mode(), true);
+                return Self::staged(target, new_mode, true);
             }
             Err(error) => return Err(error),
         };
         if !metadata.is_file() {
             return Ok(Self::Direct(BufWriter::new(target.open(OFlags::WRONLY)?)));
         }
-        let pending = Self::staged(target, metadata.mode() & 0o777, true)?;
+        let pending = Self::staged(target, metadata.mode() & kept_bits, true)?;
         // Only root can change a file's owner, and only root needs to.
         let _ = fchown(pending.as_file(), Some(metadata.uid()), Some(metadata.gid()));
         Ok(pending)

@@ -57,7 +57,7 @@ pub(crate) struct ExportArgs {
     /// Export format
     #[arg(long, value_enum, default_value_t = ExportFormat::Json)]
     format: ExportFormat,
-    /// Output file; defaults to standard output
+    /// Output file, which other users cannot read; defaults to standard output
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Export only changes to this account, such as mature, reserve or fees_pplns
@@ -113,7 +113,7 @@ async fn write(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
                 !matches!(canonical_paths, (Ok(output), Ok(config)) if output == config),
                 "invalid --output: the export would overwrite the configuration file"
             );
-            let opened = AtomicFile::replacing(file);
+            let opened = AtomicFile::replacing_privately(file);
             Sink::File(opened.with_context(|| format!("cannot create {}", file.display()))?)
         }
         None => Sink::Stdout(BufWriter::new(Output)),
