@@ -23,8 +23,9 @@ use super::jobs::JobBoard;
 const LOG_TARGET: &str = "raftpool_stratum::xelis::parents";
 
 /// Maximum time that a new job waits for its parents' timestamps. A daemon normally responds within
-/// a millisecond or two. After a late response, the job is reissued if necessary.
-const RESPONSE_TIMEOUT: Duration = Duration::from_millis(100);
+/// a millisecond or two. Miners keep the previous job meanwhile, which loses nothing: the chain pays a
+/// late block, but rejects an early one. After a later response, the job is reissued if necessary.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// A daemon that lags behind the template's daemon may receive the parents a moment later.
 const ATTEMPTS_MAX: u32 = 10;
 const RETRY_DELAY: Duration = Duration::from_secs(1);

@@ -98,6 +98,8 @@ async fn job_is_never_earlier_than_latest_parent() {
 
     // The latest parent's timestamp is 1.9 s ahead. The job waits for the daemon's response.
     let parents = next_of(&mut parents_rx).await;
+    // A busy daemon on another continent takes this long.
+    tokio::time::sleep(Duration::from_millis(800)).await;
     assert!(board.newest().is_none());
     parents.set_latest(1_000_100 + 1_900);
     let first = next_of(&mut jobs).await;
