@@ -2,7 +2,6 @@
 
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
-use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::finding::Finding;
 
 /// A pool without mining-only nodes has no finding, nor has a node that does not respond.
@@ -16,17 +15,22 @@ pub(super) async fn examine(client: &AdminClient) -> Vec<Finding> {
 
 async fn examine_coin(client: &AdminClient) -> Option<Finding> {
     let status = client.get(paths::CLUSTER).await.ok()?;
-    let regions = status.nodes.iter().filter(|node| node.is_mining_only);
-    let busiest = regions.map(|node| node.hashrate.map_or(0, |hashrate| hashrate.0)).max()?;
-    let cap = client.settings().await.ok()?.mining_only_hashrate_max;
-    Some(describe_cap(client.coin(), cap, busiest))
-}
-
-fn describe_cap(coin: &PoolCoin, cap: u64, busiest_hashrate: u128) -> Finding {
-    let cap = match cap {
-        0 => "a quarter of the network's hashrate plus twice the pool's".to_owned(),
+    let hashrates = |is_mining_only| {
+        let nodes = status.nodes.iter().filter(move |node| node.is_mining_only == is_mining_only);
+        nodes.map(|node| node.hashrate.map_or(0, |hashrate| hashrate.0))
+    };
+    let (busiest, trusted) = (hashrates(true).max()?, hashrates(false).sum::<u128>());
+    let key = client.coin().key("settings.mining_only_hashrate_max");
+    let setting = client.settings().await.ok()?.mining_only_hashrate_max;
+    let cap = match setting {
+        0 => format!("the hashrate of the trusted nodes, now {trusted} H/s"),
         cap => format!("{cap} H/s"),
     };
-    let seen = format!("{cap}; the busiest region reports {busiest_hashrate} H/s");
-    Finding::note(&coin.key("settings.mining_only_hashrate_max"), seen)
+    let seen = format!("{cap}; the busiest region reports {busiest} H/s");
+    if setting == 0 && busiest > trusted {
+        let advice = "if that lasts, the region releases its miners: run `raftpool pool set \
+                      mining_only_hashrate_max HASHRATE`";
+        return Some(Finding::warning(&key, seen, advice));
+    }
+    Some(Finding::note(&key, seen))
 }

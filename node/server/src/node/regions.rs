@@ -6,7 +6,7 @@
 //!
 //! A rejected command is not in the log, and its node proposes it again, so a region that is briefly
 //! ahead of the voters loses nothing. A mining-only node also keeps having a sample of its current job
-//! checked, and releases its miners while the leader objects.
+//! checked, and releases its miners while the leader objects: at once if it is above its cap.
 
 mod allowance;
 mod cap;
@@ -33,13 +33,13 @@ use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{CheckWorkResponse, NodeRequest, NodeResponse};
 use raftpool_raft::RaftNode;
-use raftpool_stratum::{ShareLimit, StratumConfig};
+use raftpool_stratum::{Availability, ShareLimit, StratumConfig};
 use tokio::time::{Instant, sleep};
 
 use crate::coins::Chain;
 use crate::system::now_ms;
-use cap::Hashrates;
-use offers::{Job, Offers, shares_of};
+use cap::PoolHashrate;
+use offers::{Job, Offers};
 use screen::{Screen, Standing};
 
 /// How often a node records its job and terms.
@@ -54,15 +54,14 @@ pub struct Regions {
     raft: Arc<RaftNode>,
     coin: CoinId,
     offers: Mutex<Offers>,
-    hashrates: Mutex<Hashrates>,
+    hashrate: Mutex<PoolHashrate>,
     screen: Mutex<Screen>,
 }
 
 impl Regions {
     pub(super) fn new(raft: Arc<RaftNode>, coin: CoinId, block_time_ms: u64) -> Arc<Self> {
         let offers = Mutex::new(Offers::new(block_time_ms));
-        let hashrates = Mutex::new(Hashrates::new(block_time_ms));
-        Arc::new(Self { raft, coin, offers, hashrates, screen: Mutex::default() })
+        Arc::new(Self { raft, coin, offers, hashrate: Mutex::default(), screen: Mutex::default() })
     }
 
     /// Records what this node's mining server offers. Never returns.
@@ -87,39 +86,34 @@ impl Regions {
     /// Decides, on the leader, whether a command of the mining-only node `node_id` enters the log.
     pub(super) async fn admit(&self, node_id: u64, command: &Command) -> Result<(), String> {
         let price = self.check_price(command).await;
-        let standing = self.standing(command, price.is_ok())?;
+        let standing = self.standing(command)?;
         self.screen.lock().admit(node_id, command, price, standing, Instant::now())
     }
 
     /// Checks a sample of a mining-only node, or work that the leader has not offered itself.
     pub(super) async fn respond(&self, from_node: u64, command: &Command) -> CheckWorkResponse {
-        let result = if self.raft.is_mining_only(from_node) {
-            let price = self.check_price(command).await;
-            self.standing(command, price.is_ok()).and_then(|Standing { cap, .. }| {
-                self.screen.lock().check_sample(from_node, price, cap, Instant::now())
-            })
-        } else {
-            self.offers.lock().check(command, Instant::now())
-        };
-        CheckWorkResponse { problem: result.err() }
+        if !self.raft.is_mining_only(from_node) {
+            return response_of(self.offers.lock().check(command, Instant::now()));
+        }
+        let price = self.check_price(command).await;
+        let is_price_valid = price.is_ok();
+        match self.standing(command) {
+            Ok(Standing { cap, .. }) => {
+                let result = self.screen.lock().check_sample(from_node, price, cap, Instant::now());
+                let is_above_cap = is_price_valid && result.is_err();
+                CheckWorkResponse { is_above_cap, ..response_of(result) }
+            }
+            Err(problem) => response_of(Err(problem)),
+        }
     }
 
     /// Fails if this node is mining-only, and the leader objects to its current job or its hashrate.
     /// A missing response is no objection: the leader still checks every batch.
-    pub(super) async fn check_own_work(&self) -> Result<(), String> {
-        let leadership = self.raft.leadership();
-        if !self.raft.is_mining_only(leadership.node_id) {
-            return Ok(());
-        }
-        let sample = self.offers.lock().largest_share();
-        let (Some(share), Some(leader)) = (sample, leadership.leader_id) else {
-            return Ok(());
-        };
-        let batch = CreditShares { shares: vec![share], ..CreditShares::default() };
-        let body = Some(Body::CreditShares(batch));
-        let command = Command { coin: self.coin.field(), body, ..Command::default() };
-        let result = self.request_check(leader, &command, LEADER_TIMEOUT).await.unwrap_or(Ok(()));
-        result.map_err(|problem| format!("the leader rejects its work: {problem}"))
+    pub(super) async fn check_own_work(&self, availability: &Availability) -> Result<(), String> {
+        let response = self.request_sample_check().await.unwrap_or_default();
+        let problem = response.problem.map(|it| format!("the leader rejects its work: {it}"));
+        availability.set_objection(problem.clone().filter(|_| response.is_above_cap));
+        problem.map_or(Ok(()), Err)
     }
 
     pub(super) fn alarms(&self) -> Vec<Alarm> {
@@ -138,39 +132,55 @@ impl Regions {
             requests.push(self.request_check(node_id, command, PEER_TIMEOUT));
         }
         while let Some(response) = requests.next().await {
-            match response {
-                Some(Ok(())) => return Ok(()),
-                Some(problem) if !has_current_job => result = problem,
+            match response.map(|it| it.problem) {
+                Some(None) => return Ok(()),
+                Some(Some(problem)) if !has_current_job => result = Err(problem),
                 _ => {}
             }
         }
         result
     }
 
-    /// Returns a trusted node's result, or `None` if it gives none.
+    /// Returns the leader's response to a sample of this node's job, if the node is mining-only.
+    async fn request_sample_check(&self) -> Option<CheckWorkResponse> {
+        let leadership = self.raft.leadership();
+        if !self.raft.is_mining_only(leadership.node_id) {
+            return None;
+        }
+        let share = self.offers.lock().largest_share()?;
+        let batch = CreditShares { shares: vec![share], ..CreditShares::default() };
+        let body = Some(Body::CreditShares(batch));
+        let command = Command { coin: self.coin.field(), body, ..Command::default() };
+        self.request_check(leadership.leader_id?, &command, LEADER_TIMEOUT).await
+    }
+
+    /// Returns a trusted node's response, or `None` if it gives none.
     async fn request_check(
         &self,
         node_id: u64,
         command: &Command,
         timeout: Duration,
-    ) -> Option<Result<(), String>> {
+    ) -> Option<CheckWorkResponse> {
         let request = NodeRequest { request: Some(Request::CheckWork(command.encode_to_vec())) };
         let response = self.raft.call_peer(node_id, request.encode_to_vec().into(), timeout).await;
         match NodeResponse::decode(response.ok()?).ok()?.response? {
-            Response::CheckWork(checked) => Some(checked.problem.map_or(Ok(()), Err)),
+            Response::CheckWork(checked) => Some(checked),
             _ => None,
         }
     }
 
-    fn standing(&self, command: &Command, is_price_confirmed: bool) -> Result<Standing, String> {
-        let confirmed = shares_of(command).first().filter(|_| is_price_confirmed);
-        let difficulty = self.offers.lock().network_difficulty(confirmed);
+    fn standing(&self, command: &Command) -> Result<Standing, String> {
+        let largest_share = self.offers.lock().largest_share();
         let standing = read(&*self.raft, |state| {
             LedgerView::new(state).in_coin(self.coin, |view| {
-                let cap = self.hashrates.lock().cap(view, difficulty, now_ms())?;
+                let cap = self.hashrate.lock().cap(view, largest_share.as_ref(), now_ms())?;
                 Standing::read(view, command, cap)
             })
         });
         standing.map_err(|error| error.to_string())
     }
+}
+
+fn response_of(result: Result<(), String>) -> CheckWorkResponse {
+    CheckWorkResponse { problem: result.err(), is_above_cap: false }
 }

@@ -50,7 +50,8 @@ pub fn start_monitor(
             unmet.map_or(Ok(()), |condition| Err(condition.detail))
         };
         let check_commit = || async {
-            let own_work = OptionFuture::from(regions.as_deref().map(Regions::check_own_work));
+            let own_work = regions.as_deref().map(|it| it.check_own_work(&availability));
+            let own_work = OptionFuture::from(own_work);
             let (commit, own_work) = tokio::join!(raft.check_commit(), own_work);
             commit.and(own_work.unwrap_or(Ok(())))
         };

@@ -82,11 +82,21 @@ struct State {
     unstored_for: Option<Duration>,
     /// How much longer the node counts as slow to commit.
     slow_for: Duration,
+    /// Why the leader is about to reject this node's shares. It has no grace period, because every
+    /// further share may be lost.
+    objection: Option<String>,
 }
 
 impl State {
     fn new(health: Result<(), Unavailable>) -> Self {
-        Self { health, can_pay: true, closure: None, unstored_for: None, slow_for: Duration::ZERO }
+        Self {
+            health,
+            can_pay: true,
+            closure: None,
+            unstored_for: None,
+            slow_for: Duration::ZERO,
+            objection: None,
+        }
     }
 
     fn tick(&mut self, since_commit_check: Duration) {
@@ -101,6 +111,9 @@ impl State {
     }
 
     fn current(&self) -> Result<(), Unavailable> {
+        if let Some(problem) = &self.objection {
+            return Err(Unavailable::CannotCommit(problem.clone()));
+        }
         let is_closed = self.closure.is_some();
         if !(is_closed && matches!(self.health, Err(Unavailable::NoJobs(_)))) {
             self.health.clone()?;
@@ -207,6 +220,11 @@ impl Availability {
             let reason = cannot_commit.or_else(|| jobs.problem().map(Unavailable::NoJobs));
             self.update(|state| state.health = reason.map_or(Ok(()), Err));
         }
+    }
+
+    /// Releases the miners at once for `problem`, until it is `None`.
+    pub fn set_objection(&self, problem: Option<String>) {
+        self.update(|state| state.objection = problem);
     }
 
     pub(crate) fn record_batch_proposed(&self) {

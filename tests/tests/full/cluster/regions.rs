@@ -92,7 +92,7 @@ async fn only_voter_is_blamed_when_its_daemon_fails_beside_a_healthy_region() ->
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn region_without_a_setting_is_credited_only_a_few_blocks_of_forged_work() -> Result<()> {
+async fn region_without_a_setting_is_credited_one_burst_and_then_the_voters_work() -> Result<()> {
     // Each share is a tenth of a block, and the network has 4,000 H/s.
     let options = PoolOptions {
         network_difficulty: 20_000,
@@ -107,17 +107,33 @@ async fn region_without_a_setting_is_credited_only_a_few_blocks_of_forged_work()
     let region = add_region(&pool, &[]).await?;
     wait_until_serving(&region).await?;
 
-    let mut miner = region.connect_miner(MINERS[0], "rig", "x").await?;
-    while miner.accepted < 380 && miner.rejected.is_empty() {
-        if miner.submit_and_wait(20).await.is_err() {
+    let credited = mine_until_released(&pool, &region, "x").await?;
+    ensure_contains(&alert(&pool.node, "RegionRejected").await?, "all trusted nodes together")?;
+    wait_for_output(&pool.node, "status", "`mining_only_hashrate_max`").await?;
+    wait_for_output(&pool.node, "doctor", "the hashrate of the trusted nodes").await?;
+
+    let mut moved = pool.node.connect_miner(MINERS[0], "rig", "x").await?;
+    for _ in 0..credited {
+        moved.submit_and_wait(1).await?;
+    }
+    wait_until_serving(&region).await
+}
+
+/// Expects a burst of 16 shares, after half of which the region may release the miner. Returns the
+/// number of credited shares.
+async fn mine_until_released(pool: &Pool, region: &NodeProcess, password: &str) -> Result<u64> {
+    let mut miner = region.connect_miner(MINERS[0], "rig", password).await?;
+    for _ in 0..20 {
+        if miner.submit_and_wait(1).await.is_err() || !miner.rejected.is_empty() {
             break;
         }
     }
-    // The burst is 46 shares, and the cap adds one every two seconds until the miner is released.
-    let credited = pool.node.api("/api/v1/pool").await?["totals"]["shares"].as_u64();
-    ensure!(credited.is_some_and(|it| (40..80).contains(&it)), "{credited:?} shares are credited");
-    ensure_contains(&alert(&pool.node, "RegionRejected").await?, "above the 1000 H/s")?;
-    wait_for_output(&pool.node, "doctor", "a quarter of the network's hashrate").await
+    let released = async { while miner.read_within(DEADLINE).await.is_ok() {} };
+    tokio::time::timeout(DEADLINE, released).await.context("the miner is not released")?;
+    let totals = &pool.node.api("/api/v1/pool").await?["totals"];
+    let credited = totals["shares"].as_u64().context("no shares")?;
+    ensure!((9..=16).contains(&credited), "{credited} shares are credited");
+    Ok(credited)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -128,18 +144,10 @@ async fn region_above_its_cap_releases_its_miners_until_the_cap_is_raised() -> R
     pool.node.run_cli(&["pool", "set"], &cap("1"))?;
     ensure_contains(&region.cli_error(&["pool", "set"], &cap("0"))?, "this node is mining-only")?;
 
-    // At this cap, the burst is 16 shares.
     wait_until_serving(&region).await?;
-    let mut miner = region.connect_miner(MINERS[0], "rig", "d=100000").await?;
-    miner.submit_and_wait(16).await?;
-    ensure!(miner.accepted == 16, "{:?}", miner.rejected);
-    let _ = miner.submit_and_wait(4).await;
-    ensure!(miner.accepted == 16, "shares above the cap were accepted");
-    let released = async { while miner.read_within(DEADLINE).await.is_ok() {} };
-    tokio::time::timeout(DEADLINE, released).await.context("the miner is not released")?;
+    mine_until_released(&pool, &region, "d=100000").await?;
     ensure_contains(&alert(&pool.node, "RegionRejected").await?, "above the 1 H/s")?;
     wait_for_output(&pool.node, "status", "the leader rejects its work: its hashrate").await?;
-    wait_for_shares(&pool, 16).await?;
 
     pool.node.run_cli(&["pool", "set"], &cap("1000000"))?;
     wait_until_serving(&region).await

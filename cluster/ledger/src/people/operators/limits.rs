@@ -92,7 +92,7 @@ fn settings_restriction(
     } else if requires_two_approvals(current) {
         let restricts_schemes = view.has_rule(Rule::RestrictedSchemes)?;
         let scheme_change = scheme_change(current, proposed).filter(|_| restricts_schemes);
-        // The default follows the network, so the ledger cannot tell whether a value is higher.
+        // The default follows the trusted nodes, so the ledger cannot tell whether a value is higher.
         let leaves_default_cap = view.has_rule(Rule::DefaultRegionCap)?
             && current.mining_only_hashrate_max == 0
             && proposed.mining_only_hashrate_max != 0;

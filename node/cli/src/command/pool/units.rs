@@ -44,7 +44,7 @@ pub(super) fn meaning(name: &str, value: &Value, coin: &PoolCoin, fiat: &str) ->
     Some(match (name, value.as_u64()?) {
         ("history_days", 0) => format!("{}, the default", pluralize(HISTORY_DAYS_DEFAULT, "day")),
         ("payout_daily_limit_atomic", 0) => "no limit".into(),
-        ("mining_only_hashrate_max", 0) => "follows the network's and the pool's hashrate".into(),
+        ("mining_only_hashrate_max", 0) => "the hashrate of the trusted nodes".into(),
         ("payout_approval_above_atomic", 0) => "every payout needs approval".into(),
         ("gateway.approval_above_minor", 0) => "every sale needs approval".into(),
         (_, number) => format_quantity(number, name.rsplit('.').find_map(suffix_of)?, coin, fiat),

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::cap::Cap;
 
-/// The burst is this long at the cap, plus [`BURST_SHARES`] of the region's largest shares.
+/// The burst is this long at the cap's hashrate, plus [`BURST_SHARES`] of the largest shares.
 const BURST_SECONDS: u128 = 60;
 const BURST_SHARES: u128 = 16;
 /// Work is counted in millionths of a hash, so that a hashrate is the work of one microsecond.
@@ -23,30 +23,33 @@ pub(super) struct Allowance {
     difficulty_max: u64,
     /// Lasts until the excess is gone, so that miners are not admitted only to be released again.
     is_exceeded: bool,
-    updated_at: Option<Instant>,
+    /// The time and the verified work at the last call of [`Self::advance`].
+    updated: Option<(Instant, u128)>,
 }
 
 impl Allowance {
-    /// Accounts for the time since the last call.
-    pub(super) fn advance(&mut self, cap: Cap, now: Instant) {
-        let elapsed = now.duration_since(self.updated_at.unwrap_or(now));
-        let covered = elapsed.as_micros().saturating_mul(cap.hashrate.into());
+    /// Accounts for the time and the trusted nodes' work since the last call. Neither is saved up.
+    pub(super) fn advance(&mut self, cap: Cap, verified_work: u128, now: Instant) {
+        let (updated_at, earlier_work) = self.updated.unwrap_or((now, verified_work));
+        let covered = match cap.setting {
+            0 => verified_work.saturating_sub(earlier_work).saturating_mul(SCALE),
+            hashrate => (now - updated_at).as_micros().saturating_mul(hashrate.into()),
+        };
         self.excess = self.excess.saturating_sub(covered);
-        // An excess under a high setting could take hours to clear under a lower one. The default
-        // moves with every block, which must not start a new burst.
+        // An excess under a high setting could take hours to clear under a lower one.
         if self.excess == 0 || cap.setting != self.cap.setting {
             *self = Self::default();
         }
-        (self.cap, self.updated_at) = (cap, Some(now));
+        (self.cap, self.updated) = (cap, Some((now, verified_work)));
     }
 
     /// Charges all of the shares or none, and returns whether it did.
     pub(super) fn charge(&mut self, shares: &[Share]) -> bool {
-        let difficulties = || shares.iter().map(|share| share.difficulty);
-        self.difficulty_max = difficulties().fold(self.difficulty_max, u64::max);
-        let burst = BURST_SECONDS * u128::from(self.cap.hashrate)
-            + BURST_SHARES * u128::from(self.difficulty_max);
-        let excess = self.excess + difficulties().map(u128::from).sum::<u128>() * SCALE;
+        let difficulties = shares.iter().map(|share| share.difficulty);
+        self.difficulty_max = difficulties.fold(self.difficulty_max, u64::max);
+        let burst = BURST_SECONDS * u128::from(self.cap.burst_hashrate)
+            + BURST_SHARES * u128::from(self.difficulty_max.max(self.cap.burst_difficulty));
+        let excess = self.excess + work_of(shares) * SCALE;
         self.is_exceeded |= excess > burst * SCALE / 2;
         let fits = excess <= burst * SCALE;
         if fits {
@@ -59,4 +62,8 @@ impl Allowance {
     pub(super) fn is_exceeded(&self) -> bool {
         self.is_exceeded
     }
+}
+
+pub(super) fn work_of(shares: &[Share]) -> u128 {
+    shares.iter().map(|share| u128::from(share.difficulty)).sum()
 }

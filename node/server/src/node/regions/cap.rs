@@ -1,93 +1,77 @@
-//! The hashrate that the leader accepts from each region: `mining_only_hashrate_max` or, by default,
-//! a quarter of the network's hashrate plus twice the pool's.
+//! The work that the leader accepts from each region: `mining_only_hashrate_max` or, by default, as
+//! much as the trusted nodes verify in the same time.
 //!
-//! The quarter lets a large farm join a young pool, and a region with the whole network's hashrate is
-//! still released before it loses a share. The other part lets all of a large pool's miners move to
-//! one region. It counts the blocks that the chain has paid instead of shares, so no claim raises it,
-//! and every leader arrives at the same figure.
+//! Nobody verifies a region's shares, so the default bounds a forger by the size of the pool, whatever
+//! the size of the network.
 
+use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::StateError;
-use raftpool_ledger::view::{Block, BlockStatus, LedgerView};
+use raftpool_ledger::command::Share;
+use raftpool_ledger::series::Step;
+use raftpool_ledger::view::{LedgerView, SeriesQuery};
 
-const NETWORK_PERCENT: u128 = 25;
-const POOL_PERCENT: u128 = 200;
-/// The pool's hashrate is its part of this many of the network's blocks.
-const WINDOW_BLOCKS: u64 = 120;
-/// Number of the pool's newest blocks that are read. It covers the window and the maturing blocks.
-const BLOCKS_MAX: usize = 512;
-/// How long a count of the settled blocks is used.
-const COUNT_LIFETIME_MS: u64 = 10_000;
+/// The time over which the pool's hashrate is averaged. It is long beside the burst, so that a forger
+/// hardly raises its burst by using it.
+const WINDOW_MS: u64 = HOUR_MS;
+/// How long a measurement of the pool's hashrate is used.
+const LIFETIME_MS: u64 = 10_000;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Cap {
-    /// In hashes per second.
-    pub(super) hashrate: u64,
     /// The value of `mining_only_hashrate_max`; 0 selects the default.
     pub(super) setting: u64,
+    /// The hashes per second by which the burst is measured: the setting, or the pool's hashrate.
+    pub(super) burst_hashrate: u64,
+    /// The least difficulty by which the burst is measured. By default it is the largest that a
+    /// share may have, which a forger could claim anyway, and which lets a small pool's luck vary.
+    pub(super) burst_difficulty: u64,
+    /// All work in the ledger, including that of the regions.
+    pub(super) pool_work: u128,
 }
 
 impl Cap {
     /// Describes a region that exceeds the cap.
     pub(super) fn problem(self) -> String {
-        let basis = match self.setting {
-            0 => ", which is by default a quarter of the network's hashrate plus twice the pool's",
-            _ => "",
-        };
-        let hashrate = self.hashrate;
-        format!("its hashrate is above the {hashrate} H/s of `mining_only_hashrate_max`{basis}")
+        match self.setting {
+            0 => "its hashrate is above that of all trusted nodes together, which is the default \
+                  of `mining_only_hashrate_max`"
+                .to_owned(),
+            cap => format!("its hashrate is above the {cap} H/s of `mining_only_hashrate_max`"),
+        }
     }
 }
 
-/// What the leader knows of one coin's network and of the pool's part in it.
-pub(super) struct Hashrates {
-    block_time_ms: u64,
-    network_difficulty: u128,
-    settled_blocks: u64,
-    counted_at_ms: Option<u64>,
+/// The latest measurement of one coin's hashrate. It comes from the ledger, so a new leader has it too.
+#[derive(Default)]
+pub(super) struct PoolHashrate {
+    hashrate: u64,
+    measured_at_ms: Option<u64>,
 }
 
-impl Hashrates {
-    pub(super) fn new(block_time_ms: u64) -> Self {
-        let block_time_ms = block_time_ms.max(1);
-        Self { block_time_ms, network_difficulty: 0, settled_blocks: 0, counted_at_ms: None }
-    }
-
-    /// Returns the cap in force. Without a `network_difficulty`, the previous one applies.
+impl PoolHashrate {
+    /// Returns the cap in force. `largest_share` is that of the leader's job, if it has one.
     pub(super) fn cap(
         &mut self,
         view: &LedgerView<'_>,
-        network_difficulty: Option<u128>,
+        largest_share: Option<&Share>,
         now_ms: u64,
     ) -> Result<Cap, StateError> {
-        self.network_difficulty = network_difficulty.unwrap_or(self.network_difficulty);
         let setting = view.settings()?.map_or(0, |it| it.mining_only_hashrate_max);
+        let pool_work = view.totals()?.work;
         if setting != 0 {
-            return Ok(Cap { hashrate: setting, setting });
+            return Ok(Cap { setting, burst_hashrate: setting, burst_difficulty: 0, pool_work });
         }
-        if self.counted_at_ms.is_none_or(|at_ms| at_ms.abs_diff(now_ms) >= COUNT_LIFETIME_MS) {
-            self.settled_blocks = self.count_settled(view, now_ms)?;
-            self.counted_at_ms = Some(now_ms);
+        if self.measured_at_ms.is_none_or(|at_ms| at_ms.abs_diff(now_ms) >= LIFETIME_MS) {
+            *self = Self { hashrate: measure(view, now_ms)?, measured_at_ms: Some(now_ms) };
         }
-        Ok(Cap { hashrate: self.default_hashrate(), setting })
+        let burst_difficulty = largest_share.map_or(0, |share| share.difficulty);
+        Ok(Cap { setting, burst_hashrate: self.hashrate, burst_difficulty, pool_work })
     }
+}
 
-    fn count_settled(&self, view: &LedgerView<'_>, now_ms: u64) -> Result<u64, StateError> {
-        let window_ms = WINDOW_BLOCKS * self.block_time_ms;
-        let is_recent = |block: &&Block| {
-            matches!(block.status, BlockStatus::Settled { settled_at_ms, .. }
-                if settled_at_ms.abs_diff(now_ms) < window_ms)
-        };
-        let count = view.blocks(None, BLOCKS_MAX)?.iter().filter(is_recent).count();
-        // A backlog of blocks can settle at once, but no pool is larger than its network.
-        Ok(WINDOW_BLOCKS.min(count as u64))
-    }
-
-    fn default_hashrate(&self) -> u64 {
-        let (window, settled) = (u128::from(WINDOW_BLOCKS), u128::from(self.settled_blocks));
-        let blocks_percent = NETWORK_PERCENT * window + POOL_PERCENT * settled;
-        let work_percent = self.network_difficulty.saturating_mul(blocks_percent);
-        let window_ms = window * u128::from(self.block_time_ms);
-        let hashrate = work_percent.saturating_mul(1_000).div_ceil(100 * window_ms);
-        u64::try_from(hashrate).unwrap_or(u64::MAX)
-    }
+fn measure(view: &LedgerView<'_>, now_ms: u64) -> Result<u64, StateError> {
+    let since_ms = now_ms.saturating_sub(WINDOW_MS);
+    let query = SeriesQuery { step: Step::TenMinutes, since_ms, before_ms: now_ms + 1 };
+    let work = view.pool_series(query)?.iter().fold(0, |sum, span| span.work.saturating_add(sum));
+    Ok(u64::try_from(work / u128::from(WINDOW_MS / 1_000)).unwrap_or(u64::MAX))
 }

@@ -96,15 +96,6 @@ impl Offers {
         self.is_newest_current
     }
 
-    /// Returns the highest network difficulty of the recent jobs. Without a current job, it is that
-    /// of `confirmed`, a share that some trusted node could have offered.
-    pub(super) fn network_difficulty(&self, confirmed: Option<&Share>) -> Option<u128> {
-        if self.is_newest_current {
-            return self.jobs.iter().map(|(job, _)| job.network_difficulty).max();
-        }
-        network_difficulty_of(confirmed?)
-    }
-
     /// Returns the largest share of the current job, without a miner.
     pub(super) fn largest_share(&self) -> Option<Share> {
         let (job, _) = self.jobs.back().filter(|_| self.is_newest_current)?;

@@ -10,7 +10,7 @@ use raftpool_ledger::command::{Command, CreditShares};
 use raftpool_ledger::view::LedgerView;
 use tokio::time::Instant;
 
-use super::allowance::Allowance;
+use super::allowance::{Allowance, work_of};
 use super::cap::Cap;
 use super::offers::shares_of;
 
@@ -50,9 +50,14 @@ impl Standing {
     }
 }
 
-/// The state of each region, by node ID.
 #[derive(Default)]
-pub(super) struct Screen(BTreeMap<u64, Region>);
+pub(super) struct Screen {
+    /// By node ID.
+    regions: BTreeMap<u64, Region>,
+    /// The highest amount by which the ledger's work has exceeded what this node has admitted from
+    /// regions. It grows with the trusted nodes' work, and rests while admitted work is not applied.
+    verified_work: u128,
+}
 
 impl Screen {
     /// Decides whether a command enters the log, given the check of its `price`.
@@ -100,12 +105,14 @@ impl Screen {
             let detail = format!("rejects the work of node {node_id}: {}", region.problem(now)?);
             Some(Alarm::new(AlarmKind::RegionRejected, detail))
         };
-        self.0.iter().filter_map(alarm).collect()
+        self.regions.iter().filter_map(alarm).collect()
     }
 
     fn region(&mut self, node_id: u64, cap: Cap, now: Instant) -> &mut Region {
-        let region = self.0.entry(node_id).or_default();
-        region.allowance.advance(cap, now);
+        let admitted: u128 = self.regions.values().map(|region| region.admitted_work).sum();
+        self.verified_work = self.verified_work.max(cap.pool_work.saturating_sub(admitted));
+        let region = self.regions.entry(node_id).or_default();
+        region.allowance.advance(cap, self.verified_work, now);
         region.rejections.retain(|_, rejection| is_recent(rejection.last_at, now));
         region
     }
@@ -132,6 +139,8 @@ impl Work {
 #[derive(Default)]
 struct Region {
     allowance: Allowance,
+    /// The work of all charged commands.
+    admitted_work: u128,
     /// The latest charged commands, which may be repeated before they are applied.
     charged: VecDeque<Work>,
     /// The work whose latest attempt was rejected.
@@ -164,6 +173,7 @@ impl Region {
         if !fits {
             return Err(cap.problem());
         }
+        self.admitted_work += work_of(shares_of(command));
         self.charged.push_front(work);
         self.charged.truncate(COMMANDS_MAX);
         Ok(())

@@ -18,8 +18,8 @@ use raftpool_stratum::ShareLimit;
 use raftpool_testkit::{Random, assert_contains, cases, seed};
 use tokio::time::Instant;
 
-use super::cap::{Cap, Hashrates};
-use super::offers::{Job, Offers, shares_of};
+use super::cap::{Cap, PoolHashrate};
+use super::offers::{Job, Offers};
 use super::screen::{Screen, Standing};
 
 const REGION: u64 = 1;
@@ -35,7 +35,7 @@ const SECOND: Duration = Duration::from_secs(1);
 struct Leader {
     ledger: MemoryState,
     offers: Offers,
-    hashrates: Hashrates,
+    hashrate: PoolHashrate,
     screen: Screen,
     started_at: Instant,
     now: Instant,
@@ -51,7 +51,7 @@ impl Leader {
         let mut leader = Self {
             ledger: MemoryState::default(),
             offers: Offers::new(BLOCK_TIME_MS),
-            hashrates: Hashrates::new(BLOCK_TIME_MS),
+            hashrate: PoolHashrate::default(),
             screen: Screen::default(),
             started_at: now,
             now,
@@ -103,26 +103,26 @@ impl Leader {
 
     fn batch(&mut self, shares: Vec<Share>) -> Command {
         self.sequence += 1;
-        command(credit_shares(self.sequence, shares))
+        compose("test", self.now_ms(), credit_shares(self.sequence, shares))
     }
 
     fn now_ms(&self) -> u64 {
         u64::try_from((self.now - self.started_at).as_millis()).unwrap()
     }
 
-    fn cap(&mut self, confirmed: Option<&Share>) -> Cap {
-        let (difficulty, now_ms) = (self.offers.network_difficulty(confirmed), self.now_ms());
-        self.hashrates.cap(&LedgerView::new(&self.ledger), difficulty, now_ms).unwrap()
+    fn cap(&mut self) -> Cap {
+        let (largest, now_ms) = (self.offers.largest_share(), self.now_ms());
+        self.hashrate.cap(&LedgerView::new(&self.ledger), largest.as_ref(), now_ms).unwrap()
     }
 
     fn check_sample(&mut self, price: Result<(), String>) -> Result<(), String> {
-        let cap = self.cap(None);
+        let cap = self.cap();
         self.screen.check_sample(REGION, price, cap, self.now)
     }
 
     fn admit(&mut self, command: &Command) -> Result<(), String> {
         let price = self.offers.check(command, self.now);
-        let cap = self.cap(shares_of(command).first().filter(|_| price.is_ok()));
+        let cap = self.cap();
         let standing = Standing::read(&self.view(), command, cap).unwrap();
         self.screen.admit(REGION, command, price, standing, self.now)
     }

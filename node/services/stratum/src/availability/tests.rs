@@ -54,6 +54,17 @@ impl Node {
 }
 
 #[tokio::test(start_paused = true)]
+async fn objection_releases_miners_without_a_grace_period() {
+    let node = Node::serving(HOUR).await;
+    node.availability.set_objection(Some("above its cap".to_owned()));
+    let expected = Unavailable::CannotCommit("above its cap".to_owned());
+    assert_eq!(node.released_within(Duration::ZERO).await, Some(expected));
+    assert!(!node.is_admitting_within(RELEASE_WITHIN).await);
+    node.availability.set_objection(None);
+    assert!(node.is_admitting_within(Duration::ZERO).await);
+}
+
+#[tokio::test(start_paused = true)]
 async fn elections_release_nobody_and_longer_outages_release_everybody() {
     let seed = std::env::var("SEED").map_or(47, |seed| seed.parse().unwrap());
     println!("SEED={seed}");

@@ -185,11 +185,11 @@ settings! {
     }
     "Mining-only nodes" {
         /// Maximum hashrate that the leader accepts from each mining-only node, in hashes per
-        /// second. A node above it releases its miners. 0 selects the default: a quarter of the
-        /// network's hashrate plus twice the pool's.
+        /// second. A node above it releases its miners. 0 selects the default: the hashrate of
+        /// all trusted nodes together.
         mining_only_hashrate_max: u64 = 0,
             Number(0), "Maximum hashrate per node (H/s)",
-            "Enter 0 for a quarter of the network's hashrate plus twice the pool's.";
+            "Enter 0 for the hashrate of all trusted nodes together.";
     }
     "Payment gateways" {
         /// The terms on which the pool buys miners' balances and pays for them through PayPal or
