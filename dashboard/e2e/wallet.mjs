@@ -1,6 +1,7 @@
-// Mock XSWD wallets that sign with the simulated network's wallet. Both follow xelis_wallet 1.23
-// (src/api/xswd), which Genesix embeds. The fixed port is never opened, because the page's socket is
-// routed.
+// Mock XSWD wallets that sign with the simulated network's wallet. Both follow xelis_wallet
+// (src/api/xswd), which Genesix embeds. The page sends them an object, which is signed with the label of
+// release 1.26, while a text is signed without it. The fixed port is never opened, because the page's
+// socket is routed.
 import assert from "node:assert/strict";
 import { DEADLINE_MS } from "./pool.mjs";
 

@@ -4,7 +4,8 @@
 //! in the official node). The base point is the second Bulletproofs generator, `H`. A private key
 //! `x` has the public key `P = x^-1 * H`, and a signature `(s, e)` over a message `m` is valid if
 //! `e = SHA3-512(P, m, s * H - e * P)`, reduced to a scalar. The message is the wallet's binary
-//! encoding of the method's parameter (`DataElement` in `xelis_common/src/api/data.rs`).
+//! encoding of the method's parameter (`DataElement` in `xelis_common/src/api/data.rs`), after a
+//! [`Label`].
 
 use std::sync::LazyLock;
 
@@ -34,6 +35,15 @@ pub enum TextForm {
     Object,
 }
 
+/// What a wallet puts before the encoded text.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Label {
+    /// Nothing, up to release 1.25.
+    Absent,
+    /// `SIGNATURE_DOMAIN` of `xelis_wallet/src/config.rs`, from release 1.26.
+    Present,
+}
+
 /// The reason why a signature is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SignatureError {
@@ -48,13 +58,19 @@ pub enum SignatureError {
     Mismatch,
 }
 
-/// Verifies that the key of `address` has signed `text`, in either [`TextForm`].
+/// Verifies that the key of `address` has signed `text`, in either [`TextForm`] and with either
+/// [`Label`].
 pub fn verify_text(
     address: &Address,
     text: &str,
     signature: &[u8; SIGNATURE_BYTES],
 ) -> Result<(), SignatureError> {
-    let messages = [message_of(text, TextForm::String)?, message_of(text, TextForm::Object)?];
+    let mut messages = Vec::new();
+    for label in [Label::Absent, Label::Present] {
+        for form in [TextForm::String, TextForm::Object] {
+            messages.push(message_of(text, form, label)?);
+        }
+    }
     let (s, e) = (scalar(&signature[..32])?, scalar(&signature[32..])?);
     let compressed = CompressedRistretto(*address.public_key());
     // An address always holds a valid point other than the identity.
@@ -89,13 +105,13 @@ impl SigningKey {
         self.public.to_bytes()
     }
 
-    /// Signs a text that is passed as a string.
+    /// Signs a text that is passed as a string, without a label.
     ///
     /// # Errors
     ///
     /// Fails if the text is longer than a wallet can sign.
     pub fn sign_text(&self, text: &str) -> Result<[u8; SIGNATURE_BYTES], SignatureError> {
-        self.sign(text, TextForm::String)
+        self.sign(text, TextForm::String, Label::Absent)
     }
 
     /// Signs a text. The nonce is derived from the key and the message, so signing is deterministic
@@ -108,8 +124,9 @@ impl SigningKey {
         &self,
         text: &str,
         form: TextForm,
+        label: Label,
     ) -> Result<[u8; SIGNATURE_BYTES], SignatureError> {
-        let message = message_of(text, form)?;
+        let message = message_of(text, form, label)?;
         let mut nonce = Sha3_512::new();
         nonce.update(b"raftpool signing nonce");
         nonce.update(self.secret.as_bytes());
@@ -124,17 +141,21 @@ impl SigningKey {
     }
 }
 
-fn message_of(text: &str, form: TextForm) -> Result<Vec<u8>, SignatureError> {
+fn message_of(text: &str, form: TextForm, label: Label) -> Result<Vec<u8>, SignatureError> {
     const VALUE: u8 = 0;
     const FIELDS: u8 = 2;
     const STRING: u8 = 1;
     let too_long = |_| SignatureError::TextTooLong(text.len());
     let length = u8::try_from(text.len()).map_err(too_long)?;
-    let mut message = match form {
-        TextForm::String => Vec::new(),
-        // One field, whose key is a string of four bytes.
-        TextForm::Object => [[FIELDS, 1, STRING, 4], *b"data"].concat(),
+    let mut message = match label {
+        Label::Absent => Vec::new(),
+        Label::Present => b"XELIS_WALLET_SIGNATURE_DOMAIN".to_vec(),
     };
+    if form == TextForm::Object {
+        // One field, whose key is a string of four bytes.
+        message.extend([FIELDS, 1, STRING, 4]);
+        message.extend_from_slice(b"data");
+    }
     message.extend([VALUE, STRING, length]);
     message.extend_from_slice(text.as_bytes());
     Ok(message)
@@ -188,6 +209,23 @@ mod tests {
         assert_eq!(verify_text(&address, "raftpool login nonce 1234", &signature), Ok(()));
         let other = verify_text(&address, "raftpool login nonce 1235", &signature);
         assert_eq!(other, Err(SignatureError::Mismatch));
+    }
+
+    #[test]
+    fn signature_with_the_label_of_release_1_26_is_accepted_in_both_forms() {
+        let key = SigningKey::from_uniform_bytes(&[3; 64]);
+        let address = Address::from_key(key.public_key(), Network::Devnet).unwrap();
+        let verify = |message: &[u8]| {
+            let e = challenge(&key.public, message, &BASE);
+            let s = key.secret.invert() * e + Scalar::ONE;
+            let signature: [u8; SIGNATURE_BYTES] =
+                [s.to_bytes(), e.to_bytes()].concat().try_into().unwrap();
+            verify_text(&address, TEXT, &signature)
+        };
+        assert_eq!(verify(b"XELIS_WALLET_SIGNATURE_DOMAIN\0\x01\x08raftpool"), Ok(()));
+        let object = b"XELIS_WALLET_SIGNATURE_DOMAIN\x02\x01\x01\x04data\0\x01\x08raftpool";
+        assert_eq!(verify(object), Ok(()));
+        assert_eq!(verify(b"OTHER_DOMAIN\0\x01\x08raftpool"), Err(SignatureError::Mismatch));
     }
 
     #[test]

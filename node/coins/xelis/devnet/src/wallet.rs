@@ -19,7 +19,7 @@ use std::sync::{
 
 use parking_lot::Mutex;
 use raftpool_xelis_chain::Network;
-use raftpool_xelis_chain::signature::{SigningKey, TextForm};
+use raftpool_xelis_chain::signature::{Label, SigningKey, TextForm};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -186,6 +186,7 @@ impl Wallet {
     }
 
     /// Signs a text. The official wallet also signs other kinds of data, which are rejected here.
+    /// An object gets the label of release 1.26 and a string does not, so that a pool meets both.
     fn sign_data(&self, params: Params) -> Result<Value, RpcError> {
         #[derive(Deserialize)]
         #[serde(deny_unknown_fields)]
@@ -193,9 +194,9 @@ impl Wallet {
             data: String,
         }
         let signature = if params.0.is_object() {
-            self.signing_key.sign(&params.read::<Object>()?.data, TextForm::Object)
+            self.signing_key.sign(&params.read::<Object>()?.data, TextForm::Object, Label::Present)
         } else {
-            self.signing_key.sign(&params.read::<String>()?, TextForm::String)
+            self.signing_key.sign_text(&params.read::<String>()?)
         };
         let signature = signature.map_err(RpcError::invalid_params)?;
         Ok(json!(hex::encode(signature)))
