@@ -6,7 +6,7 @@ export const setup = {
   tokenAsWorker: "Worker name for the official miner, which has no password option",
   copyWorker: "Copy worker name",
   wallet: {
-    how: "Open Genesix 0.2.0 or xelis_wallet on this device with XSWD enabled. Use a firewall: wallet 1.23.0 accepts connections from the whole network.",
+    how: "Open Genesix 0.2.0 or xelis_wallet on this device with XSWD enabled. Update a wallet older than 1.24.0, which accepts connections from the whole network.",
     sign: "Sign with wallet",
     stop: "Stop waiting",
     purpose: "Signs a message to prove to the pool that you own an address. No coins are moved.",

@@ -7,7 +7,7 @@ export const setup = {
   tokenAsWorker: "官方挖矿软件使用的矿机名称（该软件没有密码选项）",
   copyWorker: "复制矿机名称",
   wallet: {
-    how: "在此设备上打开 Genesix 0.2.0 或 xelis_wallet 并启用 XSWD。请使用防火墙：1.23.0 版钱包会接受来自整个网络的连接。",
+    how: "在此设备上打开 Genesix 0.2.0 或 xelis_wallet 并启用 XSWD。低于 1.24.0 版的钱包会接受来自整个网络的连接，请先升级。",
     sign: "用钱包签名",
     stop: "停止等待",
     purpose: "对一条消息签名，向矿池证明您拥有某个地址。不会转移任何币。",
