@@ -58,7 +58,7 @@ pub enum MailTls {
 #[derive(Clone)]
 pub struct SmsConfig {
     pub provider: SmsProvider,
-    /// Allowed countries, as ISO 3166 codes such as `US` or as prefixes such as `+49`.
+    /// Allowed countries, as ISO 3166 codes such as `DE` or as prefixes such as `+49`.
     pub countries: Vec<String>,
     /// Maximum number of messages per UTC day, across all accounts.
     pub daily_max: u32,

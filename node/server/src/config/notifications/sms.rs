@@ -19,7 +19,7 @@ const GATEWAY_SECRET: &str = "notifications.sms.gateway.secret_file";
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SmsSection {
-    /// Countries that can receive SMS, as ISO 3166 codes such as "US" or as prefixes such as "+49".
+    /// Countries that can receive SMS, as ISO 3166 codes such as "DE" or as prefixes such as "+49".
     #[serde(deserialize_with = "forms::texts")]
     pub countries: Vec<String>,
     /// Maximum number of SMS messages per day for the whole pool. A fifth is reserved for alarms.

@@ -66,8 +66,9 @@ fn classify(code: Option<u64>) -> (FailureKind, Suspect) {
         Some(21610) => (FailureKind::Gone, Suspect::Recipient),
         // The number is invalid, not mobile, unknown to its carrier, or a landline.
         Some(21211 | 21614 | 30005 | 30006) => (FailureKind::Rejected, Suspect::Recipient),
-        // The sender is invalid, the account is suspended, or the sender is not registered in the US.
-        Some(21212 | 30002 | 30032 | 30034) => (FailureKind::Transient, Suspect::Account),
+        // The sender is invalid, or the account is suspended.
+        Some(21212 | 30002) => (FailureKind::Transient, Suspect::Account),
+        // Including 30032 and 30034: an unregistered sender fails only in the US and Canada.
         _ => (FailureKind::Transient, Suspect::Recipient),
     }
 }

@@ -58,10 +58,22 @@ async fn sms_that_twilio_accepts_and_then_fails_is_reported_and_not_repeated() {
     fixture.providers.lock().pool_faults.insert(Sms, Fault::Sender);
     fixture.pool.raise(11, "rig");
     fixture.run(60).await;
-    assert_eq!(fixture.status(), "SMS notifications are failing: Twilio error 30034");
+    assert_eq!(fixture.status(), "SMS notifications are failing: Twilio error 30002");
     assert_eq!(fixture.pool.newest(11).state(), NotificationState::Failed);
-    assert_eq!(fixture.providers.lock().accepted, [(Some(30034), 1)]);
+    assert_eq!(fixture.providers.lock().accepted, [(Some(30002), 1)]);
     assert!(fixture.is_on(11));
+}
+
+#[tokio::test]
+async fn recipient_in_the_us_or_canada_does_not_mark_all_sms_as_failing() {
+    for code in [30032, 30034] {
+        let mut fixture = Fixture::new(&[(11, Sms)]).await;
+        fixture.providers.lock().next_sms_code = Some(code);
+        fixture.pool.raise(11, "rig");
+        fixture.run(5).await;
+        assert_eq!(fixture.pool.newest(11).state(), NotificationState::Failed);
+        assert_eq!(fixture.status(), "", "{code}");
+    }
 }
 
 #[tokio::test]

@@ -26,7 +26,7 @@ pub enum Fault {
     Left,
     // Of the pool's account.
     Credentials,
-    /// Another bot's token, an unregistered SMS sender, or a relay or proxy that bars the pool.
+    /// Another bot's token, a suspended SMS account, or a relay or proxy that bars the pool.
     Sender,
     // Of the provider.
     RejectsAll,
@@ -42,6 +42,8 @@ pub struct Providers {
     pub arrived: Vec<(u64, String)>,
     /// The error code of each message that Twilio has accepted, and how often it was requested.
     pub accepted: Vec<(Option<u64>, usize)>,
+    /// The error code with which Twilio fails the next message that it accepts.
+    pub next_sms_code: Option<u64>,
 }
 
 pub struct Fixture {
@@ -145,9 +147,9 @@ impl Providers {
             Some(Fault::Credentials) => return at_once(401, 20003),
             Some(Fault::Down) => return at_once(503, 20503),
             Some(Fault::Left) => Some(21610),
-            Some(Fault::Sender) => Some(30034),
+            Some(Fault::Sender) => Some(30002),
             Some(Fault::RejectsAll) => Some(30005),
-            None => None,
+            None => self.next_sms_code.take(),
         };
         let sid = format!("SM{:032}", self.accepted.len());
         self.accepted.push((later_code, 0));
