@@ -48,6 +48,10 @@ const SECTIONS: [&str; 11] = [
     "terms",
 ];
 
+/// The endpoints of nodejs-pool under `/miner/ADDRESS`, where the dashboard has a worker's page.
+const NODEJS_POOL_ENDPOINTS: [&str; 5] =
+    ["block_payments", "chart", "identifiers", "payments", "stats"];
+
 /// The signing endpoint of a wallet on the user's own machine.
 const XSWD: &str = "ws://127.0.0.1:44325";
 
@@ -126,7 +130,8 @@ impl Site {
             return file.respond(headers, HeaderValue::from_static(lifetime));
         }
         // A browser shows the site's own "not found" page.
-        if !is_page(&uri) || !(is_route(path) || accepts_pages(headers)) {
+        let is_for_any_client = is_route(path) && !is_nodejs_pool_endpoint(path);
+        if !is_page(&uri) || !(is_for_any_client || accepts_pages(headers)) {
             return unknown_path(uri).await.into_response();
         }
         let branded = branding.and_then(|branding| self.branded_page(branding));
@@ -210,6 +215,12 @@ fn is_route(path: &str) -> bool {
     let path = split_page(path).map_or(path, |(_, rest)| rest);
     matches!(path, "" | "/" | "/index.html" | "/api")
         || path.split('/').nth(1).is_some_and(|section| SECTIONS.contains(&section))
+}
+
+fn is_nodejs_pool_endpoint(path: &str) -> bool {
+    let path = split_page(path).map_or(path, |(_, rest)| rest);
+    let name = path.strip_prefix("/miner/").and_then(|rest| rest.split('/').nth(1));
+    name.is_some_and(|name| NODEJS_POOL_ENDPOINTS.contains(&name))
 }
 
 /// Returns whether the last path segment looks like a file name, which no page's does.

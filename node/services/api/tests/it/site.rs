@@ -39,6 +39,9 @@ async fn only_dashboard_routes_fall_back_to_index_html() -> anyhow::Result<()> {
         "/api/",
         "/stats_address",
         "/pool/stats",
+        "/miner/xet:alice/stats",
+        "/miner/xet:alice/chart/hashrate",
+        "/coins/monero/miner/4alice/payments",
         "/live_stats",
         "/coins/monero/api/stats",
         "/getwork/x",
@@ -50,6 +53,8 @@ async fn only_dashboard_routes_fall_back_to_index_html() -> anyhow::Result<()> {
     let page = pool.get_with("/pool/stats", &[("accept", "text/html")]).await?;
     assert_eq!(page.status(), 404);
     assert!(page.text().await?.contains("theme()"));
+    let worker = pool.get_with("/miner/xet:alice/stats", &[("accept", "text/html")]).await?;
+    assert_eq!(worker.status(), 200);
     Ok(())
 }
 
