@@ -128,9 +128,19 @@ impl AcmeServer {
     pub async fn is_revoked(&self, certificate: &CertificateDer<'_>) -> Result<bool> {
         // The serial number follows two sequence headers, the version and its own tag.
         let (length, rest) = certificate[14..].split_first().context("no serial number")?;
-        let serial = hex::encode(&rest[..usize::from(*length)]);
+        self.is_serial_revoked(&hex::encode(&rest[..usize::from(*length)])).await
+    }
+
+    pub async fn is_serial_revoked(&self, serial: &str) -> Result<bool> {
         let found = self.get(&format!("/cert-status-by-serial/{serial}")).await?;
         Ok(serde_json::from_str::<Value>(&found)?["Status"] == "Revoked")
+    }
+
+    /// Returns the serial numbers of the issued certificates, oldest first.
+    pub fn serials(&self) -> Vec<String> {
+        let log = self.log();
+        let entries = log.split("Issued certificate serial ").skip(1);
+        entries.filter_map(|entry| entry.split(' ').next()).map(str::to_owned).collect()
     }
 
     /// Returns the server's output.

@@ -1,6 +1,6 @@
 //! The proxies in front of the test CA and behind it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -20,6 +20,9 @@ pub const LIMIT_REASON: &str = "too many certificates already issued";
 
 /// How Pebble's request for a new order begins.
 const NEW_ORDER: &str = "POST /order-plz ";
+/// How its requests to finalize and to poll an order begin. The order's ID follows.
+const FINALIZE: &str = "POST /finalize-order/";
+const POLL: &str = "POST /my-order/";
 
 #[derive(Debug, Clone, Copy)]
 pub enum CaFault {
@@ -29,6 +32,8 @@ pub enum CaFault {
     Limits { retry_after_s: u64 },
     /// Responds to new orders with status 429, and passes on all other requests.
     LimitsOrders { retry_after_s: u64 },
+    /// Reports each order that is finalized from now on as processing.
+    IsSlow { retry_after_s: u64 },
 }
 
 pub(super) struct Proxies {
@@ -45,6 +50,8 @@ pub(super) struct Proxies {
 struct State {
     fault: Option<CaFault>,
     failed_requests: usize,
+    /// The IDs of the orders that [`CaFault::IsSlow`] holds back.
+    finalized: BTreeSet<String>,
     /// The addresses files of the nodes behind each name.
     nodes: BTreeMap<String, Vec<PathBuf>>,
 }
@@ -100,30 +107,49 @@ impl Proxies {
             copy_bidirectional(&mut stream, &mut TcpStream::connect(ca).await?).await?;
             return Ok(());
         };
-        self.lock().failed_requests += 1;
-        let (CaFault::Limits { retry_after_s } | CaFault::LimitsOrders { retry_after_s }) = fault
-        else {
+        if matches!(fault, CaFault::IsDown) {
+            self.lock().failed_requests += 1;
             return Ok(());
-        };
+        }
         let mut stream = acceptor.accept(stream).await?;
         let head = read_head(&mut stream).await?;
-        if matches!(fault, CaFault::LimitsOrders { .. }) && !head.starts_with(NEW_ORDER) {
+        let Some((status, retry_after_s, body)) = self.faulty_response(fault, &head) else {
             let mut ca = tls::verify(TcpStream::connect(ca).await?, &self.root, HOST).await?;
             ca.write_all(head.as_bytes()).await?;
             copy_bidirectional(&mut stream, &mut ca).await?;
             return Ok(());
-        }
-        let kind = "urn:ietf:params:acme:error:rateLimited";
-        let body = json!({"type": kind, "detail": LIMIT_REASON}).to_string();
+        };
+        self.lock().failed_requests += 1;
         let response = format!(
-            "HTTP/1.1 429 Too Many Requests\r\nretry-after: {retry_after_s}\r\n\
-             content-type: application/problem+json\r\ncontent-length: {}\r\n\r\n{body}",
+            "HTTP/1.1 {status}\r\nretry-after: {retry_after_s}\r\n\
+             content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}",
             body.len()
         );
         stream.write_all(response.as_bytes()).await?;
         // Closing with unread input would discard the response.
         stream.read_to_end(&mut Vec::new()).await?;
         Ok(())
+    }
+
+    /// Returns the status, `Retry-After` and body, unless the fault lets this request pass.
+    fn faulty_response(&self, fault: CaFault, head: &str) -> Option<(&'static str, u64, String)> {
+        let id_after = |start: &str| head.strip_prefix(start)?.split(' ').next().map(str::to_owned);
+        match fault {
+            CaFault::IsDown => None,
+            CaFault::LimitsOrders { .. } if !head.starts_with(NEW_ORDER) => None,
+            CaFault::Limits { retry_after_s } | CaFault::LimitsOrders { retry_after_s } => {
+                let kind = "urn:ietf:params:acme:error:rateLimited";
+                let body = json!({"type": kind, "detail": LIMIT_REASON});
+                Some(("429 Too Many Requests", retry_after_s, body.to_string()))
+            }
+            CaFault::IsSlow { retry_after_s } => {
+                let mut state = self.lock();
+                state.finalized.extend(id_after(FINALIZE));
+                let body = json!({"status": "processing", "authorizations": [], "finalize": ""});
+                let is_held = state.finalized.contains(&id_after(POLL)?);
+                is_held.then(|| ("200 OK", retry_after_s, body.to_string()))
+            }
+        }
     }
 
     async fn forward_validation(self: Arc<Self>, mut stream: TcpStream) -> Result<()> {

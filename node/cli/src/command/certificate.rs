@@ -24,7 +24,7 @@ pub(crate) struct RenewArgs {
     /// Order with a new ACME account, and then deactivate the current one
     #[arg(long)]
     new_account: bool,
-    /// Revoke the current certificate once it is replaced
+    /// Then revoke every earlier certificate that has not expired, and list them
     #[arg(long)]
     revoke: bool,
 }

@@ -6,6 +6,7 @@
 
 mod account;
 mod challenge;
+mod inventory;
 mod members;
 mod order;
 mod pem;

@@ -35,15 +35,20 @@ async fn next_leader_renews_without_a_dead_nodes_name_which_returns_by_itself() 
 /// Checks that the private keys are only in each node's private files.
 fn check_secrets(fixture: &Fixture) -> Result<()> {
     let names = ["api-certificate.pem", "api-account.json"];
+    // This has the pending order's key, and the account of each certificate.
+    let schedule = "api-schedule.json";
     let read = |name| std::fs::read_to_string(data_directory(&fixture.nodes[0]).join(name));
     let (pem, account) = (read(names[0])?, serde_json::from_str::<Value>(&read(names[1])?)?);
     let (_, key) = pem.split_once("PRIVATE KEY-----\n").context("no key")?;
     let account_key = account["credentials"]["key_pkcs8"].as_str().context("no account key")?;
     for (key, name) in [key, account_key].into_iter().zip(names) {
         // All such keys begin alike.
-        let found = files_containing(fixture.pool.directory(), &key[48..64])?;
+        let mut found = files_containing(fixture.pool.directory(), &key[48..64])?;
+        found.retain(|file| !file.ends_with(schedule));
         let is_expected = found.len() == 3 && found.iter().all(|file| file.ends_with(name));
         ensure!(is_expected, "the key of {name} is in {found:?}");
+    }
+    for name in [names[0], names[1], schedule] {
         for node in &fixture.nodes {
             let mode = data_directory(node).join(name).metadata()?.permissions().mode();
             ensure!(mode & 0o777 == 0o600, "{name}");

@@ -1,9 +1,10 @@
-//! `raftpool certificate renew`, and a CA that limits the pool.
+//! `raftpool certificate renew`, and a CA that is slow or limits the pool.
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::acme::{AcmeOptions, CaFault, LIMIT_REASON};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::tls::NAME;
+use raftpool_tests::wait;
 
 use super::fixture::{Fixture, RENEW, data_directory, diagnosis, id_of, reported, start};
 use crate::fixtures::health::run_command;
@@ -44,6 +45,105 @@ async fn leaked_certificate_and_account_are_retired_and_no_node_brings_them_back
     let id = id_of(&fixture.nodes[absent])?;
     let advice = follower.retry_cli(&["cluster", "remove"], &[&id, "--force"]).await?;
     ensure_contains(&advice, "`raftpool certificate renew --new-account --revoke`")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_unexpired_certificate_is_revoked_and_listed() -> Result<()> {
+    let fixture = Fixture::new(AcmeOptions::default(), &[NAME]).await?;
+    let node = &fixture.nodes[0];
+    start(node).await?;
+    fixture.shared(NAME).await?;
+    node.run_cli(RENEW, &[])?;
+    node.stop().await;
+    node.replace_in_config(r#"["pool.example"]"#, r#"["pool.example", "a.pool.example"]"#)?;
+    start(node).await?;
+    fixture.shared("a.pool.example").await?;
+    let printed = node.run_cli(RENEW, &["--new-account", "--revoke"])?;
+    ensure_revoked(&fixture, &printed, 3).await?;
+
+    // Pebble lets no other account revoke the certificate of a deactivated one.
+    let stranded = fixture.ca.serials().pop().context("no certificate")?;
+    node.run_cli(RENEW, &["--new-account"])?;
+    let error = node.cli_error(RENEW, &["--revoke"])?;
+    ensure_contains(&error, &format!("cannot revoke {stranded} for "))?;
+    ensure!(fixture.ca.is_serial_revoked(&fixture.ca.serials()[4]).await?);
+    Ok(())
+}
+
+/// Checks that the CA has issued `count` certificates before the current one, and that exactly these
+/// are revoked and printed.
+async fn ensure_revoked(fixture: &Fixture, printed: &str, count: usize) -> Result<()> {
+    let serials = fixture.ca.serials();
+    ensure!(serials.len() == count + 1, "{serials:?}");
+    for (position, serial) in serials.iter().enumerate() {
+        ensure!(fixture.ca.is_serial_revoked(serial).await? == (position < count), "{position}");
+        let is_listed = printed.contains(&format!("\nrevoked: {serial} for "));
+        ensure!(is_listed == (position < count), "{serial}: {printed}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn slow_order_outlasts_a_change_of_leader_and_restarts() -> Result<()> {
+    let fixture = Fixture::cluster(AcmeOptions::default(), &[NAME]).await?;
+    let (first, leader) = (fixture.shared(NAME).await?, fixture.leader().await?);
+    let orders = || fixture.ca.log().matches("Added order").count();
+    let earlier_orders = orders();
+    fixture.ca.set_fault(Some(CaFault::IsSlow { retry_after_s: 600 }));
+    let node = fixture.nodes[leader].clone();
+    let command = tokio::task::spawn_blocking(move || node.run_cli(RENEW, &[]));
+    let polled = wait_for_poll(&fixture, 0).await;
+    let polls = fixture.ca.failed_requests();
+    fixture.nodes[leader].kill().await;
+    ensure!(command.await?.is_err());
+    polled?;
+    wait_for_poll(&fixture, polls).await?;
+
+    for node in &fixture.nodes {
+        node.kill().await;
+    }
+    fixture.ca.set_fault(None);
+    for node in &fixture.nodes {
+        start(node).await?;
+    }
+    let renewed = fixture.renewed(&first).await?;
+    ensure!(orders() == earlier_orders + 1, fixture.logs());
+    let p256_oid = [0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07];
+    ensure!(renewed.windows(p256_oid.len()).any(|bytes| bytes == p256_oid));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn certificate_that_is_being_issued_during_a_leak_is_revoked_too() -> Result<()> {
+    let fixture = Fixture::new(AcmeOptions::default(), &[NAME]).await?;
+    let node = &fixture.nodes[0];
+    start(node).await?;
+    fixture.shared(NAME).await?;
+    fixture.ca.set_fault(Some(CaFault::IsSlow { retry_after_s: 1 }));
+    let renew = |options: &'static [&'static str]| {
+        let node = node.clone();
+        tokio::task::spawn_blocking(move || node.run_cli(RENEW, options))
+    };
+    let routine = renew(&[]);
+    wait_for_poll(&fixture, 0).await?;
+    let urgent = renew(&["--new-account", "--revoke"]);
+    let schedule = data_directory(node).join("api-schedule.json");
+    wait::until_true("the leader has accepted the request", || async {
+        Ok(std::fs::read_to_string(&schedule)?.contains(r#""retirements":[{"#))
+    })
+    .await?;
+    fixture.ca.set_fault(None);
+    routine.await??;
+    let printed = urgent.await??;
+    ensure_revoked(&fixture, &printed, 2).await
+}
+
+async fn wait_for_poll(fixture: &Fixture, earlier_polls: usize) -> Result<()> {
+    wait::until_true("the leader polls the finalized order", || async {
+        Ok(fixture.ca.failed_requests() > earlier_polls)
+    })
+    .await
+    .with_context(|| fixture.logs())
 }
 
 /// A new account would evade the CA's limit, and count towards its limit of accounts.

@@ -66,7 +66,7 @@ impl Accounts {
         &self,
         directory: &str,
         created_at_ms: u64,
-    ) -> anyhow::Result<(Account, StoredAccount)> {
+    ) -> anyhow::Result<StoredAccount> {
         let request = NewAccount {
             contact: &Vec::from_iter(self.contact.as_deref()),
             // The configuration is invalid without the operator's consent.
@@ -75,15 +75,14 @@ impl Accounts {
         };
         let created = self.builder().create(&request, directory.into(), self.external.as_ref());
         let (account, credentials) = created.await.context("cannot create an ACME account")?;
-        let stored = StoredAccount {
+        Ok(StoredAccount {
             thumbprint: account.key_thumbprint().to_owned(),
             credentials: serde_json::to_value(credentials)?,
             created_at_ms,
-        };
-        Ok((account, stored))
+        })
     }
 
-    /// Revokes a certificate that the account has obtained. Safe to repeat.
+    /// Revokes a certificate. Safe to repeat.
     pub(super) async fn revoke(&self, stored: &StoredAccount, der: &[u8]) -> anyhow::Result<()> {
         let request = RevocationRequest {
             certificate: &CertificateDer::from(der),
@@ -91,7 +90,7 @@ impl Accounts {
         };
         match self.load(stored).await?.revoke(&request).await {
             Err(error) if problem_type(&error) == Some(ALREADY_REVOKED) => Ok(()),
-            revoked => revoked.context("cannot revoke the former certificate"),
+            revoked => Ok(revoked?),
         }
     }
 

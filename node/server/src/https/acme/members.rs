@@ -8,9 +8,7 @@ use futures_util::future::join_all;
 use prost::Message;
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
-use raftpool_proto::node::{
-    AcmeMember, ChallengeText, NodeRequest, NodeResponse, SiteCertificateResponse,
-};
+use raftpool_proto::node::{AcmeMember, NodeRequest, NodeResponse, SiteCertificateResponse};
 use raftpool_raft::RaftNode;
 
 use super::store::AcmeStore;
@@ -24,10 +22,11 @@ pub(super) struct Members {
 }
 
 impl Members {
-    /// Adopts whatever a member has that is newer, passes the result on, and publishes `texts` on
-    /// every name server. Returns the other members' configurations, or `None` for each unknown one.
-    pub(super) async fn sync(&self, texts: &[ChallengeText]) -> Vec<Option<AcmeMember>> {
-        self.store.set_texts(texts.to_vec());
+    /// Adopts whatever a member has that is newer, passes the result on, and publishes the pending
+    /// order's TXT records on every name server. Returns the other members' configurations, or `None`
+    /// for each unknown one.
+    pub(super) async fn sync(&self) -> Vec<Option<AcmeMember>> {
+        self.store.update_texts();
         let exchanges = self.raft.trusted_members().into_iter().map(|node_id| async move {
             self.exchange(node_id).await.unwrap_or_else(|error| {
                 let error = format!("{error:#}");

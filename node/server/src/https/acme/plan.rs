@@ -7,6 +7,7 @@ use raftpool_proto::node::AcmeMember;
 use serde::{Deserialize, Serialize};
 
 use super::pem::IssuedCertificate;
+use super::schedule::FailedNames;
 
 /// How long a due renewal waits for a failing name, at most. A restart must not cost a node its
 /// name.
@@ -53,6 +54,16 @@ impl Wanted {
             names: names.filter(|name| seen.insert(name.clone())).collect(),
             instances: known.iter().map(|member| member.instance).collect(),
         }
+    }
+
+    /// Returns whether there is no name and no process that `earlier` lacked.
+    pub(super) fn is_within(&self, earlier: &Self) -> bool {
+        self.names.iter().all(|name| earlier.names.contains(name))
+            && self.instances.is_subset(&earlier.instances)
+    }
+
+    pub(super) fn names_except(&self, failed: &FailedNames) -> Vec<String> {
+        self.names.iter().filter(|name| !failed.contains_key(*name)).cloned().collect()
     }
 }
 

@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
-use instant_acme::{Account, CertificateIdentifier};
+use instant_acme::CertificateIdentifier;
 use raftpool_leader::{ControlLoop, confirm_leadership};
+use raftpool_net::tls::validity_ms;
 use raftpool_proto::node::SiteCertificate;
 use raftpool_raft::RaftNode;
 use rand::RngExt;
@@ -13,11 +14,12 @@ use tokio::time::Instant;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 
 use super::account::{self, Accounts, StoredAccount};
+use super::inventory::describe;
 use super::members::Members;
-use super::order;
+use super::order::{self, OrderStep, PendingOrder};
 use super::pem::{self, IssuedCertificate};
 use super::plan::{Plan, Wanted};
-use super::schedule::{Attempt, FailedNames, Retirement, Schedule};
+use super::schedule::{Attempt, Retirement, Schedule};
 use super::store::{AcmeStore, Stored};
 use super::transport::is_rejection;
 use crate::system::now_ms;
@@ -30,6 +32,14 @@ pub(super) struct RenewalTask {
     members: Members,
     accounts: Accounts,
     suggestion: Option<Suggestion>,
+    /// When the pending order's next step is due.
+    poll_at: Instant,
+}
+
+/// Whether an attempt goes on in a later round.
+enum Progress {
+    Continues,
+    Ended,
 }
 
 /// The cached renewal time of one certificate.
@@ -56,16 +66,17 @@ impl RenewalTask {
     pub(super) fn new(store: Arc<AcmeStore>, raft: Arc<RaftNode>) -> anyhow::Result<Self> {
         let accounts = Accounts::new(&store.section)?;
         let members = Members { raft, store: store.clone() };
-        Ok(Self { store, members, accounts, suggestion: None })
+        Ok(Self { store, members, accounts, suggestion: None, poll_at: Instant::now() })
     }
 
     async fn lead(&mut self) -> anyhow::Result<()> {
-        let others = self.members.sync(&[]).await;
+        let others = self.members.sync().await;
         let stored = self.store.blocking(|store| Ok(store.read())).await?;
         let directory = stored.account.as_ref().map(StoredAccount::directory);
         let wanted = Wanted::new(&self.store.member(), &others, directory, stored.issued.as_ref());
         let mut schedule = self.store.schedule();
         schedule.is_requested |= directory.is_some_and(|it| it != wanted.directory);
+        schedule.order.take_if(|order| order.wanted.directory != wanted.directory);
         if let Some(request) = self.store.take_request() {
             schedule.accept(request, &stored, now_ms());
         }
@@ -75,21 +86,29 @@ impl RenewalTask {
             is_requested: schedule.is_requested,
             current: stored.issued,
         };
-        let is_due = plan.calls_for(&plan.wanted.names, now_ms());
+        let is_due = schedule.order.is_some() || plan.calls_for(&plan.wanted.names, now_ms());
+        let is_waiting = schedule.order.is_some() && Instant::now() < self.poll_at;
         if !is_due && schedule.retirements.is_empty() {
             schedule.settle();
-        } else if !schedule.is_paused(&plan.wanted, now_ms()) {
+        } else if !is_waiting && !schedule.is_paused(&plan.wanted, now_ms()) {
+            // Whatever has ended the pause need not last as long as the order.
+            schedule.pause_until_ms = schedule.pause_until_ms.min(now_ms());
             self.publish(&schedule).await?;
             let mut attempt = Attempt {
                 lifetime_ms: plan.current.as_ref().map(IssuedCertificate::lifetime_ms),
                 ..Attempt::default()
             };
             let result = self.attempt(&plan, stored.account, &mut schedule, &mut attempt).await;
-            attempt.failure.error = result.err().map(|error| format!("{error:#}"));
             attempt.retry_after = self.accounts.transport.take_retry_after();
-            schedule.record(&plan.wanted, attempt, now_ms());
-            if let Some(reason) = schedule.problem() {
-                tracing::error!(reason, "cannot obtain the configured API certificate");
+            if !matches!(result, Ok(Progress::Continues)) {
+                attempt.failure.error = result.err().map(|error| format!("{error:#}"));
+                schedule.record(&plan.wanted, attempt, now_ms());
+                if let Some(reason) = schedule.problem() {
+                    tracing::error!(reason, "cannot obtain the configured API certificate");
+                }
+            } else if let Some(order) = &schedule.order {
+                let requested = self.accounts.transport.poll_after();
+                self.poll_at = Instant::now() + order.poll_delay(requested, now_ms());
             }
         }
         self.publish(&schedule).await
@@ -99,114 +118,193 @@ impl RenewalTask {
     async fn publish(&self, schedule: &Schedule) -> anyhow::Result<()> {
         let schedule = schedule.clone();
         if self.store.blocking(|store| store.change_schedule(schedule, now_ms())).await? {
-            self.members.sync(&[]).await;
+            self.members.sync().await;
         }
         Ok(())
     }
 
+    /// Resumes the pending order or places one, and orders again without the names that fail for as
+    /// long as the plan calls for the rest. Then retires what is replaced.
     async fn attempt(
         &self,
         plan: &Plan,
         account: Option<StoredAccount>,
         schedule: &mut Schedule,
         attempt: &mut Attempt,
-    ) -> anyhow::Result<()> {
-        if plan.calls_for(&plan.wanted.names, now_ms()) {
-            let account = account.filter(|account| {
-                account.directory() == plan.wanted.directory
-                    && !schedule.retirements.contains(&Retirement::Account(account.clone()))
-            });
-            let Some(issued) = self.obtain(plan, account, &mut attempt.failure.names).await? else {
-                return Ok(());
-            };
-            tracing::info!(names = ?issued.names(), "obtained a new API certificate");
-            attempt.lifetime_ms = Some(issued.lifetime_ms());
-            schedule.is_requested = false;
-        }
-        self.retire(schedule).await
-    }
-
-    /// Orders a certificate, and orders again without the names that fail for as long as the plan
-    /// calls for the rest.
-    async fn obtain(
-        &self,
-        plan: &Plan,
-        account: Option<StoredAccount>,
-        failed: &mut FailedNames,
-    ) -> anyhow::Result<Option<IssuedCertificate>> {
+    ) -> anyhow::Result<Progress> {
+        let mut account = account.filter(|account| {
+            account.directory() == plan.wanted.directory
+                && !schedule.retirements.contains(&Retirement::Account(account.clone()))
+        });
         let mut is_account_new = account.is_none();
-        let mut account = match &account {
-            Some(stored) => self.accounts.load(stored).await?,
-            None => self.create_account(&plan.wanted.directory).await?,
-        };
-        let mut names = plan.wanted.names.clone();
-        while plan.calls_for(&names, now_ms()) {
-            let error = match self.order(&account, &names, plan.current.as_ref()).await {
-                Ok(issued) => return Ok(Some(issued)),
+        loop {
+            let resumed = schedule.order.take();
+            let is_resumed = resumed.is_some();
+            if let Some(order) = &resumed {
+                attempt.failure.names.clone_from(&order.failed);
+            }
+            let names = plan.wanted.names_except(&attempt.failure.names);
+            let result = match resumed {
+                Some(order) => self.advance(order, plan, schedule, attempt).await,
+                None if plan.calls_for(&names, now_ms()) => {
+                    let ordering = match account.take() {
+                        Some(existing) => existing,
+                        None => self.create_account(&plan.wanted.directory).await?,
+                    };
+                    account = Some(ordering.clone());
+                    self.place(ordering, plan, schedule, attempt).await
+                }
+                None => break,
+            };
+            let error = match result {
+                Ok(Progress::Continues) => return Ok(Progress::Continues),
+                Ok(Progress::Ended) => break,
                 Err(error) => error,
             };
             let newly_failed = order::failed_names(&error);
             if names.iter().any(|name| newly_failed.contains_key(name)) {
-                names.retain(|name| !newly_failed.contains_key(name));
-                failed.extend(newly_failed);
-            } else if !is_account_new && account::is_gone(&error) {
-                account = self.create_account(&plan.wanted.directory).await?;
-                is_account_new = true;
+                attempt.failure.names.extend(newly_failed);
+            } else if !is_resumed && !is_account_new && account::is_gone(&error) {
+                // A resumed order does not count, because its account may have been new already.
+                (account, is_account_new) = (None, true);
             } else {
                 return Err(error);
             }
         }
-        Ok(None)
+        self.retire(schedule).await.map(|()| Progress::Ended)
     }
 
-    async fn create_account(&self, directory: &str) -> anyhow::Result<Account> {
-        let (account, stored) = self.accounts.create(directory, self.next_stamp().await?).await?;
-        let stored = serde_json::to_string(&stored)?;
-        self.save(SiteCertificate { account: stored, ..SiteCertificate::default() }).await?;
-        Ok(account)
+    async fn create_account(&self, directory: &str) -> anyhow::Result<StoredAccount> {
+        let stored = self.accounts.create(directory, self.next_stamp().await?).await?;
+        let account = serde_json::to_string(&stored)?;
+        self.save(SiteCertificate { account, ..SiteCertificate::default() }).await?;
+        Ok(stored)
     }
 
-    async fn order(
+    async fn place(
         &self,
-        account: &Account,
-        names: &[String],
-        current: Option<&IssuedCertificate>,
-    ) -> anyhow::Result<IssuedCertificate> {
-        let challenge = self.store.section.challenge;
-        let replaced = current.map(|current| &current.certificate);
-        let (order, texts) = order::begin(account, names, challenge, replaced).await?;
+        account: StoredAccount,
+        plan: &Plan,
+        schedule: &mut Schedule,
+        attempt: &mut Attempt,
+    ) -> anyhow::Result<Progress> {
+        let loaded = self.accounts.load(&account).await?;
+        let failed = attempt.failure.names.clone();
+        let mut order = PendingOrder::new(account, plan.wanted.clone(), failed, now_ms())?;
+        let replaced = plan.current.as_ref().map(|current| &current.certificate);
+        order.place(&loaded, self.store.section.challenge, replaced).await?;
         // The CA may contact any node, so all of them need the account or the TXT records first.
-        self.members.sync(&texts).await;
-        let bundle = order::finish(order, challenge).await?;
-        let certificate = pem::with_stamp(&bundle, self.next_stamp().await?);
+        schedule.order = Some(order.clone());
+        self.publish(schedule).await?;
+        self.advance(order, plan, schedule, attempt).await
+    }
+
+    /// Takes an order's next step, and leaves it in the schedule only if it can still succeed.
+    async fn advance(
+        &self,
+        mut order: PendingOrder,
+        plan: &Plan,
+        schedule: &mut Schedule,
+        attempt: &mut Attempt,
+    ) -> anyhow::Result<Progress> {
+        schedule.order = None;
+        let step = match self.accounts.load(&order.account).await {
+            Ok(account) => order.advance(&account, now_ms()).await,
+            Err(error) => Err(error),
+        };
+        let installed = match step {
+            Ok(OrderStep::Issued(bundle)) => self.install(&bundle).await,
+            Ok(OrderStep::Abandoned) => return Ok(Progress::Continues),
+            Ok(OrderStep::Waiting) => {
+                schedule.order = Some(order);
+                return Ok(Progress::Continues);
+            }
+            Err(error) => Err(error),
+        };
+        // A new name or a restart ends a pause, so the result of an older order must not begin one.
+        let is_outdated = !plan.wanted.is_within(&order.wanted);
+        let issued = match installed {
+            Ok(issued) => issued,
+            Err(error) if !order::is_fatal(&error) && !order.is_overdue(now_ms()) => {
+                schedule.order = Some(order);
+                return Err(error);
+            }
+            Err(error) => {
+                if order.is_exposed {
+                    schedule.reject(&format!(
+                        "cannot revoke the certificate that an earlier order may have: {error:#}"
+                    ));
+                }
+                return if is_outdated { Ok(Progress::Continues) } else { Err(error) };
+            }
+        };
+        attempt.lifetime_ms = Some(issued.lifetime_ms());
+        if order.is_exposed {
+            schedule.queue_revocation(order.account, issued.certificate.to_vec());
+            return Ok(Progress::Continues);
+        }
+        schedule.is_requested = false;
+        Ok(if is_outdated { Progress::Continues } else { Progress::Ended })
+    }
+
+    async fn install(&self, bundle: &str) -> anyhow::Result<IssuedCertificate> {
+        let certificate = pem::with_stamp(bundle, self.next_stamp().await?);
         let issued =
             IssuedCertificate::read(&certificate).context("cannot parse the certificate")?;
         self.save(SiteCertificate { certificate, ..SiteCertificate::default() }).await?;
-        self.members.sync(&[]).await;
+        self.members.sync().await;
+        tracing::info!(names = ?issued.names(), "obtained a new API certificate");
         Ok(issued)
     }
 
     async fn retire(&self, schedule: &mut Schedule) -> anyhow::Result<()> {
-        // The certificate is still in use.
-        if schedule.is_requested {
+        let current = self.store.blocking(|store| Ok(store.read().account)).await?;
+        // While a renewal is requested, the certificate is still in use.
+        let Some(current) = current.filter(|_| !schedule.is_requested) else {
             return Ok(());
-        }
-        while let Some(retirement) = schedule.retirements.first() {
-            let retired = match retirement {
+        };
+        while let Some(retirement) = schedule.retirements.first().cloned() {
+            let (account, retired) = match &retirement {
                 Retirement::Certificate { account, der } => {
-                    self.accounts.revoke(account, der).await
+                    (account, self.revoke(der, account, &current, schedule).await)
                 }
-                Retirement::Account(account) => self.accounts.deactivate(account).await,
+                Retirement::Account(account) => (account, self.accounts.deactivate(account).await),
             };
-            match retired {
-                Err(error) if error.downcast_ref().is_some_and(is_rejection) => {
-                    let reason = format!("{error:#}");
-                    tracing::error!(reason, "cannot retire a former API certificate or account");
-                    schedule.rejection = Some(reason);
+            if let Err(error) = retired {
+                // A former CA may no longer exist, and must not hold up the rest.
+                let is_former = account.directory() != current.directory();
+                if !is_former && !error.downcast_ref().is_some_and(is_rejection) {
+                    return Err(error);
                 }
-                retired => retired?,
+                schedule.reject(&format!("{error:#}"));
             }
             schedule.retirements.remove(0);
+        }
+        Ok(())
+    }
+
+    async fn revoke(
+        &self,
+        der: &[u8],
+        owner: &StoredAccount,
+        current: &StoredAccount,
+        schedule: &mut Schedule,
+    ) -> anyhow::Result<()> {
+        // A CA may reject the revocation of an expired certificate.
+        if validity_ms(der).is_ok_and(|(_, until_ms)| until_ms <= now_ms()) {
+            return Ok(());
+        }
+        let mut result = self.accounts.revoke(owner, der).await;
+        // An account that has validated all of its names may revoke it too (RFC 8555, section 7.6).
+        if result.as_ref().is_err_and(account::is_gone) && owner.directory() == current.directory()
+        {
+            result = self.accounts.revoke(current, der).await;
+        }
+        let certificate = describe(der);
+        result.with_context(|| format!("cannot revoke {certificate}"))?;
+        tracing::info!(certificate, "revoked a former API certificate");
+        if let Some(held) = schedule.inventory.iter_mut().find(|held| held.der == der) {
+            held.is_revoked = true;
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ use raftpool_proto::node::renewal_response::State;
 use raftpool_proto::node::{Nothing, RenewalRequest};
 
 use super::account::StoredAccount;
+use super::inventory::describe;
 use super::schedule::{Retirement, Schedule};
 use super::store::Stored;
 
@@ -24,51 +25,52 @@ impl Schedule {
         if !self.is_limited(now_ms) {
             self.settle();
         }
-        let Some(account) = &stored.account else {
-            return;
-        };
-        if let Some(issued) = stored.issued.as_ref().filter(|_| request.revokes_certificate) {
-            // After a failed request, the certificate is older than the account.
-            let former = self.retirements.iter().find_map(Retirement::account);
-            let former = former.filter(|_| issued.obtained_at_ms < account.created_at_ms);
-            let issuer = former.unwrap_or(account).clone();
-            let der = issued.certificate.to_vec();
-            if !self.retirements.iter().any(|it| it.revokes(&der)) {
-                // A deactivated account can revoke nothing.
-                self.retirements.insert(0, Retirement::Certificate { account: issuer, der });
+        if let Some(order) = &mut self.order {
+            order.is_exposed |= request.revokes_certificate || request.replaces_account;
+        }
+        self.remember(stored, now_ms);
+        if request.revokes_certificate {
+            for held in self.inventory.clone().into_iter().filter(|held| !held.is_revoked) {
+                self.queue_revocation(held.account, held.der);
             }
         }
-        let retired = Retirement::Account(account.clone());
-        if request.replaces_account && !self.retirements.contains(&retired) {
-            self.retirements.push(retired);
+        if let Some(account) = stored.account.as_ref().filter(|_| request.replaces_account) {
+            let retired = Retirement::Account(account.clone());
+            if !self.retirements.contains(&retired) {
+                self.retirements.push(retired);
+            }
+        }
+    }
+
+    pub(super) fn queue_revocation(&mut self, account: StoredAccount, der: Vec<u8>) {
+        if !self.retirements.iter().any(|it| it.revokes(&der)) {
+            // A deactivated account can revoke nothing.
+            self.retirements.insert(0, Retirement::Certificate { account, der });
         }
     }
 
     /// Returns how far a request has come, or `None` if it has not been accepted.
-    pub(super) fn state_of(&self, id: u64) -> Option<State> {
-        if !self.request_ids.contains(&id) {
+    pub(super) fn state_of(&self, request: RenewalRequest) -> Option<State> {
+        if !self.request_ids.contains(&request.id) {
             return None;
         }
         let is_open = self.is_requested || !self.retirements.is_empty();
         let renewed = "the certificate is renewed";
+        let listed =
+            self.inventory.iter().filter(|it| it.is_revoked && request.revokes_certificate);
+        let lines = listed.map(|held| format!("\nrevoked: {}", describe(&held.der)));
+        let list = String::from_iter(lines);
         Some(match (self.problem(), &self.rejection) {
             (None, _) if is_open => State::InProgress(Nothing {}),
             (Some(problem), _) if is_open => State::Failed(problem),
-            (_, Some(rejection)) => State::Failed(format!("{renewed}, but {rejection}")),
-            (Some(problem), None) => State::Done(format!("{renewed}, but {problem}")),
-            (None, None) => State::Done(renewed.into()),
+            (_, Some(rejection)) => State::Failed(format!("{renewed}, but {rejection}{list}")),
+            (Some(problem), None) => State::Done(format!("{renewed}, but {problem}{list}")),
+            (None, None) => State::Done(format!("{renewed}{list}")),
         })
     }
 }
 
 impl Retirement {
-    fn account(&self) -> Option<&StoredAccount> {
-        match self {
-            Self::Account(account) => Some(account),
-            Self::Certificate { .. } => None,
-        }
-    }
-
     fn revokes(&self, certificate: &[u8]) -> bool {
         matches!(self, Self::Certificate { der, .. } if der == certificate)
     }

@@ -1,5 +1,7 @@
 //! What the leader still has to do, why its last attempt failed, and when it may try again. Every
 //! member stores a copy, so that all of it outlasts a restart and a change of leader.
+//!
+//! A member of the previous release drops the fields that it does not know, and keeps the stamp.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,6 +11,8 @@ use raftpool_base::time::{DAY_MS, HOUR_MS};
 use serde::{Deserialize, Serialize};
 
 use super::account::StoredAccount;
+use super::inventory::HeldCertificate;
+use super::order::PendingOrder;
 use super::plan::Wanted;
 use crate::terminal::formatting::{date_time, sanitize};
 
@@ -33,9 +37,12 @@ pub(super) struct Schedule {
     pub(super) is_requested: bool,
     /// The operators' latest requests, oldest first.
     pub(super) request_ids: Vec<u64>,
+    /// The order that must be finished before another one is created.
+    pub(super) order: Option<PendingOrder>,
+    pub(super) inventory: Vec<HeldCertificate>,
     /// What to invalidate once the certificate is replaced, in order.
     pub(super) retirements: Vec<Retirement>,
-    /// Why the CA has rejected a retirement since the latest request.
+    /// What could not be retired since the latest request, and why.
     pub(super) rejection: Option<String>,
     pub(super) pause_until_ms: u64,
     pub(super) failure: Failure,
@@ -74,9 +81,7 @@ impl Schedule {
     /// returned, may end a failure, so then only the CA's own limit applies.
     pub(super) fn is_paused(&self, wanted: &Wanted, now_ms: u64) -> bool {
         let attempted = &self.attempted;
-        let is_same = wanted.names.iter().all(|name| attempted.names.contains(name))
-            && wanted.instances.is_subset(&attempted.instances);
-        let is_waiting = is_same && is_ahead(self.pause_until_ms, now_ms);
+        let is_waiting = wanted.is_within(attempted) && is_ahead(self.pause_until_ms, now_ms);
         wanted.directory == attempted.directory && (is_waiting || self.is_limited(now_ms))
     }
 
@@ -102,6 +107,14 @@ impl Schedule {
         self.failures = failures;
         self.failure = attempt.failure;
         self.attempted = wanted.clone();
+    }
+
+    /// Adds to what could not be retired.
+    pub(super) fn reject(&mut self, reason: &str) {
+        let reason = sanitize(reason);
+        tracing::error!(reason, "cannot retire a former API certificate or account");
+        let earlier = self.rejection.take().map_or_else(String::new, |it| it + "; ");
+        self.rejection = Some(format!("{earlier}{reason}"));
     }
 
     /// Forgets a failure, because nothing is left to do.

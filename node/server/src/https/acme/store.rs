@@ -17,10 +17,12 @@ use sha2::{Digest, Sha256};
 use tokio::sync::watch;
 
 use super::account::StoredAccount;
+use super::inventory::HeldCertificate;
 use super::pem::IssuedCertificate;
 use super::schedule::Schedule;
 use crate::config::{AcmeSection, CERTIFICATE_FILE};
 use crate::host::files::AtomicFile;
+use crate::system::now_ms;
 
 const ACCOUNT_FILE: &str = "api-account.json";
 const SCHEDULE_FILE: &str = "api-schedule.json";
@@ -107,7 +109,7 @@ impl AcmeStore {
 
     /// Returns how far an operator's request has come, and queues it if it is new.
     pub(crate) fn renew(&self, request: RenewalRequest) -> State {
-        self.schedule.read().state_of(request.id).unwrap_or_else(|| {
+        self.schedule.read().state_of(request).unwrap_or_else(|| {
             *self.request.lock() = Some(request);
             State::InProgress(Nothing {})
         })
@@ -139,8 +141,11 @@ impl AcmeStore {
         self.texts.subscribe()
     }
 
-    pub(super) fn set_texts(&self, texts: Vec<ChallengeText>) {
-        self.texts.send_replace(texts);
+    /// Serves the TXT records of the pending order, and no others.
+    pub(super) fn update_texts(&self) {
+        let order = self.schedule.read().order.clone();
+        let texts = order.into_iter().flat_map(|order| order.texts);
+        self.texts.send_replace(texts.map(|(name, text)| ChallengeText { name, text }).collect());
     }
 
     /// Reads both files, treating an unreadable one as empty. Blocks.
@@ -170,6 +175,7 @@ impl AcmeStore {
         let _guard = self.write_lock.lock();
         let current = self.schedule();
         new.changed_at_ms = current.changed_at_ms;
+        new.unite(&current.inventory, now_ms);
         if new == current {
             return Ok(false);
         }
@@ -177,17 +183,21 @@ impl AcmeStore {
         self.replace_schedule(new).map(|()| true)
     }
 
-    /// Adopts another node's schedule, if it has sent one and that is newer. Blocks.
+    /// Adopts another node's schedule, if it has sent one and that is newer, and unites the
+    /// inventories. Blocks.
     pub(super) fn merge_schedule(&self, json: &str) -> anyhow::Result<()> {
         if json.is_empty() {
             return Ok(());
         }
         let other: Schedule = serde_json::from_str(json).context("invalid schedule")?;
         let _guard = self.write_lock.lock();
-        if other.changed_at_ms > self.schedule().changed_at_ms {
-            self.replace_schedule(other)?;
-        }
-        Ok(())
+        let own = self.schedule();
+        // A node that was just upgraded has the current stamp, but lacks the order.
+        let rank = |it: &Schedule| (it.changed_at_ms, it.order.is_some());
+        let (mut newer, older) =
+            if rank(&other) > rank(&own) { (other, own) } else { (own, other) };
+        newer.unite(&older.inventory, now_ms());
+        self.replace_schedule(newer)
     }
 
     /// Merges another node's state. The newer certificate and the newer account win. The leader's
@@ -202,9 +212,18 @@ impl AcmeStore {
     ) -> anyhow::Result<()> {
         let _guard = self.write_lock.lock();
         let own = self.read();
-        if !other.account.is_empty() {
-            let offered: StoredAccount =
-                serde_json::from_str(&other.account).context("invalid ACME account")?;
+        let account = (!other.account.is_empty()).then(|| serde_json::from_str(&other.account));
+        let account: Option<StoredAccount> = account.transpose().context("invalid ACME account")?;
+        let pem = Some(other.certificate.as_str()).filter(|pem| !pem.is_empty());
+        let offered = Stored {
+            account: account.clone().or_else(|| own.account.clone()),
+            issued: pem.map(IssuedCertificate::read).transpose().context("invalid certificate")?,
+        };
+        let mut schedule = self.schedule();
+        schedule.remember(&own, now_ms());
+        schedule.remember(&offered, now_ms());
+        self.replace_schedule(schedule)?;
+        if let Some(offered) = account {
             let is_better = |own: StoredAccount| {
                 own != offered && (is_from_leader || own.created_at_ms < offered.created_at_ms)
             };
@@ -213,24 +232,22 @@ impl AcmeStore {
                 *self.thumbprint.write() = Some(offered.thumbprint);
             }
         }
-        if !other.certificate.is_empty() {
-            let offered =
-                IssuedCertificate::read(&other.certificate).context("invalid certificate")?;
-            if own.issued.is_none_or(|own| own.obtained_at_ms < offered.obtained_at_ms) {
-                self.write(CERTIFICATE_FILE, &other.certificate)?;
-            }
+        if let Some(offered) = offered.issued
+            && own.issued.is_none_or(|own| own.obtained_at_ms < offered.obtained_at_ms)
+        {
+            self.write(CERTIFICATE_FILE, &other.certificate)?;
         }
         Ok(())
     }
 
     /// Creates the leader's synchronization request. Blocks.
     pub(super) fn sync_request(&self, is_offered: bool) -> anyhow::Result<SiteCertificateRequest> {
-        let contents = self.contents();
+        let (contents, schedule) = (self.contents(), self.schedule());
         Ok(SiteCertificateRequest {
-            digest: digest_of(&contents),
+            digest: digest_of(&contents, &schedule.inventory),
             offered: is_offered.then_some(contents),
             texts: self.texts.borrow().clone(),
-            schedule: serde_json::to_string(&self.schedule())?,
+            schedule: encode(schedule, is_offered)?,
         })
     }
 
@@ -239,21 +256,26 @@ impl AcmeStore {
         &self,
         request: SiteCertificateRequest,
     ) -> anyhow::Result<SiteCertificateResponse> {
-        self.set_texts(request.texts);
+        self.texts.send_replace(request.texts);
+        // The leader's inventory comes first, because it knows which account has ordered what.
+        self.merge_schedule(&request.schedule)?;
         if let Some(offered) = request.offered {
             self.merge(&offered, true)?;
         }
-        self.merge_schedule(&request.schedule)?;
-        let contents = self.contents();
+        let (contents, schedule) = (self.contents(), self.schedule());
+        let is_different = digest_of(&contents, &schedule.inventory) != request.digest;
         Ok(SiteCertificateResponse {
-            other: (digest_of(&contents) != request.digest).then_some(contents),
-            schedule: serde_json::to_string(&self.schedule())?,
+            other: is_different.then_some(contents),
+            schedule: encode(schedule, is_different)?,
             member: Some(self.member()),
         })
     }
 
     /// Keeps the schedule in memory even if the disk fails, so that the CA is not flooded.
     fn replace_schedule(&self, new: Schedule) -> anyhow::Result<()> {
+        if *self.schedule.read() == new {
+            return Ok(());
+        }
         let json = serde_json::to_string(&new)?;
         *self.schedule.write() = new;
         self.write(SCHEDULE_FILE, &json)
@@ -271,12 +293,25 @@ impl AcmeStore {
 }
 
 /// Returns the digest with which two nodes compare their state.
-fn digest_of(contents: &SiteCertificate) -> Vec<u8> {
+fn digest_of(contents: &SiteCertificate, inventory: &[HeldCertificate]) -> Vec<u8> {
     let mut digest = Sha256::new();
     digest.update(&contents.account);
     digest.update([0_u8]);
     digest.update(&contents.certificate);
+    for held in inventory {
+        digest.update(&held.der);
+        digest.update([u8::from(held.is_revoked)]);
+    }
     digest.finalize().to_vec()
+}
+
+/// Encodes the schedule for another node. It is sent every second, so the large inventory is included
+/// only when the digests differ.
+fn encode(mut schedule: Schedule, includes_inventory: bool) -> serde_json::Result<String> {
+    if !includes_inventory {
+        schedule.inventory.clear();
+    }
+    serde_json::to_string(&schedule)
 }
 
 #[cfg(test)]

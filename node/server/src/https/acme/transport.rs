@@ -25,6 +25,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) struct Transport {
     client: Client,
     retry_after: Arc<Mutex<Option<Duration>>>,
+    poll_after: Arc<Mutex<Option<Duration>>>,
 }
 
 impl Transport {
@@ -38,6 +39,7 @@ impl Transport {
         Ok(Self {
             client: Client::new(pem.as_deref().map_or(TrustRoots::System, TrustRoots::Only))?,
             retry_after: Arc::default(),
+            poll_after: Arc::default(),
         })
     }
 
@@ -46,16 +48,23 @@ impl Transport {
         self.retry_after.lock().take()
     }
 
+    /// Returns the `Retry-After` of the latest other request, which says when to poll its resource.
+    pub(super) fn poll_after(&self) -> Option<Duration> {
+        *self.poll_after.lock()
+    }
+
     async fn send(self, request: Request<BodyWrapper<Bytes>>) -> anyhow::Result<Response<Bytes>> {
         let url = request.uri().clone();
         ensure!(url.scheme_str() == Some("https"), "{url} is not an https:// URL");
         let (head, body) = request.into_parts();
         let request = Request::from_parts(head, body.collect().await?.to_bytes());
         let response = self.client.send(request).await?;
-        // Pending resources also send the header, but the library polls those itself.
+        let delay = retry_after(response.headers(), now_ms());
         if is_temporary(response.status()) {
             let mut longest = self.retry_after.lock();
-            *longest = longest.max(retry_after(response.headers(), now_ms()));
+            *longest = longest.max(delay);
+        } else {
+            *self.poll_after.lock() = delay;
         }
         Ok(response)
     }

@@ -30,11 +30,17 @@ enum Validation {
     FailsAfterResponse,
     FailsBeforeResponse,
     IsRejected,
+    /// The name stays pending.
+    IsSlow,
 }
 
 struct FakeCa {
     validation: Validation,
     has_failed: AtomicBool,
+    /// Replaces the order's status.
+    status: Arc<Mutex<Option<&'static str>>>,
+    /// The paths of the requests that change something at the CA.
+    changes: Arc<Mutex<Vec<String>>>,
     has_renewal_info: bool,
     /// The response to an order that replaces a certificate, unless it is accepted.
     replacement_problem: Option<(StatusCode, Value)>,
@@ -47,6 +53,8 @@ impl FakeCa {
         Self {
             validation,
             has_failed: AtomicBool::new(false),
+            status: Arc::default(),
+            changes: Arc::default(),
             has_renewal_info: true,
             replacement_problem: None,
             replaced: Arc::default(),
@@ -63,6 +71,10 @@ impl FakeCa {
     fn respond(&self, path: &str, payload: &Value) -> (StatusCode, Value) {
         let has_failed = self.has_failed.load(Ordering::SeqCst);
         let status = if has_failed { "invalid" } else { "pending" };
+        let order_status = self.status.lock().unwrap_or(status);
+        if payload.is_object() {
+            self.changes.lock().push(path.to_owned());
+        }
         let replaces = &payload["replaces"];
         if payload["identifiers"].is_array() {
             self.replaced.lock().push(replaces.clone());
@@ -75,13 +87,17 @@ impl FakeCa {
                 "newAccount": format!("{CA}/account"), "newOrder": format!("{CA}/order"),
                 "renewalInfo": self.has_renewal_info.then(|| format!("{CA}/renewal"))}),
             "/nonce" | "/account" => json!({}),
-            "/order" => json!({"status": status, "finalize": format!("{CA}/finalize"),
+            "/finalize" => json!({"status": "processing", "finalize": "", "authorizations": []}),
+            "/certificate" => json!("chain"),
+            "/order" => json!({"status": order_status, "finalize": format!("{CA}/finalize"),
+                "certificate": format!("{CA}/certificate"),
                 "authorizations": [format!("{CA}/authorization")], "replaces": replaces}),
             "/authorization" => json!({"status": status, "challenges": [challenge(has_failed)],
                 "identifier": {"type": "dns", "value": NAME}}),
             "/challenge" if self.validation == Validation::IsRejected => {
                 return (StatusCode::FORBIDDEN, problem());
             }
+            "/challenge" if self.validation == Validation::IsSlow => challenge(false),
             "/challenge" => {
                 self.has_failed.store(true, Ordering::SeqCst);
                 challenge(self.validation == Validation::FailsBeforeResponse)
@@ -127,8 +143,23 @@ fn problem() -> Value {
 
 async fn error_of(validation: Validation) -> anyhow::Error {
     let account = FakeCa::new(validation).into_account().await;
-    let (order, _) = begin(&account, &[NAME.into()], AcmeChallenge::Http, None).await.unwrap();
-    finish(order, AcmeChallenge::Http).await.unwrap_err()
+    let mut order = place(&account, None).await.unwrap();
+    let error = match order.advance(&account, 0).await {
+        Ok(_) => order.advance(&account, 0).await.unwrap_err(),
+        Err(error) => error,
+    };
+    assert!(is_fatal(&error), "{error}");
+    error
+}
+
+async fn place(
+    account: &Account,
+    replaced: Option<&CertificateDer<'_>>,
+) -> anyhow::Result<PendingOrder> {
+    let stored = serde_json::from_value(json!({"thumbprint": "", "credentials": {}})).unwrap();
+    let wanted = Wanted { names: vec![NAME.into()], ..Wanted::default() };
+    let mut order = PendingOrder::new(stored, wanted, FailedNames::new(), 0).unwrap();
+    order.place(account, AcmeChallenge::Http, replaced).await.map(|()| order)
 }
 
 /// Renews the RFC's certificate. Returns whether an order exists, and what each request replaced.
@@ -139,8 +170,8 @@ async fn renew(ca: FakeCa) -> (bool, Vec<Value>) {
     params.use_authority_key_identifier_extension = true;
     let certificate = params.self_signed(&KeyPair::generate().unwrap()).unwrap();
     let replaced = ca.replaced.clone();
-    let (account, names) = (ca.into_account().await, [NAME.to_owned()]);
-    let begun = begin(&account, &names, AcmeChallenge::Http, Some(certificate.der())).await;
+    let account = ca.into_account().await;
+    let begun = place(&account, Some(certificate.der())).await;
     (begun.is_ok(), replaced.lock().clone())
 }
 
@@ -185,4 +216,51 @@ async fn order_names_the_replaced_certificate_unless_the_ca_cannot_accept_that()
     assert_eq!(renew(replaced).await, (true, vec![id(), Value::Null]));
     let limited = failing(StatusCode::TOO_MANY_REQUESTS, "rateLimited");
     assert_eq!(renew(limited).await, (false, vec![id()]));
+}
+
+#[tokio::test]
+async fn slow_order_is_resumed_from_its_stored_form_and_keeps_its_p256_key() {
+    let ca = FakeCa::new(Validation::IsSlow);
+    let (status, changes) = (ca.status.clone(), ca.changes.clone());
+    let account = ca.into_account().await;
+    let mut order = place(&account, None).await.unwrap();
+    let key = order.key.clone();
+    for (minute, state) in [(0, "pending"), (10, "pending"), (11, "ready"), (21, "processing")] {
+        *status.lock() = Some(state);
+        assert_eq!(order.advance(&account, minute * MINUTE_MS).await.unwrap(), OrderStep::Waiting);
+        order = serde_json::from_value(serde_json::to_value(&order).unwrap()).unwrap();
+    }
+    let reported = order.advance(&account, HOUR_MS).await.unwrap_err();
+    assert!(!is_fatal(&reported) && !order.is_overdue(HOUR_MS) && order.is_overdue(DAY_MS));
+
+    *status.lock() = Some("valid");
+    let issued = order.advance(&account, 2 * HOUR_MS).await.unwrap();
+    assert_eq!(issued, OrderStep::Issued(format!("\"chain\"\n{key}")));
+    assert_eq!(*changes.lock(), ["/account", "/order", "/challenge", "/finalize"]);
+    assert_eq!(KeyPair::from_pem(&key).unwrap().algorithm(), &PKCS_ECDSA_P256_SHA256);
+}
+
+#[tokio::test]
+async fn exposed_order_is_abandoned_unless_the_ca_already_has_its_key() {
+    let ca = FakeCa::new(Validation::IsSlow);
+    let status = ca.status.clone();
+    let account = ca.into_account().await;
+    let mut order = place(&account, None).await.unwrap();
+    order.is_exposed = true;
+    for (state, step) in [("ready", OrderStep::Abandoned), ("processing", OrderStep::Waiting)] {
+        *status.lock() = Some(state);
+        assert_eq!(order.advance(&account, 0).await.unwrap(), step);
+    }
+    assert!(order.is_overdue(HOUR_MS));
+}
+
+#[tokio::test]
+async fn polls_slow_down_with_age_and_follow_retry_after_for_up_to_five_minutes() {
+    let account = FakeCa::new(Validation::IsSlow).into_account().await;
+    let order = place(&account, None).await.unwrap();
+    let seconds = |requested_s: Option<u64>, age_ms: u64| {
+        order.poll_delay(requested_s.map(Duration::from_secs), age_ms).as_secs()
+    };
+    assert_eq!([seconds(None, 0), seconds(None, MINUTE_MS), seconds(None, HOUR_MS)], [0, 15, 60]);
+    assert_eq!([seconds(Some(15), 0), seconds(Some(86_400), 0)], [15, 300]);
 }

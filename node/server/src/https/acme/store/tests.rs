@@ -4,13 +4,17 @@ use std::os::unix::fs::PermissionsExt;
 
 use serde_json::json;
 
+use super::super::order::PendingOrder;
 use super::super::pem::tests::self_signed_pem;
 use super::super::pem::with_stamp;
-use super::super::schedule::Retirement;
+use super::super::plan::Wanted;
+use super::super::schedule::{FailedNames, Retirement};
 use super::*;
 use crate::host::files::PRIVATE;
 
 const NAME: &str = "pool.example";
+/// Certificates that are valid from this year have not expired.
+const FUTURE: i32 = 2200;
 
 fn open(directory: &Path) -> AcmeStore {
     let section = json!({"names": [NAME], "agrees_to_terms": true, "directory": "ca"});
@@ -82,8 +86,9 @@ fn member_sends_its_state_only_if_digests_differ() {
         let request = SiteCertificateRequest { digest, offered, ..Default::default() };
         store.respond(request).unwrap().other
     };
-    assert_eq!(exchange(None, digest_of(&own)), Some(contents("", "")));
-    assert_eq!(exchange(Some(&own), digest_of(&own)), None);
+    assert_eq!(exchange(None, digest_of(&own, &[])), Some(contents("", "")));
+    exchange(Some(&own), Vec::new());
+    assert_eq!(exchange(None, digest_of(&own, &store.schedule().inventory)), None);
     assert_eq!(exchange(None, Vec::new()), Some(own));
 }
 
@@ -115,9 +120,65 @@ fn repeated_request_revokes_with_the_issuing_account_before_that_is_deactivated(
     store.merge(&contents(&account("b", Some(3)), ""), true).unwrap();
     request(2, true);
     request(3, true);
-    let steps = schedule.retirements.iter().map(|retirement| match retirement {
+    assert_eq!(steps(&schedule), ["revoke as a", "deactivate a", "deactivate b"]);
+}
+
+fn steps(schedule: &Schedule) -> Vec<String> {
+    Vec::from_iter(schedule.retirements.iter().map(|retirement| match retirement {
         Retirement::Certificate { account, .. } => format!("revoke as {}", account.thumbprint),
         Retirement::Account(account) => format!("deactivate {}", account.thumbprint),
-    });
-    assert_eq!(Vec::from_iter(steps), ["revoke as a", "deactivate a", "deactivate b"]);
+    }))
+}
+
+/// Runs one of the leader's rounds with a member.
+fn synchronize(leader: &AcmeStore, member: &AcmeStore) {
+    let response = member.respond(leader.sync_request(false).unwrap()).unwrap();
+    leader.merge_schedule(&response.schedule).unwrap();
+    if let Some(other) = response.other {
+        leader.merge(&other, false).unwrap();
+        member.respond(leader.sync_request(true).unwrap()).unwrap();
+    }
+}
+
+#[test]
+fn new_leader_revokes_every_unexpired_certificate_even_after_a_leader_without_an_inventory() {
+    let directories = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let follower = open(directories[0].path());
+    for (stamp, name, year) in [(1, "a", 2000), (2, "a", FUTURE), (3, "b", FUTURE + 1)] {
+        let certificate = with_stamp(&self_signed_pem(&[NAME], year), stamp);
+        let request = SiteCertificateRequest {
+            offered: Some(contents(&account(name, Some(stamp)), &certificate)),
+            // As 0.11.0 sends it.
+            schedule: json!({"changed_at_ms": stamp}).to_string(),
+            ..SiteCertificateRequest::default()
+        };
+        follower.respond(request).unwrap();
+    }
+    let (follower, leader) = (open(directories[0].path()), open(directories[1].path()));
+    synchronize(&leader, &follower);
+    let mut schedule = leader.schedule();
+    let request = RenewalRequest { id: 1, replaces_account: true, revokes_certificate: true };
+    schedule.accept(request, &leader.read(), now_ms());
+    assert_eq!(steps(&schedule), ["revoke as a", "revoke as b", "deactivate b"]);
+
+    schedule.inventory[0].is_revoked = true;
+    leader.change_schedule(schedule, now_ms()).unwrap();
+    synchronize(&leader, &follower);
+    assert!(follower.schedule() == leader.schedule());
+    let idle = follower.respond(leader.sync_request(false).unwrap()).unwrap();
+    assert!(idle.other.is_none() && idle.schedule.contains("\"inventory\":[]"));
+}
+
+#[test]
+fn upgraded_node_gets_the_order_that_the_previous_release_has_dropped() {
+    let directories = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let [member, upgraded] = directories.each_ref().map(|it| open(it.path()));
+    let ordering = serde_json::from_str(&account("a", None)).unwrap();
+    let mut schedule = member.schedule();
+    schedule.order =
+        Some(PendingOrder::new(ordering, Wanted::default(), FailedNames::new(), 0).unwrap());
+    member.change_schedule(schedule, 7).unwrap();
+    upgraded.merge_schedule(&json!({"changed_at_ms": 7}).to_string()).unwrap();
+    synchronize(&upgraded, &member);
+    assert!(upgraded.schedule().order.is_some() && upgraded.schedule() == member.schedule());
 }
