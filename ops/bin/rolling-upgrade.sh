@@ -57,11 +57,18 @@ on() {
   "${remote[@]}" "${host_of[$node]}" "$*"
 }
 
+# Runs a command of raftpool on a node. A key that only the new binary knows stops the installed one.
+cli() {
+  local node=$1 new="'$program.new'"
+  shift
+  on "$node" "if [ -x $new ] && ! '$program' config check '$config' >/dev/null 2>&1; then $new $*; else '$program' $*; fi"
+}
+
 # Prints the JSON output of `cluster status` or `cluster check` on a node, or `null` without a
 # response. The exit code reflects every warning, so it is ignored.
 query() {
   local json
-  json=$(on "$1" "'$program' cluster $2 '$config' --output json" </dev/null 2>/dev/null | jq --compact-output . 2>/dev/null) || true
+  json=$(cli "$1" "cluster $2 '$config' --output json" </dev/null 2>/dev/null | jq --compact-output . 2>/dev/null) || true
   echo "${json:-null}"
 }
 
@@ -146,7 +153,7 @@ upgrade() {
   was_serving=$(state_of "$node" | jq '.serving != false')
   if [ "$must_drain" = yes ]; then
     say "node $node: draining"
-    on "$node" "'$program' node drain '$config'" </dev/null || fail "node $node: cannot drain the node"
+    cli "$node" "node drain '$config'" </dev/null || fail "node $node: cannot drain the node"
   fi
   say "node $node: restarting"
   on "$node" "mv -f '$program.new' '$program' && $restart" </dev/null || fail "node $node: cannot restart the node"
