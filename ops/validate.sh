@@ -49,7 +49,8 @@ credentials() {
   wanted=$(printf '[%s] /etc/raftpool/secrets/%s\n' wallet wallet-password api.tls.acme acme-hmac-key \
     accounts accounts.key notifications.mail mail-password notifications.sms.twilio twilio-token \
     notifications.sms.vonage vonage-secret notifications.sms.gateway gateway-secret notifications.telegram telegram-token \
-    backup.remote backup-secret-key archive.remote archive-secret-key gateways.paypal paypal-secret \
+    backup.remote backup-passphrase backup.remote backup-secret-key \
+    archive.remote archive-passphrase archive.remote archive-secret-key gateways.paypal paypal-secret \
     gateways.stripe stripe-key coins.monero.wallet monero-wallet-password coins.monero.options monero-daemon-password)
   [ "$found" = "$wanted" ] || fail "the installed example has these secrets: $found"
 }

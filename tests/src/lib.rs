@@ -31,6 +31,7 @@ pub mod pages;
 pub mod processes;
 pub mod prometheus;
 pub mod proxy;
+pub mod remote;
 pub mod s3;
 pub mod scenario;
 pub mod switches;

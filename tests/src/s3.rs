@@ -12,7 +12,7 @@ use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
 use crate::processes::DEADLINE;
-use crate::{environment, wait};
+use crate::{environment, remote, wait};
 
 pub use proxy::{AwkwardBucket, Fault, Operation, QUOTA_EXCEEDED};
 
@@ -26,6 +26,7 @@ pub struct S3Server {
     child: Option<Child>,
     directory: TempDir,
     address: SocketAddr,
+    passphrase_line: String,
 }
 
 impl S3Server {
@@ -46,7 +47,8 @@ impl S3Server {
         let directory = tempfile::tempdir()?;
         std::fs::create_dir_all(directory.path().join("buckets").join(BUCKET))?;
         std::fs::write(directory.path().join("secret"), SECRET_KEY)?;
-        let mut server = Self { child: None, directory, address };
+        let passphrase_line = remote::write_passphrase(directory.path())?;
+        let mut server = Self { child: None, directory, address, passphrase_line };
         server.resume().await?;
         Ok(server)
     }
@@ -93,11 +95,16 @@ impl S3Server {
         self.section_at(self.address, name, prefix)
     }
 
+    /// Returns the line of [`Self::section`] that releases up to 0.11.0 reject.
+    pub fn passphrase_line(&self) -> &str {
+        &self.passphrase_line
+    }
+
     fn section_at(&self, address: SocketAddr, name: &str, prefix: &str) -> String {
-        let secret = self.directory.path().join("secret");
+        let (secret, passphrase) = (self.directory.path().join("secret"), &self.passphrase_line);
         format!(
             "[{name}]\nurl = \"http://{address}\"\nbucket = \"{BUCKET}\"\nprefix = \"{prefix}\"\n\
-             key_id = \"{KEY_ID}\"\nsecret_key_file = {secret:?}\n"
+             key_id = \"{KEY_ID}\"\n{passphrase}secret_key_file = {secret:?}\n"
         )
     }
 
@@ -119,5 +126,10 @@ impl S3Server {
     /// Returns a client for the location under `prefix`.
     pub fn storage(&self, prefix: &str) -> Result<Storage> {
         Ok(Storage::bucket(&self.bucket(prefix))?)
+    }
+
+    /// Returns a client for the encrypted folder under `prefix`, which it creates if necessary.
+    pub async fn folder(&self, prefix: &str) -> Result<Storage> {
+        Ok(remote::vault(self.storage(prefix)?).folders_to_write().await?.0)
     }
 }

@@ -1,7 +1,9 @@
 //! Backup contents and remote backups, shared by the node and `raftpool backup`.
 //!
-//! A remote location holds `backups/OWNER/NAME.json`, the index of one backup's files, and
-//! `files/OWNER/HASH`, which stores each distinct file of the ledger once. `OWNER` consists of a
+//! The [encrypted folder](raftpool_object_storage::Vault) of a remote location holds
+//! `backups/OWNER/NAME.json`, the index of one backup's files, and `files/OWNER/HASH`, which stores
+//! each distinct file of the ledger once, under its blinded hash. Releases up to 0.11.0 have the same
+//! layout without encryption, outside that folder. `OWNER` consists of a
 //! cluster ID and a node ID. Only that node writes or deletes there, so nodes that share a bucket
 //! need no locks. The archive is [stored separately](raftpool_archive::Locations).
 //!
@@ -23,7 +25,7 @@ use std::path::Path;
 use anyhow::Context;
 use raftpool_ledger::archive::Segment;
 use raftpool_ledger::command::ArchiveFile;
-use raftpool_object_storage::{Object, Storage};
+use raftpool_object_storage::{Object, Storage, StorageError};
 use raftpool_store::{
     ARCHIVE_ATTACHMENT, Attachment, BACKUP_MANIFEST, BackupFile, BackupInfo, Checks, Identity,
 };
@@ -34,7 +36,7 @@ pub use download::{download, list_remote, verify_remote_archive};
 pub use index::Index;
 pub use lost_ledger::{LostLedger, UnreadableRemote, find_lost_ledger};
 pub(crate) use lost_ledger::{add_clusters_with_backups, wait_for_lost_ledger_check};
-pub(crate) use maintenance::{CheckProgress, Maintenance};
+pub(crate) use maintenance::{CheckProgress, Maintenance, Survey};
 pub(crate) use own::OwnBackups;
 pub use summary::{LedgerSummary, RestoreSummary};
 pub(crate) use upload::absent_from_archive;
@@ -70,17 +72,27 @@ pub fn remote_checks(directory: &Path, node: u64, now_ms: u64) -> Checks {
 /// A backup in a remote location.
 #[derive(Debug, Clone)]
 pub struct RemoteBackup {
+    storage: Storage,
     owner: String,
     /// The name of the local backup that it is a copy of.
     pub name: String,
 }
 
 impl RemoteBackup {
-    /// Reads the index. The inner error means that it is corrupt or from a newer version.
-    pub async fn index(&self, storage: &Storage) -> anyhow::Result<anyhow::Result<Index>> {
-        let key = self.index_key();
-        let index = Index::parse(&storage.get(&key).await?);
+    /// Reads the index. The inner error means that it is corrupt, forged or from a newer version.
+    pub async fn index(&self) -> anyhow::Result<anyhow::Result<Index>> {
+        let (storage, key) = (&self.storage, self.index_key());
+        let index = match storage.get(&key).await {
+            Err(error @ StorageError::Damaged { .. }) => return Ok(Err(error.into())),
+            read => Index::parse(&read?),
+        };
         Ok(index.with_context(|| format!("invalid index {storage}/{key}")))
+    }
+
+    /// Returns whether the backup is encrypted. Anybody who can write to the location may have
+    /// planted one that is not.
+    pub fn is_encrypted(&self) -> bool {
+        self.storage.is_encrypted()
     }
 
     /// Returns the ID of the cluster that created the backup, in hexadecimal.
@@ -89,18 +101,24 @@ impl RemoteBackup {
     }
 
     /// Reads the backup's metadata and the content of its manifest.
-    pub async fn manifest(&self, storage: &Storage) -> anyhow::Result<(BackupInfo, Vec<u8>)> {
-        let Index { info, files, .. } = self.index(storage).await??;
+    pub async fn manifest(&self) -> anyhow::Result<(BackupInfo, Vec<u8>)> {
+        let Index { info, files, .. } = self.index().await??;
         let file = files.iter().find(|file| file.name == BACKUP_MANIFEST);
         let file = file.with_context(|| format!("{} has no manifest", self.name))?;
-        Ok((info, storage.get(&self.file_key(file)).await?.to_vec()))
+        Ok((info, self.storage.get(&self.file_key(file)).await?.to_vec()))
     }
 
-    fn from_index_object(object: &Object) -> Option<Self> {
+    /// Lists the backups whose indexes are below `prefix`.
+    async fn list(storage: &Storage, prefix: &str) -> Result<Vec<Self>, StorageError> {
+        let objects = storage.list(prefix).await?;
+        Ok(objects.iter().filter_map(|it| Self::from_index_object(storage, it)).collect())
+    }
+
+    fn from_index_object(storage: &Storage, object: &Object) -> Option<Self> {
         let rest = object.key.strip_prefix("backups/")?.strip_suffix(".json")?;
         let (owner, name) = rest.split_once('/')?;
-        let (owner, name) = (owner.to_owned(), name.to_owned());
-        (!name.contains('/')).then_some(Self { owner, name })
+        let (storage, owner, name) = (storage.clone(), owner.to_owned(), name.to_owned());
+        (!name.contains('/')).then_some(Self { storage, owner, name })
     }
 
     fn index_key(&self) -> String {
@@ -112,7 +130,7 @@ impl RemoteBackup {
     }
 
     fn file_key(&self, file: &BackupFile) -> String {
-        format!("{}/{}", self.files_prefix(), file.blake3)
+        format!("{}/{}", self.files_prefix(), self.storage.blind(&file.blake3))
     }
 }
 

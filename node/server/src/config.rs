@@ -71,6 +71,7 @@ pub use health::HealthSection;
 pub use init::{Membership, NewNode, NewWallet};
 pub(crate) use listening::is_dual_stack;
 pub use location::LocationSection;
+pub use location::read_passphrase;
 pub use notifications::NotificationsSection;
 pub use price::{PriceSection, PriceSource};
 pub use public::{PoolEndpoint, PublicSection};
@@ -102,7 +103,7 @@ pub struct Config {
 
 impl Config {
     /// Reads the file at `path`, applies the overrides from `environment`, validates the result and
-    /// reads the wallet passwords. Fails with the first problem found and its location.
+    /// reads the wallet passwords and the passphrases. Fails with the first problem found and its location.
     pub fn load(
         path: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
@@ -136,7 +137,7 @@ impl Config {
     }
 
     /// Like [`Config::load_without_secrets`], but parses `text`.
-    fn parse_without_secrets(
+    pub(crate) fn parse_without_secrets(
         path: &Path,
         text: &str,
         environment: impl IntoIterator<Item = (String, String)>,
@@ -237,6 +238,9 @@ impl Config {
     }
 
     fn with_secrets(mut self) -> Result<Self, ConfigError> {
+        for (location, keys) in self.raw.locations() {
+            location.passphrase(&keys)?;
+        }
         for coin in self.raw.coin_configs() {
             if let Some(password) = coin.chain().read_wallet_password()? {
                 let name = coin.kind.coin().name.clone();

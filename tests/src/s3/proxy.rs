@@ -20,6 +20,7 @@ use tokio::task::JoinHandle;
 
 use super::{BUCKET, S3Server};
 use crate::files::files_under;
+use crate::remote::is_in;
 
 /// The error code of a write that exceeds the quota, as in MinIO.
 pub const QUOTA_EXCEEDED: &str = "XMinioAdminBucketQuotaExceeded";
@@ -133,11 +134,14 @@ impl AwkwardBucket {
         self.shared.conditions().cold_keys.clone()
     }
 
-    /// Returns the keys of the objects that begin with `prefix` and a slash, without any fault.
-    pub async fn keys(&self, prefix: &str) -> Result<Vec<String>> {
+    /// Returns the keys of the objects in a folder such as `files`, encrypted or not, without any
+    /// fault. An empty name selects all but the key files, without which no node can start to upload.
+    pub async fn keys(&self, folder: &str) -> Result<Vec<String>> {
         let _unchanged = self.shared.changes.read().await;
-        let objects = self.server.storage("")?.list(prefix).await?;
-        Ok(objects.into_iter().map(|object| object.key).collect())
+        let keys = self.server.storage("")?.list("").await?.into_iter().map(|object| object.key);
+        let is_wanted =
+            |key: &String| if folder.is_empty() { !is_in(key, "keys") } else { is_in(key, folder) };
+        Ok(keys.filter(is_wanted).collect())
     }
 
     /// Returns the key of each request of this kind that has arrived.

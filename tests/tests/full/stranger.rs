@@ -3,6 +3,7 @@
 //! Every private address starts with `127.77.`, and every path, secret and server's error contains
 //! `canary`.
 
+mod bucket;
 mod visitor;
 
 use std::net::{Ipv4Addr, SocketAddr};
@@ -16,6 +17,7 @@ use raftpool_tests::command::{ensure_contains, run};
 use raftpool_tests::devnet::SimulatedNetwork;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::PoolOptions;
+use raftpool_tests::remote::write_passphrase;
 use raftpool_tests::scenario::{PoolView, find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::json;
@@ -105,6 +107,7 @@ async fn failing_services(root: &Path) -> Result<String> {
     create_key_file(root)?;
     let (key_file, secret) = (root.join(KEY_FILE), root.join("secret"));
     std::fs::write(&secret, "canary-secret")?;
+    let passphrase = write_passphrase(root)?;
     let bucket = serve_error(BUCKET, BUCKET_RESPONSE).await?;
     let mail_port = serve_error(MAIL, MAIL_RESPONSE).await?.port();
     Ok(format!(
@@ -113,7 +116,7 @@ async fn failing_services(root: &Path) -> Result<String> {
          username = \"canary-user\"\npassword_file = {secret:?}\n\
          [backup]\ndirectory = \"backups\"\n\
          [backup.remote]\nurl = \"http://{bucket}\"\nbucket = \"canary-bucket\"\n\
-         key_id = \"canary-key\"\nsecret_key_file = {secret:?}\n"
+         key_id = \"canary-key\"\nsecret_key_file = {secret:?}\n{passphrase}"
     ))
 }
 

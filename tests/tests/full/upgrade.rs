@@ -1,6 +1,7 @@
 //! Upgrades from the previous release under load: mixed-version clusters, rollbacks and
 //! finalization. Earlier releases are tested from their recordings, in `quick::released`.
 
+mod bucket;
 mod cli;
 mod floor;
 mod region;

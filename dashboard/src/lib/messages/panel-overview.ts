@@ -84,7 +84,7 @@ export const todo = {
   remoteBackups: "No backup has been copied off the pool’s hosts. Add a remote location.",
   remoteBackupsSteps: {
     title: "Remote backups",
-    text: "On each node, name an S3-compatible bucket and the file with its secret key, and restart the node. `raftpool doctor` tests the bucket.",
+    text: "On each node, name an S3-compatible bucket, the file with its secret key and a file with a passphrase of your choice, and restart the node. Keep a copy of the passphrase, which every restore needs. `raftpool doctor` tests the bucket.",
     keys: [
       "[backup.remote]",
       'url = "https://s3.eu-central-1.amazonaws.com"',
@@ -92,6 +92,7 @@ export const todo = {
       'bucket = "raftpool-backups"',
       'key_id = "ACCESS_KEY_ID"',
       'secret_key_file = "/etc/raftpool/secrets/backup-secret-key"',
+      'passphrase_file = "/etc/raftpool/secrets/backup-passphrase"',
     ].join("\n"),
     topic: "backups",
   },

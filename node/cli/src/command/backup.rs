@@ -2,6 +2,7 @@
 
 mod choice;
 mod download_dir;
+mod passphrase;
 mod source;
 
 use std::collections::BTreeSet;
@@ -37,9 +38,11 @@ use raftpool_store::{
 };
 
 use self::choice::Choice;
+use self::passphrase::PassphraseCommand;
 use self::source::{Location, Purpose, Source};
 use super::examples;
 use crate::arguments::ConfigArgs;
+use crate::confirmation::confirm;
 use crate::own_address;
 
 /// Create, list, verify and restore ledger backups
@@ -74,6 +77,8 @@ pub(crate) enum BackupCommand {
     /// has verified. The node fetches the archive of a remote backup while it runs.
     #[command(after_help = examples::BACKUP_RESTORE)]
     Restore(RestoreArgs),
+    #[command(subcommand)]
+    Passphrase(PassphraseCommand),
 }
 
 #[derive(Debug, Args)]
@@ -86,6 +91,10 @@ pub(crate) struct RestoreArgs {
     /// Use the copy in the remote location even if there is a local one
     #[arg(long)]
     remote: bool,
+    /// Restore the named backup without asking, even if it is an unencrypted remote one, which
+    /// anybody who can write to the location may have planted
+    #[arg(long)]
+    yes: bool,
 }
 
 #[derive(Debug, Args)]
@@ -108,6 +117,7 @@ pub(super) async fn execute(command: &BackupCommand) -> anyhow::Result<ExitCode>
         BackupCommand::List(args) => list(&load(&args.config)?).await?,
         BackupCommand::Verify(args) => return verify(args).await,
         BackupCommand::Restore(args) => restore(args).await?,
+        BackupCommand::Passphrase(command) => passphrase::execute(command).await?,
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -178,21 +188,22 @@ async fn list(config: &Config) -> anyhow::Result<()> {
             Err(error) => println!("{name}: NOT USABLE, {}", error_chain(&error.into())),
         }
     }
-    let Some(storage) = config.open_backup_remote()? else {
+    let Some(vault) = config.open_backup_remote()? else {
         return Ok(());
     };
-    let found = list_remote(&storage).await?;
+    let found = list_remote(&vault).await?;
     if found.is_empty() {
-        println!("no backups in {storage}");
+        println!("no backups in {vault}");
     }
     // An index in cold storage must not hide the backups after it.
     let mut denial = None;
     for backup in found {
         let name = &backup.name;
-        match backup.index(&storage).await {
+        match backup.index().await {
             Ok(Ok(index)) => {
                 let info = &index.info;
-                println!("{name}: remote, {}, {}", completeness(info), describe(info));
+                let mark = if backup.is_encrypted() { "" } else { ", NOT ENCRYPTED" };
+                println!("{name}: remote, {}, {}{mark}", completeness(info), describe(info));
             }
             Ok(Err(error)) => println!("{name}: remote, NOT USABLE, {}", error_chain(&error)),
             // The node that owns the backup deleted it after it was listed.
@@ -231,6 +242,9 @@ async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
     }
     let purpose = Purpose::Verify { is_full: args.full };
     let location = Location::named(&args.node.config, &args.backup, args.remote, purpose).await?;
+    if let Some(warning) = location.forgery_warning() {
+        eprintln!("warning: {warning}");
+    }
     let source = location.fetch(&args.node.config, purpose).await?;
     let (info, skipped, (verified, segments)) = verify_files(&source, args.full)?;
     println!("{}", describe(&info));
@@ -301,7 +315,14 @@ async fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
             }
         }
     };
-    let origin = location.origin(&config).await?;
+    if let Some(warning) = location.forgery_warning() {
+        eprintln!("warning: {warning}");
+        if !args.yes {
+            confirm("Restore it?", false)?;
+            return Err(restart_with("--yes"));
+        }
+    }
+    let origin = location.origin().await?;
     restore_as_owner(&mut config, &origin).await?;
     if replaced > 0 {
         let others = pluralize(replaced, "earlier cluster");
@@ -315,12 +336,14 @@ async fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Replaces the process with this command for the backup `name`, so that root's switch to the node's
-/// user, which repeats the command, does not ask again. Returns only on failure.
-fn restart_with(name: &str) -> anyhow::Error {
-    let restart = |binary| Command::new(binary).args(std::env::args_os().skip(1)).arg(name).exec();
+/// Replaces the process with this command and the operator's response as a further `argument`, so that
+/// root's switch to the node's user, which repeats the command, does not ask again. Returns only on
+/// failure.
+fn restart_with(argument: &str) -> anyhow::Error {
+    let restart =
+        |binary| Command::new(binary).args(std::env::args_os().skip(1)).arg(argument).exec();
     let error = std::env::current_exe().map_or_else(|error| error, restart);
-    anyhow::Error::new(error).context(format!("cannot run `raftpool backup restore {name}`"))
+    anyhow::Error::new(error).context(format!("cannot repeat the command with `{argument}`"))
 }
 
 fn restore_from(config: &Config, source: &Source) -> anyhow::Result<()> {

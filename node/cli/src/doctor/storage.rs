@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raftpool_object_storage::{Storage, StorageError};
+use raftpool_object_storage::{Storage, StorageError, Vault};
 use raftpool_server::config::{Config, ConfigError};
 use raftpool_server::finding::{Finding, error_chain};
 use raftpool_server::host::unix_user::Place;
@@ -25,17 +25,18 @@ pub(super) async fn examine(config: &Config) -> Vec<Finding> {
 
 async fn probe(
     section: &str,
-    opened: Result<Option<Storage>, ConfigError>,
+    opened: Result<Option<Vault>, ConfigError>,
     name: &str,
     needs_delete: bool,
 ) -> Option<Finding> {
-    let storage = match opened {
-        Ok(storage) => storage?,
+    let vault = match opened {
+        Ok(vault) => vault?,
         Err(error) => {
             let advice = format!("correct [{section}], or run this command as root");
             return Some(Finding::problem(section, error_chain(error), &advice));
         }
     };
+    let storage = vault.plain();
     let advice = match (storage.local_directory(), needs_delete) {
         (Some(_), _) => "mount the file system, and let the node's user write to the directory",
         (None, true) => "check the key, and allow it to list, read, write and delete objects",
@@ -55,9 +56,15 @@ async fn probe(
         }
     };
     let pinned = place.as_deref().map(Storage::directory);
-    let probed = pinned.as_ref().unwrap_or(&storage).probe(name, needs_delete);
+    let probed = async {
+        pinned.as_ref().unwrap_or(storage).probe(name, needs_delete).await?;
+        vault.folders().await.map(drop)
+    };
     Some(match tokio::time::timeout(TIMEOUT, probed).await {
         Ok(Ok(())) => Finding::fine(section, format!("{storage} is writable")),
+        Ok(Err(error @ (StorageError::Locked { .. } | StorageError::Damaged { .. }))) => {
+            Finding::problem(section, error_chain(error), "see `raftpool help BackupNotCopied`")
+        }
         Ok(Err(error @ StorageError::Denied { .. })) => {
             Finding::problem(section, error_chain(error), advice)
         }

@@ -8,17 +8,21 @@ use anyhow::Context;
 use raftpool_archive::{Locations, RemoteCopies, has_hash};
 use raftpool_ledger::archive::Segment;
 use raftpool_ledger::command::ArchiveFile;
-use raftpool_object_storage::Storage;
+use raftpool_object_storage::Vault;
 use raftpool_store::{BackupFile, Checks};
 
 use super::{Index, RemoteBackup, check_key};
 use crate::terminal::formatting::error_chain;
 use crate::terminal::progress::Progress;
 
-/// Lists the backups of all nodes and clusters in a location, ordered by log index.
-pub async fn list_remote(storage: &Storage) -> anyhow::Result<Vec<RemoteBackup>> {
-    let indexes = storage.list("backups").await?;
-    let mut backups: Vec<_> = indexes.iter().filter_map(RemoteBackup::from_index_object).collect();
+/// Lists the backups of all nodes and clusters in a location, ordered by log index. Of two copies of
+/// a backup, the unencrypted one is the later.
+pub async fn list_remote(vault: &Vault) -> anyhow::Result<Vec<RemoteBackup>> {
+    let (mut storages, mut backups) = (vault.folders().await?, Vec::new());
+    storages.push(vault.plain().clone());
+    for storage in &storages {
+        backups.extend(RemoteBackup::list(storage, "backups").await?);
+    }
     backups.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(backups)
 }
@@ -33,12 +37,11 @@ pub async fn list_remote(storage: &Storage) -> anyhow::Result<Vec<RemoteBackup>>
 ///
 /// Fails if a request fails or a file is missing or corrupt. The error names the file.
 pub async fn download(
-    storage: &Storage,
     backup: &RemoteBackup,
     target: &Path,
     (local, checks): (&Path, &Checks),
 ) -> anyhow::Result<usize> {
-    let index = backup.index(storage).await??;
+    let (storage, index) = (&backup.storage, backup.index().await??);
     let stored = storage.list(&backup.files_prefix()).await?;
     let checked = stored.iter().filter(|object| checks.contains(&check_key(storage, object)));
     let checked: BTreeSet<&String> = checked.map(|object| &object.key).collect();
@@ -53,7 +56,7 @@ pub async fn download(
         {
             skipped += 1;
         } else if file.verify(&path).is_err() {
-            fetch(storage, backup, file, &path).await?;
+            fetch(backup, file, &path).await?;
         }
         progress.advance(file.size_bytes);
     }
@@ -106,13 +109,8 @@ fn prepare(target: &Path, index: &Index) -> std::io::Result<()> {
     Ok(())
 }
 
-async fn fetch(
-    storage: &Storage,
-    backup: &RemoteBackup,
-    file: &BackupFile,
-    path: &Path,
-) -> anyhow::Result<()> {
-    let key = backup.file_key(file);
+async fn fetch(backup: &RemoteBackup, file: &BackupFile, path: &Path) -> anyhow::Result<()> {
+    let (storage, key) = (&backup.storage, backup.file_key(file));
     let name = format!("`{}` of {}", file.name, backup.name);
     let fetched = storage.get_to_file(&key, path).await;
     fetched.with_context(|| format!("cannot download {name}"))?;

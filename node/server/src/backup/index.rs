@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::LedgerSummary;
 use crate::ledger_verifier::pruned_segments;
 
-/// Earlier releases ignore the fields that they do not know, and can still restore the ledger.
+/// A release ignores the fields that it does not know, and can still restore the ledger.
 const INDEX_VERSION: u32 = 1;
 
 /// The metadata and file list needed to reassemble a backup.
@@ -61,7 +61,7 @@ impl Index {
         let Version { version } = serde_json::from_slice(bytes)?;
         ensure!(version <= INDEX_VERSION, "version {version} is not supported: use a newer binary");
         let index: Self = serde_json::from_slice(bytes)?;
-        let are_names_valid = index.own_files().all(|file| is_key(&file.name));
+        let are_names_valid = index.files.iter().all(|file| is_key(&file.name));
         ensure!(are_names_valid, "a file name leads out of the backup");
         Ok(index)
     }
@@ -73,13 +73,6 @@ impl Index {
     /// Returns the files from which the ledger is restored.
     pub(super) fn ledger_files(&self) -> impl Iterator<Item = &BackupFile> {
         self.files.iter().filter(|file| is_of_ledger(file))
-    }
-
-    /// Returns the files that must stay for as long as the backup does. They include the archive
-    /// files that it lacks, because an earlier backup may have uploaded the last intact copy.
-    pub(super) fn own_files(&self) -> impl Iterator<Item = &BackupFile> {
-        let lacking = self.info.missing.iter().filter(|_| self.archive.is_none());
-        self.files.iter().chain(lacking)
     }
 
     /// Returns the archive files that are stored separately.

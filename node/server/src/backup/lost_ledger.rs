@@ -127,10 +127,10 @@ pub(crate) async fn add_clusters_with_backups(
 
 /// Returns the name of the remote location and its backups.
 async fn remote_backups(config: &Config) -> anyhow::Result<Option<(String, Vec<RemoteBackup>)>> {
-    let Some(storage) = config.open_backup_remote()? else {
+    let Some(vault) = config.open_backup_remote()? else {
         return Ok(None);
     };
-    let listed = tokio::time::timeout(REMOTE_TIMEOUT, list_remote(&storage)).await;
-    let backups = listed.with_context(|| format!("{storage} does not respond"))??;
-    Ok(Some((storage.to_string(), backups)))
+    let listed = tokio::time::timeout(REMOTE_TIMEOUT, list_remote(&vault)).await;
+    let backups = listed.with_context(|| format!("{vault} does not respond"))??;
+    Ok(Some((vault.to_string(), backups)))
 }

@@ -5,6 +5,7 @@
 
 mod check;
 mod prune;
+mod retire;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,6 +29,8 @@ pub(crate) struct Maintenance {
     failed_at_ms: BTreeMap<String, u64>,
     /// Those among them that have no intact local copy.
     irreparable: BTreeSet<String>,
+    /// The earlier storages in which the node has nothing left.
+    retired: BTreeSet<String>,
 }
 
 struct StoredIndex {
@@ -63,6 +66,7 @@ impl Maintenance {
             newest: None,
             failed_at_ms: BTreeMap::new(),
             irreparable: BTreeSet::new(),
+            retired: BTreeSet::new(),
         }
     }
 
@@ -108,7 +112,8 @@ impl Maintenance {
     /// Returns the names of the backups, oldest first, and forgets the indexes to read again.
     async fn list_names(&mut self, storage: &Storage, now_ms: u64) -> anyhow::Result<Vec<String>> {
         let objects = storage.list(&self.own.indexes_prefix()).await?;
-        let sized = |it: &Object| Some((RemoteBackup::from_index_object(it)?.name, it.size_bytes));
+        let sized =
+            |it: &Object| Some((RemoteBackup::from_index_object(storage, it)?.name, it.size_bytes));
         let sizes = BTreeMap::from_iter(objects.iter().filter_map(sized));
         self.indexes.retain(|name, stored| {
             sizes.get(name) == Some(&stored.size_bytes)
@@ -120,7 +125,7 @@ impl Maintenance {
     }
 
     async fn load(&mut self, survey: &Survey, name: &str) -> ListedBackup {
-        let backup = self.own.backup(name);
+        let backup = self.own.backup(&survey.storage, name);
         if let Some(stored) = self.indexes.get(name) {
             return ListedBackup { backup, index: Ok(stored.index.clone()), is_index_intact: true };
         }

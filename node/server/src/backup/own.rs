@@ -49,8 +49,9 @@ impl OwnBackups {
         Arc::new(Self { identity, directory, keep, activity: watch::Sender::default() })
     }
 
-    pub(super) fn backup(&self, name: &str) -> RemoteBackup {
-        RemoteBackup { owner: owner_name(self.identity), name: name.to_owned() }
+    pub(super) fn backup(&self, storage: &Storage, name: &str) -> RemoteBackup {
+        let (storage, owner) = (storage.clone(), owner_name(self.identity));
+        RemoteBackup { storage, owner, name: name.to_owned() }
     }
 
     pub(super) fn indexes_prefix(&self) -> String {

@@ -1,5 +1,5 @@
 //! Tests of remote backups in a directory: deduplication, retention with multiple nodes,
-//! interruptions and corruption.
+//! interruptions and corruption. Most use no encryption, which hides the keys that they inspect.
 
 mod pruning;
 
@@ -47,7 +47,7 @@ impl BackupFixture {
         own.upload(&self.storage, &name, now_ms).await?;
         let mut maintenance = Maintenance::new(own);
         let mut survey = maintenance.survey(self.storage.clone(), now_ms).await?;
-        let pruned = maintenance.prune(&mut survey, None).await;
+        let pruned = maintenance.prune(&mut survey).await;
         maintenance.check(&mut survey, || false).await?;
         pruned
     }
@@ -55,10 +55,10 @@ impl BackupFixture {
     /// Downloads and verifies every remote backup, and returns their names.
     async fn verified(&self) -> anyhow::Result<Vec<String>> {
         let mut names = Vec::new();
-        for backup in list_remote(&self.storage).await? {
+        for backup in RemoteBackup::list(&self.storage, "backups").await? {
             let target = tempfile::tempdir()?;
             let nothing = (self.root.path(), &Checks::default());
-            download(&self.storage, &backup, target.path(), nothing).await?;
+            download(&backup, target.path(), nothing).await?;
             verify_backup(target.path(), |_| Ok(()))?;
             names.push(backup.name);
         }
@@ -162,7 +162,7 @@ async fn corrupt_local_backup_is_not_uploaded() {
     fs::write(fixture.recorded.join("CURRENT"), "damaged").unwrap();
     let error = fixture.upload(1, 1, 0).await.unwrap_err().to_string();
     assert!(error.contains("CURRENT"), "{error}");
-    assert!(list_remote(&fixture.storage).await.unwrap().is_empty());
+    assert!(RemoteBackup::list(&fixture.storage, "backups").await.unwrap().is_empty());
     let keys: BTreeSet<_> = fixture.files().await.into_iter().map(|it| it.key).collect();
     assert!(!keys.contains(&key_of_node(1, "files", &current.blake3)));
 }

@@ -31,7 +31,7 @@ impl OwnBackups {
         name: &str,
         now_ms: u64,
     ) -> anyhow::Result<Vec<BackupFile>> {
-        let (backup, path) = (self.backup(name), self.directory.join(name));
+        let (backup, path) = (self.backup(storage, name), self.directory.join(name));
         let index = self.local_index(name).await;
         let index = index.inspect_err(|_| Checks::of_backup(&path, now_ms).discard())?;
         self.claim(&backup, &index).await;
@@ -63,7 +63,7 @@ impl OwnBackups {
         self.report(|it| it.completed.push((name.to_owned(), index.clone(), size_bytes)));
         let is_lost =
             |file: &BackupFile| index.info.missing.iter().any(|it| it.blake3 == file.blake3);
-        let awaited = index.archive_files().iter().filter(|it| !is_stored(it) && !is_lost(it));
+        let awaited = index.archive_files().iter().filter(|it| !is_lost(it));
         Ok(awaited.cloned().collect())
     }
 

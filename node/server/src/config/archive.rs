@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use raftpool_archive::Locations;
 use raftpool_base::time::WEEK_MS;
 use raftpool_config::require;
-use raftpool_object_storage::Storage;
+use raftpool_object_storage::Vault;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -68,7 +68,7 @@ impl Config {
 
     /// Opens `[archive.remote]`, if it is configured. Blocks to read the credentials, but sends no
     /// request.
-    pub fn open_archive_remote(&self) -> Result<Option<Storage>, ConfigError> {
+    pub fn open_archive_remote(&self) -> Result<Option<Vault>, ConfigError> {
         let remote = self.raw.archive.remote.as_ref();
         let opened = remote.map(|remote| self.open_location(remote, &REMOTE_KEYS));
         opened.transpose()

@@ -4,7 +4,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use raftpool_config::require;
-use raftpool_object_storage::Storage;
+use raftpool_object_storage::Vault;
 use raftpool_store::BACKUPS_DIRECTORY;
 use rustix::fs::{Access, access};
 use schemars::JsonSchema;
@@ -34,8 +34,8 @@ pub struct BackupSection {
     /// Command and arguments that copy each new backup off the host. `{path}` is replaced with the
     /// backup's directory and `{name}` with its name. Every user of the host can see the arguments.
     pub copy_command: Vec<String>,
-    /// A bucket or directory to which each new backup is copied, storing unchanged files once. Nodes
-    /// can share one location. A failed copy is retried every minute. It also holds the archive,
+    /// A bucket or directory to which each new backup is copied, encrypted, storing unchanged files
+    /// once. Nodes can share one location. A failed copy is retried every minute. It also holds the archive,
     /// unless `[archive.remote]` is set.
     pub remote: Option<LocationSection>,
 }
@@ -87,7 +87,7 @@ impl Config {
 
     /// Opens `[backup.remote]`, if it is configured. Blocks to read the credentials, but sends no
     /// request.
-    pub fn open_backup_remote(&self) -> Result<Option<Storage>, ConfigError> {
+    pub fn open_backup_remote(&self) -> Result<Option<Vault>, ConfigError> {
         let remote = self.raw.backup.remote.as_ref();
         let opened = remote.map(|remote| self.open_location(remote, &REMOTE_KEYS));
         opened.transpose()

@@ -1,12 +1,13 @@
 //! Configuration section that selects a directory or an S3-compatible bucket.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use hyper::Uri;
 use raftpool_api::input::trimmed;
 use raftpool_config::require;
 use raftpool_config::text::{read_secret, read_text};
-use raftpool_object_storage::{Bucket, Storage, is_key};
+use raftpool_object_storage::{Bucket, KeyCache, Storage, Vault, is_key};
+use raftpool_secrets::password::CHARS_MIN;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
@@ -14,15 +15,21 @@ use super::{Config, ConfigError};
 
 const DEFAULT_REGION: &str = "us-east-1";
 
+/// Shared by the whole process, which opens a location for each use.
+static KEYS: KeyCache = KeyCache::new();
+
 /// A directory or an S3-compatible bucket.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LocationSection {
-    /// Directory to use instead of a bucket, such as a network mount. It must exist. Excludes all
-    /// other keys.
+    /// File with the passphrase that encrypts everything in the location, of at least 15 characters.
+    /// It is required, and the same on every node. Nothing can be restored without it, so keep a copy.
+    pub passphrase_file: Option<PathBuf>,
+    /// Directory to use instead of a bucket, such as a network mount. It must exist. Excludes the
+    /// keys of a bucket.
     pub directory: Option<PathBuf>,
     /// URL of the S3-compatible server without the bucket, such as
-    /// "https://s3.eu-central-1.amazonaws.com". With http://, data is sent unencrypted.
+    /// "https://s3.eu-central-1.amazonaws.com". With http://, only the objects are encrypted.
     #[serde(default, deserialize_with = "path_like")]
     pub url: Option<String>,
     /// Name of the bucket, which must exist.
@@ -54,6 +61,7 @@ pub struct LocationSection {
 /// The full names of the keys of one [`LocationSection`], for error messages.
 pub(crate) struct LocationKeys {
     pub(super) section: &'static str,
+    pub(super) passphrase_file: &'static str,
     pub(super) directory: &'static str,
     pub(super) url: &'static str,
     pub(super) bucket: &'static str,
@@ -71,6 +79,7 @@ macro_rules! location_keys {
     ($section:literal) => {
         $crate::config::location::LocationKeys {
             section: $section,
+            passphrase_file: concat!($section, ".passphrase_file"),
             directory: concat!($section, ".directory"),
             url: concat!($section, ".url"),
             bucket: concat!($section, ".bucket"),
@@ -147,25 +156,62 @@ impl LocationSection {
         )
     }
 
-    /// Returns every configured path except the secret file, each with its key.
+    /// Returns every configured path except the secret files, each with its key.
     pub(super) fn paths_mut(&mut self, keys: &LocationKeys) -> Vec<(&'static str, &mut PathBuf)> {
         let directory = self.directory.as_mut().map(|path| (keys.directory, path));
         let ca_file = self.ca_file.as_mut().map(|path| (keys.ca_file, path));
         directory.into_iter().chain(ca_file).collect()
     }
 
-    pub(super) fn secret_file_mut(
+    pub(super) fn secret_files_mut(
         &mut self,
         keys: &LocationKeys,
-    ) -> Option<(&'static str, &mut PathBuf)> {
-        let file = self.secret_key_file.as_mut();
-        file.map(|file| (keys.secret_key_file, file))
+    ) -> Vec<(&'static str, &mut PathBuf)> {
+        let secret_key = self.secret_key_file.as_mut().map(|file| (keys.secret_key_file, file));
+        let passphrase = self.passphrase_file.as_mut().map(|file| (keys.passphrase_file, file));
+        secret_key.into_iter().chain(passphrase).collect()
+    }
+
+    /// Reads the passphrase. [`Self::check`] does not require it, because the commands that prepare
+    /// an upgrade share their file with a running release that rejects the key.
+    pub(super) fn passphrase(&self, keys: &LocationKeys) -> Result<String, ConfigError> {
+        let Some(file) = &self.passphrase_file else {
+            let problem = format!(
+                "is required, because everything in [{}] is encrypted: write a passphrase of at \
+                 least {CHARS_MIN} characters to a file, the same on every node, and name that \
+                 file here. Keep a copy with the wallet's seed; see `raftpool help backups`",
+                keys.section
+            );
+            return Err(ConfigError::Value { key: keys.passphrase_file.into(), problem });
+        };
+        read_passphrase(keys.passphrase_file, file)
     }
 }
 
+/// Reads the passphrase of a remote location from `file`, which errors call `key`.
+pub fn read_passphrase(key: &'static str, file: &Path) -> Result<String, ConfigError> {
+    let passphrase = read_secret(key, file)?;
+    let problem = format!(
+        "wrong or weak passphrase in {}: expected at least {CHARS_MIN} characters, because whoever \
+         holds the backups can test guesses",
+        file.display()
+    );
+    require(passphrase.chars().count() >= CHARS_MIN, key, problem)?;
+    Ok(passphrase)
+}
+
 impl Config {
-    /// Opens a storage location, reading its credential files. Blocks, but sends no request.
+    /// Opens a storage location, reading its secret files. Blocks, but sends no request.
     pub(crate) fn open_location(
+        &self,
+        section: &LocationSection,
+        keys: &LocationKeys,
+    ) -> Result<Vault, ConfigError> {
+        let storage = self.open_storage(section, keys)?;
+        Ok(Vault::new(storage, &section.passphrase(keys)?, rand::random, &KEYS))
+    }
+
+    fn open_storage(
         &self,
         section: &LocationSection,
         keys: &LocationKeys,

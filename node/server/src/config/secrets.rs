@@ -10,6 +10,7 @@ use super::ConfigError;
 use super::acme::EXTERNAL_ACCOUNT_KEY;
 use super::backup::REMOTE_KEYS;
 use super::certificate_check::WORLD_READABLE;
+use super::location::{LocationKeys, LocationSection};
 use super::sections::RawConfig;
 
 impl RawConfig {
@@ -29,14 +30,24 @@ impl RawConfig {
         let acme = self.api.tls.as_mut().and_then(|tls| tls.acme.as_mut());
         let external = acme.and_then(|acme| acme.external_account_key_file.as_mut());
         files.extend(external.map(|file| (EXTERNAL_ACCOUNT_KEY, file)));
-        let remote = self.backup.remote.as_mut();
-        files.extend(remote.and_then(|remote| remote.secret_file_mut(&REMOTE_KEYS)));
-        let (remote, keys) = (self.archive.remote.as_mut(), &super::archive::REMOTE_KEYS);
-        files.extend(remote.and_then(|remote| remote.secret_file_mut(keys)));
+        if let Some(remote) = &mut self.backup.remote {
+            files.extend(remote.secret_files_mut(&REMOTE_KEYS));
+        }
+        if let Some(remote) = &mut self.archive.remote {
+            files.extend(remote.secret_files_mut(&super::archive::REMOTE_KEYS));
+        }
         files
     }
 
-    /// Rejects a credential for another service that is a wallet's password or the accounts key.
+    /// Returns the configured remote locations, each with the names of its keys.
+    pub(super) fn locations(&self) -> Vec<(&LocationSection, LocationKeys)> {
+        let backup = self.backup.remote.as_ref().map(|it| (it, REMOTE_KEYS));
+        let archive = self.archive.remote.as_ref().map(|it| (it, super::archive::REMOTE_KEYS));
+        backup.into_iter().chain(archive).collect()
+    }
+
+    /// Rejects a credential for another service that is a wallet's password, the accounts key or a
+    /// location's passphrase.
     /// Contents are compared as well as paths, because links and systemd credentials give one secret
     /// several paths.
     pub(super) fn check_not_own_secret(
@@ -49,6 +60,10 @@ impl RawConfig {
         let mut secrets = self.wallet_password_files();
         if let Some(accounts) = &self.accounts {
             secrets.push(("accounts.key_file".into(), accounts.key_file.clone()));
+        }
+        for (location, keys) in self.locations() {
+            let file = location.passphrase_file.clone();
+            secrets.extend(file.map(|file| (keys.passphrase_file.into(), file)));
         }
         secrets.iter().try_for_each(|(own_key, own)| {
             let is_same = own == file || (credential.is_some() && credential == content(own));

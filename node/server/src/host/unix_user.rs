@@ -45,7 +45,7 @@ pub struct NotOwner {
 
 /// Whose files a command can read after root has switched to the node's user.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ReadAccess {
+pub enum ReadAccess {
     Owner,
     Root,
 }
@@ -137,7 +137,7 @@ pub fn ensure_owner(directory: &Path) -> anyhow::Result<()> {
 /// # Errors
 /// Fails like [`ensure_owner`], if root cannot switch to the user, or if root would create a ledger
 /// in a place that another user can redirect.
-pub(crate) fn become_owner(directory: &Path, access: ReadAccess) -> anyhow::Result<()> {
+pub fn become_owner(directory: &Path, access: ReadAccess) -> anyhow::Result<()> {
     leave_root(directory, access)?;
     if geteuid().is_root() {
         let Walk { directory: parent, last: (path, last), exposed, .. } =

@@ -20,7 +20,7 @@ use raftpool_ledger::archive::ArchivedCluster;
 use raftpool_ledger::cluster::{BoxFuture, read};
 use raftpool_ledger::coin::{Coin, CoinCluster};
 use raftpool_ledger::view::LedgerView;
-use raftpool_object_storage::{Storage, StorageError};
+use raftpool_object_storage::{StorageError, Vault};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{ArchiveRequest, ArchiveResponse, NodeRequest, NodeResponse};
@@ -46,7 +46,7 @@ const LISTED_MAX: usize = 3;
 /// This node's archive state and metrics for all coins.
 pub(super) struct NodeArchive {
     pub(super) holdings: Arc<Holdings>,
-    remote: Option<Storage>,
+    remote: Option<Vault>,
     open_backups: Option<OpenBackups>,
     check_interval: Duration,
     scrub_interval: Duration,

@@ -18,7 +18,7 @@ use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, StateError};
-use raftpool_object_storage::Storage;
+use raftpool_object_storage::Vault;
 use tokio::time::Instant;
 
 use self::remote::RemoteState;
@@ -59,7 +59,7 @@ pub struct ArchiverDeps {
     pub holdings: Arc<Holdings>,
     pub peers: Arc<dyn Peers>,
     /// Optional remote storage. If it is set, a segment must be copied there before it is pruned.
-    pub remote: Option<Storage>,
+    pub remote: Option<Vault>,
     /// Interval at which each file is read and hashed again.
     pub scrub_interval: Duration,
     /// How long the leader waits for the remaining nodes once a majority holds a segment, and how

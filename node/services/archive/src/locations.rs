@@ -1,87 +1,104 @@
 //! Where the remote copies of archive files are.
 //!
-//! The archive is stored once, under the names that the ledger records. Those end in a part of the
-//! file's hash, so nodes and pools that share a location need no locks.
+//! The archive is stored once, encrypted, under the blinded forms of the names that the ledger records.
+//! Those end in a part of the file's hash, so nodes and pools that share a location need no locks.
+//! The unencrypted copies of releases up to 0.11.0 are still read, because the ledger has their hashes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use raftpool_object_storage::{Storage, StorageError};
+use raftpool_object_storage::{Storage, StorageError, Vault};
 
 use crate::error::ArchiverError;
 
-/// The archive's place in the location of the backups.
+/// The archive's place in an encrypted folder, and in the unencrypted location of the backups.
 const ARCHIVE_PREFIX: &str = "archive";
 /// Backups of releases up to 0.9 have their own copy of each archive file, as `files/OWNER/HASH`.
 const BACKUP_FILES_PREFIX: &str = "files";
 
 /// Opens the remote location of the backups, and may block. It is called for each use, so that a
 /// missing or rotated secret needs no restart.
-pub type OpenBackups = Arc<dyn Fn() -> Result<Option<Storage>, StorageError> + Send + Sync>;
+pub type OpenBackups = Arc<dyn Fn() -> Result<Option<Vault>, StorageError> + Send + Sync>;
 
 /// A node's remote locations.
 #[derive(Debug, Clone)]
 pub struct Locations {
     /// The archive's own location.
-    pub archive: Option<Storage>,
+    pub archive: Option<Vault>,
     /// The location of the backups.
-    pub backups: Option<Storage>,
+    pub backups: Option<Vault>,
 }
 
 /// The objects that may be copies of archive files.
 #[derive(Default)]
 pub struct RemoteCopies {
-    /// Storages and keys by file name or by hash, in order of preference.
+    /// Storages and keys by blinded name, file name or hash, in order of preference.
     objects: BTreeMap<String, Vec<(Storage, String)>>,
+    folders: Vec<Storage>,
     failure: Option<String>,
 }
 
 impl Locations {
-    /// Returns the storage that receives the archive: its own, or else a part of the backups'.
-    pub fn target(&self) -> Option<Storage> {
-        self.archive.clone().or_else(|| self.beside_backups())
+    /// Returns the storage that receives the archive: in its own location, or else in the backups'.
+    pub async fn target(&self) -> Result<Option<Storage>, StorageError> {
+        match self.archive.as_ref().or(self.backups.as_ref()) {
+            Some(vault) => Ok(Some(vault.folders_to_write().await?.0.below(ARCHIVE_PREFIX))),
+            None => Ok(None),
+        }
     }
 
-    /// Lists the size of each file that the target has of the coins of these file `names`.
+    /// Lists the size of each of the files with these `names` that the target has.
     pub async fn list_target(&self, names: &[&str]) -> Result<BTreeMap<String, u64>, StorageError> {
-        let mut sizes = BTreeMap::new();
-        if let Some(target) = self.target() {
-            for coin in coins_of(names) {
-                sizes
-                    .extend(target.list(coin).await?.into_iter().map(|it| (it.key, it.size_bytes)));
-            }
-        }
-        Ok(sizes)
+        let Some(target) = self.target().await? else {
+            return Ok(BTreeMap::new());
+        };
+        let objects = target.list("").await?;
+        let sizes = BTreeMap::from_iter(objects.into_iter().map(|it| (it.key, it.size_bytes)));
+        let sized = |name: &&str| Some(((*name).to_owned(), *sizes.get(&target.blind(name))?));
+        Ok(names.iter().filter_map(sized).collect())
     }
 
     /// Lists every copy of the files of the coins of these file `names`, as far as that is possible.
     pub async fn list_copies(&self, names: &[&str]) -> RemoteCopies {
         let mut copies = RemoteCopies::default();
-        for storage in [self.archive.clone(), self.beside_backups()].into_iter().flatten() {
-            for coin in coins_of(names) {
-                copies.add(&storage, coin, |key| key).await;
-            }
+        if let Some(archive) = &self.archive {
+            copies.add_location(archive, archive.plain(), names).await;
         }
         if let Some(backups) = &self.backups {
-            copies.add(backups, BACKUP_FILES_PREFIX, last_segment).await;
+            copies.add_location(backups, &backups.plain().below(ARCHIVE_PREFIX), names).await;
+            copies.add(backups.plain(), BACKUP_FILES_PREFIX, last_segment).await;
         }
         copies
-    }
-
-    fn beside_backups(&self) -> Option<Storage> {
-        self.backups.as_ref().map(|backups| backups.below(ARCHIVE_PREFIX))
     }
 }
 
 impl RemoteCopies {
     /// Returns the storage and the key of each copy of a file. `blake3` is its hash in hexadecimal.
     pub fn of(&self, name: &str, blake3: &str) -> Vec<&(Storage, String)> {
-        [name, blake3].into_iter().filter_map(|it| self.objects.get(it)).flatten().collect()
+        let mut keys = Vec::from_iter(self.folders.iter().map(|folder| folder.blind(name)));
+        keys.extend([name, blake3].map(str::to_owned));
+        keys.iter().filter_map(|key| self.objects.get(key)).flatten().collect()
     }
 
     /// Returns why a location could not be listed, in which case there may be more copies.
     pub fn failure(&self) -> Option<&str> {
         self.failure.as_deref()
+    }
+
+    /// `plain` is where the location has its unencrypted archive.
+    async fn add_location(&mut self, vault: &Vault, plain: &Storage, names: &[&str]) {
+        match vault.folders().await {
+            Ok(folders) => {
+                for folder in folders {
+                    self.add(&folder, ARCHIVE_PREFIX, last_segment).await;
+                    self.folders.push(folder);
+                }
+            }
+            Err(error) => self.failure = Some(ArchiverError::from(error).describe()),
+        }
+        for coin in coins_of(names) {
+            self.add(plain, coin, |key| key).await;
+        }
     }
 
     async fn add(&mut self, storage: &Storage, prefix: &str, identify: fn(&str) -> &str) {
@@ -103,8 +120,12 @@ pub async fn has_hash(storage: &Storage, key: &str, blake3: &str) -> Result<bool
     let add = |bytes: &[u8]| {
         hasher.update(bytes);
     };
-    storage.read(key, add).await?;
-    Ok(hasher.finalize().to_hex().as_str() == blake3)
+    let read = storage.read(key, add).await;
+    match read {
+        Ok(()) => Ok(hasher.finalize().to_hex().as_str() == blake3),
+        Err(StorageError::Damaged { .. }) => Ok(false),
+        Err(error) => Err(error),
+    }
 }
 
 fn coins_of<'a>(names: &[&'a str]) -> BTreeSet<&'a str> {

@@ -1,8 +1,7 @@
 //! Objects in an S3-compatible bucket.
 
 use std::fmt;
-use std::io;
-use std::ops::Range;
+use std::io::{self, Read};
 use std::path::Path;
 use std::time::Duration;
 
@@ -10,14 +9,11 @@ use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::path::Path as ObjectPath;
-use object_store::{
-    GetOptions, MultipartUpload, ObjectMeta, ObjectStore, ObjectStoreExt, RetryConfig,
-};
-use tokio::fs::File;
-use tokio::io::AsyncReadExt;
+use object_store::{MultipartUpload, ObjectMeta, ObjectStore, ObjectStoreExt, RetryConfig};
 
+use crate::directory::blocking;
 use crate::transport::{Denial, Transport};
-use crate::{Chunks, OBJECTS_MAX, Object, StorageError, is_key, joined};
+use crate::{Chunks, OBJECTS_MAX, Object, Source, StorageError, is_key, joined};
 
 /// Timeout for one request including its retries, and for each chunk of a response.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -109,10 +105,10 @@ impl BucketClient {
     pub(crate) async fn put_file(
         &self,
         key: &str,
-        mut source: File,
+        source: Source,
         file: &Path,
     ) -> Result<(), StorageError> {
-        let first = next_part(&mut source, file).await?;
+        let (first, mut source) = next_part(source, file).await?;
         if first.len() < PART_BYTES {
             return self.put(key, first).await;
         }
@@ -123,7 +119,7 @@ impl BucketClient {
             let mut part = first;
             while !part.is_empty() {
                 self.request(key, upload.put_part(part.into())).await?;
-                part = next_part(&mut source, file).await?;
+                (part, source) = next_part(source, file).await?;
             }
             self.request(key, upload.complete()).await.map(drop)
         };
@@ -135,13 +131,9 @@ impl BucketClient {
         sent
     }
 
-    pub(crate) async fn chunks(
-        &self,
-        key: &str,
-        range: Option<Range<u64>>,
-    ) -> Result<Chunks, StorageError> {
-        let (path, options) = (self.path(key), GetOptions::default().with_range(range));
-        let found = self.find(key, self.client.get_opts(&path, options)).await?;
+    pub(crate) async fn chunks(&self, key: &str) -> Result<Chunks, StorageError> {
+        let path = self.path(key);
+        let found = self.find(key, self.client.get(&path)).await?;
         let state = (found.into_stream(), self.object(key));
         let chunks = stream::try_unfold(state, |(mut chunks, object)| async move {
             match with_timeout(chunks.try_next()).await {
@@ -243,11 +235,13 @@ async fn with_timeout<T>(
     })?
 }
 
-async fn next_part(source: &mut File, file: &Path) -> Result<Bytes, StorageError> {
-    let mut part = Vec::new();
-    let read = source.take(PART_BYTES as u64).read_to_end(&mut part).await;
-    read.map_err(StorageError::file(file))?;
-    Ok(part.into())
+async fn next_part(mut source: Source, file: &Path) -> Result<(Bytes, Source), StorageError> {
+    let read = blocking(move || {
+        let mut part = Vec::new();
+        (&mut source).take(PART_BYTES as u64).read_to_end(&mut part)?;
+        Ok((Bytes::from(part), source))
+    });
+    read.await.map_err(StorageError::file(file))
 }
 
 fn to_object(key: &str, found: &ObjectMeta) -> Object {

@@ -1,8 +1,7 @@
 //! Objects as files in a directory.
 
 use std::fs::{self, DirBuilder, File, Metadata};
-use std::io::{self, ErrorKind, Read, SeekFrom};
-use std::ops::Range;
+use std::io::{self, ErrorKind, Read};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
@@ -10,7 +9,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use raftpool_base::durable;
 use tempfile::NamedTempFile;
-use tokio::io::{AsyncReadExt, AsyncSeekExt};
+use tokio::io::AsyncReadExt;
 
 use crate::{Chunks, OBJECTS_MAX, Object, StorageError, is_key, joined};
 
@@ -48,19 +47,9 @@ impl Directory {
         written.await.map_err(|error| storage_error(object, error))
     }
 
-    pub(crate) async fn chunks(
-        &self,
-        key: &str,
-        range: Option<Range<u64>>,
-    ) -> Result<Chunks, StorageError> {
+    pub(crate) async fn chunks(&self, key: &str) -> Result<Chunks, StorageError> {
         let path = self.path(key).await?;
-        let range = range.unwrap_or(0..u64::MAX);
-        let opened = async {
-            let mut file = tokio::fs::File::open(&path).await?;
-            file.seek(SeekFrom::Start(range.start)).await?;
-            io::Result::Ok(file.take(range.end - range.start))
-        };
-        let file = opened.await.map_err(|error| classify(&path, error))?;
+        let file = tokio::fs::File::open(&path).await.map_err(|error| classify(&path, error))?;
         let chunks = stream::try_unfold(file, |mut file| async move {
             let mut chunk = Vec::with_capacity(CHUNK_BYTES);
             let count = file.read_buf(&mut chunk).await?;

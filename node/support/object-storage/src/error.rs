@@ -30,6 +30,15 @@ pub enum StorageError {
         #[source]
         source: Cause,
     },
+    /// An encrypted object is not what was written under its name.
+    #[error("{object} is damaged or forged")]
+    Damaged {
+        /// The object's path or URL.
+        object: String,
+    },
+    /// The passphrase does not open the location, which says nothing about its objects.
+    #[error("{problem}")]
+    Locked { problem: String },
     /// An object or a listing exceeds the limit for one read.
     #[error("{object} is too large to read at once")]
     TooLarge {
@@ -43,7 +52,7 @@ pub enum StorageError {
         #[source]
         source: io::Error,
     },
-    /// A key, a range or a bucket's settings are invalid.
+    /// A key or a bucket's settings are invalid.
     #[error("{problem}")]
     Invalid { problem: String },
 }

@@ -5,19 +5,24 @@
 //! denies access. Credentials are always passed in; the environment and instance metadata services
 //! are never consulted. Operations on a directory have no deadline, because a blocked system call
 //! cannot be cancelled.
+//!
+//! A [`Vault`] returns storage that encrypts what it writes and authenticates what it reads. Sizes
+//! are then those of the content, and callers hide revealing keys with [`Storage::blind`].
 
 #![forbid(unsafe_code)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
 mod bucket;
+mod cipher;
 mod directory;
 mod error;
 #[cfg(test)]
 mod tests;
 mod transport;
+mod vault;
 
 use std::fmt;
-use std::ops::Range;
+use std::io::{Cursor, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -30,10 +35,12 @@ use tokio::time::Instant;
 
 pub use bucket::Bucket;
 use bucket::BucketClient;
+use cipher::Secret;
 use directory::{Directory, PendingFile, blocking};
 pub use error::StorageError;
+pub use vault::{KeyCache, Vault};
 
-/// Maximum size of an object or range that is read into memory.
+/// Maximum size of an object that is read into memory.
 const MEMORY_BYTES_MAX: usize = 256 << 20;
 /// Maximum number of objects in one listing.
 const OBJECTS_MAX: usize = 1_000_000;
@@ -41,12 +48,22 @@ const PROBE_PREFIX: &str = "doctor";
 const RETRY_BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(10));
 
 type Chunks = BoxStream<'static, Result<Bytes, StorageError>>;
+type Source = Box<dyn Read + Send>;
 
 /// A directory or a bucket. Clones share their connections.
 #[derive(Debug, Clone)]
 pub struct Storage {
     backend: Backend,
     retries: Option<Retries>,
+    encryption: Option<Encryption>,
+}
+
+#[derive(Debug, Clone)]
+struct Encryption {
+    secret: Secret,
+    /// The storage's place in the vault's folder. It is part of each object's authenticated name.
+    prefix: String,
+    random: fn() -> [u8; 32],
 }
 
 /// How to repeat the reads of a bucket that is unreachable.
@@ -91,13 +108,17 @@ impl Storage {
     /// because creating it would hide a missing mount.
     pub fn directory(root: impl Into<PathBuf>) -> Self {
         let directory = Directory { root: root.into(), prefix: String::new() };
-        Self { backend: Backend::Directory(directory), retries: None }
+        Self { backend: Backend::Directory(directory), retries: None, encryption: None }
     }
 
     /// Opens storage in a bucket, and fails if the settings are invalid. Sends no request, but may
     /// block to read the system's CA certificates.
     pub fn bucket(bucket: &Bucket) -> Result<Self, StorageError> {
-        Ok(Self { backend: Backend::Bucket(BucketClient::new(bucket)?), retries: None })
+        Ok(Self {
+            backend: Backend::Bucket(BucketClient::new(bucket)?),
+            retries: None,
+            encryption: None,
+        })
     }
 
     /// Returns the part of this storage whose keys begin with `prefix`, which must be a valid key.
@@ -107,10 +128,11 @@ impl Storage {
             Backend::Directory(directory) => Backend::Directory(directory.below(prefix)),
             Backend::Bucket(bucket) => Backend::Bucket(bucket.below(prefix)),
         };
-        Self { backend, retries: self.retries }
+        let below = |it: Encryption| Encryption { prefix: joined(&it.prefix, prefix), ..it };
+        Self { backend, retries: self.retries, encryption: self.encryption.clone().map(below) }
     }
 
-    /// Lets [`Self::get`], [`Self::get_range`], [`Self::get_to_file`] and [`Self::list`] outlast an
+    /// Lets [`Self::get`], [`Self::get_to_file`] and [`Self::list`] outlast an
     /// outage of a bucket.
     #[must_use]
     pub fn with_retries(self, retries: Retries) -> Self {
@@ -126,13 +148,30 @@ impl Storage {
         }
     }
 
+    /// Returns whether objects are encrypted, and can only have been written with the passphrase.
+    pub fn is_encrypted(&self) -> bool {
+        self.encryption.is_some()
+    }
+
+    /// Returns a key that stands for `name` and reveals nothing about it, or `name` itself if the
+    /// storage is not encrypted.
+    pub fn blind(&self, name: &str) -> String {
+        match &self.encryption {
+            Some(it) => it.secret.derive("name", name.as_bytes()).to_string(),
+            None => name.to_owned(),
+        }
+    }
+
     /// Creates or replaces an object. The write may have taken effect even if this fails.
     pub async fn put(&self, key: &str, content: Bytes) -> Result<(), StorageError> {
+        let mut source = self.encrypted(key, Cursor::new(content));
         match self.backend_for(key)? {
-            Backend::Directory(directory) => {
-                directory.put(key, std::io::Cursor::new(content)).await
+            Backend::Directory(directory) => directory.put(key, source).await,
+            Backend::Bucket(bucket) => {
+                let mut content = Vec::new();
+                source.read_to_end(&mut content).map_err(|_| self.too_large(key))?;
+                bucket.put(key, content.into()).await
             }
-            Backend::Bucket(bucket) => bucket.put(key, content).await,
         }
     }
 
@@ -141,26 +180,17 @@ impl Storage {
     pub async fn put_file(&self, key: &str, file: &Path) -> Result<(), StorageError> {
         let backend = self.backend_for(key)?;
         let source = tokio::fs::File::open(file).await;
-        let source = source.map_err(StorageError::file(file))?;
+        let source = source.map_err(StorageError::file(file))?.into_std().await;
+        let source = self.encrypted(key, source);
         match backend {
-            Backend::Directory(directory) => directory.put(key, source.into_std().await).await,
+            Backend::Directory(directory) => directory.put(key, source).await,
             Backend::Bucket(bucket) => bucket.put_file(key, source, file).await,
         }
     }
 
     /// Reads an object of at most 256 MiB.
     pub async fn get(&self, key: &str) -> Result<Bytes, StorageError> {
-        self.retry(|| self.collect(key, None)).await
-    }
-
-    /// Reads at most 256 MiB of an object. The range must begin inside the object, and is truncated
-    /// at its end.
-    pub async fn get_range(&self, key: &str, range: Range<u64>) -> Result<Bytes, StorageError> {
-        if range.is_empty() {
-            let problem = format!("invalid range {range:?} of {key}: expected at least one byte");
-            return Err(StorageError::Invalid { problem });
-        }
-        self.retry(|| self.collect(key, Some(range.clone()))).await
+        self.retry(|| self.collect(key)).await
     }
 
     /// Writes an object to a private file, atomically and durably, and creates the file's
@@ -175,7 +205,7 @@ impl Storage {
         key: &str,
         mut each: impl FnMut(&[u8]) + Send,
     ) -> Result<(), StorageError> {
-        let mut chunks = self.chunks(key, None).await?;
+        let mut chunks = self.chunks(key).await?;
         while let Some(chunk) = chunks.try_next().await? {
             each(&chunk);
         }
@@ -184,10 +214,11 @@ impl Storage {
 
     /// Reads the metadata of an object.
     pub async fn head(&self, key: &str) -> Result<Object, StorageError> {
-        match self.backend_for(key)? {
-            Backend::Directory(directory) => directory.head(key).await,
-            Backend::Bucket(bucket) => bucket.head(key).await,
-        }
+        let object = match self.backend_for(key)? {
+            Backend::Directory(directory) => directory.head(key).await?,
+            Backend::Bucket(bucket) => bucket.head(key).await?,
+        };
+        Ok(self.with_content_size(object))
     }
 
     /// Lists the objects whose keys begin with `prefix` and a slash, or all objects if `prefix` is
@@ -205,7 +236,7 @@ impl Storage {
             return Err(self.too_large(prefix));
         }
         objects.sort_by(|a, b| a.key.cmp(&b.key));
-        Ok(objects)
+        Ok(objects.into_iter().map(|object| self.with_content_size(object)).collect())
     }
 
     /// Deletes an object. Succeeds if it is already missing.
@@ -256,7 +287,7 @@ impl Storage {
 
     async fn download(&self, key: &str, file: &Path) -> Result<(), StorageError> {
         let failed = StorageError::file(file);
-        let mut chunks = self.chunks(key, None).await?;
+        let mut chunks = self.chunks(key).await?;
         let path = file.to_owned();
         let pending = blocking(move || PendingFile::create(path)).await;
         let pending = pending.map_err(failed)?;
@@ -268,8 +299,8 @@ impl Storage {
         blocking(move || pending.commit()).await.map_err(failed)
     }
 
-    async fn collect(&self, key: &str, range: Option<Range<u64>>) -> Result<Bytes, StorageError> {
-        let mut chunks = self.chunks(key, range).await?;
+    async fn collect(&self, key: &str) -> Result<Bytes, StorageError> {
+        let mut chunks = self.chunks(key).await?;
         let mut content = Vec::new();
         while let Some(chunk) = chunks.try_next().await? {
             if content.len() + chunk.len() > MEMORY_BYTES_MAX {
@@ -280,11 +311,31 @@ impl Storage {
         Ok(content.into())
     }
 
-    async fn chunks(&self, key: &str, range: Option<Range<u64>>) -> Result<Chunks, StorageError> {
-        match self.backend_for(key)? {
-            Backend::Directory(directory) => directory.chunks(key, range).await,
-            Backend::Bucket(bucket) => bucket.chunks(key, range).await,
+    async fn chunks(&self, key: &str) -> Result<Chunks, StorageError> {
+        let chunks = match self.backend_for(key)? {
+            Backend::Directory(directory) => directory.chunks(key).await?,
+            Backend::Bucket(bucket) => bucket.chunks(key).await?,
+        };
+        Ok(match &self.encryption {
+            Some(it) => it.secret.decrypt(joined(&it.prefix, key), format!("{self}/{key}"), chunks),
+            None => chunks,
+        })
+    }
+
+    fn encrypted(&self, key: &str, source: impl Read + Send + 'static) -> Source {
+        match &self.encryption {
+            Some(it) => {
+                Box::new(it.secret.encrypt(&joined(&it.prefix, key), (it.random)(), source))
+            }
+            None => Box::new(source),
         }
+    }
+
+    fn with_content_size(&self, mut object: Object) -> Object {
+        if self.is_encrypted() {
+            object.size_bytes = cipher::content_bytes(object.size_bytes);
+        }
+        object
     }
 
     fn backend_for(&self, key: &str) -> Result<&Backend, StorageError> {

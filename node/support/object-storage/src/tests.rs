@@ -76,8 +76,6 @@ async fn directory_round_trips_objects_and_hides_temporary_files() {
     std::fs::write(root.path().join("new/objects/a/.writing-1"), "half").unwrap();
 
     assert_eq!(storage.get("ab/c").await.unwrap(), "0123456789");
-    assert_eq!(storage.get_range("a/b", 2..4).await.unwrap(), "23");
-    assert_eq!(storage.get_range("a/b", 8..99).await.unwrap(), "89");
     let head = storage.head("a/b").await.unwrap();
     assert_eq!(head.size_bytes, 10);
     assert_eq!(storage.list("a").await.unwrap(), [head]);

@@ -93,7 +93,8 @@ fn check_single_lines_file(fixture: &ArchiveFixture, node_id: u64) -> Result<()>
 async fn pruning_waits_for_a_majority_and_for_the_remote_storage() -> Result<()> {
     let mut fixture = ArchiveFixture::new(due_state().await?, true)?;
     let (history, remote) = (fixture.history(1)?, fixture.remote.clone().context("no remote")?);
-    std::fs::remove_dir(&remote)?;
+    let away = remote.with_file_name("away");
+    std::fs::rename(&remote, &away)?;
     fixture.start(1, None);
     let stalled = fixture.rounds(3).await[&1].stalled.clone();
     ensure_contains(&stalled.unwrap_or_default(), "only 1 of 3 voters")?;
@@ -104,7 +105,7 @@ async fn pruning_waits_for_a_majority_and_for_the_remote_storage() -> Result<()>
     ensure_contains(&stalled.unwrap_or_default(), "cannot use the remote archive")?;
     fixture.expect_stage(Stage::Sealed)?;
 
-    std::fs::create_dir(&remote)?;
+    std::fs::rename(&away, &remote)?;
     fixture.network.ledger.fail_next(2, Fault::UnknownApplied);
     ensure!(fixture.rounds(ROUNDS).await.values().all(is_healthy));
     fixture.expect_stage(Stage::Pruned)?;
@@ -134,8 +135,8 @@ async fn lost_file_is_reported_until_repaired_from_any_copy() -> Result<()> {
     fixture.rounds(ROUNDS).await;
     let name = lines_file(&fixture)?;
     let on_nodes = [1, 2, 3].map(|node_id| fixture.directory(node_id).join(&name));
-    let remote = fixture.remote.as_ref().context("no remote")?.join(&name);
-    let intact = std::fs::read(&remote)?;
+    let remote = fixture.remote_path(&name).await?;
+    let (intact, encrypted) = (std::fs::read(&on_nodes[0])?, std::fs::read(&remote)?);
     std::fs::remove_file(&on_nodes[0])?;
     for path in [&on_nodes[1], &on_nodes[2], &remote] {
         flip_a_bit(path)?;
@@ -145,11 +146,12 @@ async fn lost_file_is_reported_until_repaired_from_any_copy() -> Result<()> {
     ensure_contains(&reports[&2].unusable_files.concat(), &format!("{name} is damaged"))?;
     ensure!(reports[&1].under_replicated == ["2024-01"], "{reports:?}");
 
-    for source in [&on_nodes[2], &remote] {
-        std::fs::write(source, &intact)?;
+    let damaged = std::fs::read(&remote)?;
+    for (source, content) in [(&on_nodes[2], &intact), (&remote, &encrypted)] {
+        std::fs::write(source, content)?;
         let reports = fixture.rounds(3).await;
         ensure!(reports.values().all(is_healthy), "{reports:?}");
-        ensure!(fixture.history(1)? == history && std::fs::read(&remote)? == intact);
+        ensure!(fixture.history(1)? == history && std::fs::read(&remote)? != damaged);
         for path in &on_nodes {
             std::fs::remove_file(path)?;
         }
@@ -162,8 +164,8 @@ async fn each_node_uploads_missing_files_in_its_own_order() -> Result<()> {
     let mut fixture = started(due_state().await?, true)?;
     fixture.rounds(ROUNDS).await;
     fixture.expect_stage(Stage::Pruned)?;
-    let (remote, files) = (fixture.remote.clone().context("no remote")?, fixture.segment()?.files);
-    let paths = Vec::from_iter(files.iter().map(|file| remote.join(&file.name)));
+    let files = fixture.segment()?.files;
+    let paths = try_join_all(files.iter().map(|file| fixture.remote_path(&file.name))).await?;
     (1..=3).for_each(|node_id| fixture.kill(node_id));
 
     let mut orders = Vec::new();

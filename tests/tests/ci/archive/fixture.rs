@@ -22,8 +22,10 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Cluster, StateError, compose};
 use raftpool_object_storage::Storage;
 use raftpool_proto::node::{ArchiveRequest, ArchiveResponse};
-use raftpool_testkit::{ClusterHooks, TestClock};
+use raftpool_testkit::{ClusterHooks, TestClock, copy_all};
+use raftpool_tests::files::repository;
 use raftpool_tests::history::{History, NEW_YEAR, address};
+use raftpool_tests::remote::vault;
 use tempfile::TempDir;
 
 const MINERS: u64 = 12;
@@ -60,7 +62,11 @@ impl ArchiveFixture {
     /// Creates three voters, none of them running. Node 1 is the leader.
     pub fn new(state: MemoryState, has_remote: bool) -> Result<Self> {
         let root = tempfile::tempdir()?;
-        std::fs::create_dir(root.path().join("remote"))?;
+        // With one key file for all fixtures, the process derives one key.
+        copy_all(
+            &repository().join("tests/testdata/encrypted-location"),
+            &root.path().join("remote"),
+        )?;
         Ok(Self {
             network: Arc::new(Network {
                 ledger: MemoryCluster::with_state(state),
@@ -77,6 +83,13 @@ impl ArchiveFixture {
 
     pub fn directory(&self, node_id: u64) -> PathBuf {
         self.root.path().join(format!("node-{node_id}"))
+    }
+
+    /// Returns the path of the remote copy of the file `name`.
+    pub async fn remote_path(&self, name: &str) -> Result<PathBuf> {
+        let storage = Storage::directory(self.remote.clone().context("no remote")?);
+        let (folder, _) = vault(storage).folders_to_write().await?;
+        Ok(format!("{folder}/archive/{}", folder.blind(name)).into())
     }
 
     pub fn set_voters(&self, voters: &[u64]) {
@@ -97,7 +110,7 @@ impl ArchiveFixture {
             clock: TestClock::at(0),
             holdings,
             peers: node,
-            remote: self.remote.clone().map(Storage::directory),
+            remote: self.remote.clone().map(Storage::directory).map(vault),
             scrub_interval: Duration::ZERO,
             grace_period: self.timeout,
             step_hook,

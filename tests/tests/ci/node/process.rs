@@ -8,6 +8,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_testkit::free_address;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{DEADLINE, MINERS, Pool, PoolOptions, executable};
+use raftpool_tests::remote::write_passphrase;
 use raftpool_tests::scenario::{audit_payouts, find_block, hashing_options, mine_until_paid};
 use raftpool_tests::wait;
 use rustix::process::{Pid, Signal, kill_process};
@@ -80,8 +81,9 @@ async fn a_node_serves_despite_an_unread_log_a_low_file_limit_and_sighup() -> Re
 async fn a_node_with_backups_creates_no_pool_in_an_empty_directory() -> Result<()> {
     let remote = tempfile::tempdir()?;
     let sections = format!(
-        "[backup]\ndirectory = \"backups\"\n[backup.remote]\ndirectory = {:?}\n",
-        remote.path()
+        "[backup]\ndirectory = \"backups\"\n[backup.remote]\ndirectory = {:?}\n{}",
+        remote.path(),
+        write_passphrase(remote.path())?
     );
     let mut pool = Pool::start(PoolOptions { sections, ..PoolOptions::default() }).await?;
     pool.node

@@ -9,6 +9,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::{ensure_contains, run, run_cli};
 use raftpool_tests::environment::cannot_run;
 use raftpool_tests::processes::Pool;
+use raftpool_tests::remote::{files_in, write_passphrase};
 use raftpool_tests::wait;
 use rustix::fs::{CWD, FileType, Mode, mknodat};
 
@@ -79,7 +80,7 @@ async fn root_writes_nothing_through_the_links_of_the_nodes_user() -> Result<()>
         run_cli(&Vec::from_iter(to(home.clone()).split(' ')))?;
     }
     let remote = "[backup.remote]\ndirectory = \"home/link\"\n";
-    pool.node.append_to_config(remote)?;
+    pool.node.append_to_config(&(remote.to_owned() + &write_passphrase(pool.directory())?))?;
     let text = fs::read_to_string(pool.config_file())?;
     for data in ["home/link", "home/link/data"] {
         let keys = format!("id = 2\ndata_directory = {data:?}");
@@ -109,26 +110,24 @@ async fn root_downloads_a_backup_as_the_nodes_user() -> Result<()> {
     let remote = pool.directory().join("remote");
     fs::create_dir(&remote)?;
     pool.node.append_to_config("[backup.remote]\ndirectory = \"remote\"\n")?;
+    pool.node.append_to_config(&write_passphrase(pool.directory())?)?;
     pool.start_node(&[]).await?;
     pool.node.wait_for_metric("raftpool_backup_copied_timestamp_seconds", |it| it > 0.0).await?;
     pool.stop_node().await;
     give(&data)?;
     give(&backups)?;
-    let indexes = file_metadata(&[&remote.join("backups")])?;
-    let index = indexes.keys().find(|path| path.is_file()).context("no index")?;
+    let index = files_in(&remote, "backups")?.pop().context("no index")?;
     let name = index.file_stem().context("no name")?.display().to_string();
     let options = [name.as_str(), "--remote", "--full"];
     let mut verify = for_unprivileged_user(&pool, ["backup", "verify"], &options)?;
     let output = verify.output()?;
     ensure!(output.status.success(), "{output:?}");
 
-    // A pipe in the place of one file holds the download, as long as the user would need to swap it.
-    let listed: serde_json::Value = serde_json::from_slice(&fs::read(index)?)?;
-    let hash = listed["files"][0]["blake3"].as_str().context("no hash")?;
-    let files = file_metadata(&[&remote.join("files")])?;
-    let file = files.keys().find(|path| path.ends_with(hash)).context("no file")?;
-    fs::remove_file(file)?;
-    mknodat(CWD, file, FileType::Fifo, Mode::RWXU, 0)?;
+    // A pipe in the place of each file holds the download, as long as the user would need to swap it.
+    for file in files_in(&remote, "files")? {
+        fs::remove_file(&file)?;
+        mknodat(CWD, &file, FileType::Fifo, Mode::RWXU, 0)?;
+    }
     let mut child = tokio::process::Command::from(verify);
     let child = child.stderr(Stdio::null()).kill_on_drop(true).spawn()?;
     let scratch = wait::until_ok("the download has started", || async {

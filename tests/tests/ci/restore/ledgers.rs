@@ -13,6 +13,7 @@ use raftpool_server::system::now_ms;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{Pool, PoolOptions, executable};
+use raftpool_tests::remote::{files_in, write_passphrase};
 use raftpool_tests::switches::CLOCK_FILE_VARIABLE;
 use raftpool_tests::wait;
 
@@ -24,7 +25,7 @@ const RESTORE: &[&str] = &["backup", "restore"];
 #[tokio::test(flavor = "multi_thread")]
 async fn restore_asks_after_a_drill_and_chooses_a_ledger_that_has_served() -> Result<()> {
     let remote = tempfile::tempdir()?;
-    let pool = start_with_remote(remote.path()).await?;
+    let pool = start_with_remote(remote.path(), remote.path()).await?;
     let (node, cluster) = (&pool.node, identity_of(&pool.directory().join("data"))?.cluster_id);
     let real = lose_after_backup(node).await?;
 
@@ -45,10 +46,9 @@ async fn restore_asks_after_a_drill_and_chooses_a_ledger_that_has_served() -> Re
     ensure_contains(&printed, &format!("{real}: log index"))?;
 
     // The operator deletes the drill's backups, and the restored pool serves for a day.
-    let drill_folders = fs::read_dir(remote.path().join("backups"))?.flatten().map(|it| it.path());
-    let mut drill_folders =
-        drill_folders.filter(|it| it.join(format!("{practised}.json")).exists());
-    fs::remove_dir_all(drill_folders.next().context("no folder of the drill")?)?;
+    let indexes = files_in(remote.path(), "backups")?;
+    let index = indexes.iter().find(|it| it.ends_with(format!("{practised}.json")));
+    fs::remove_dir_all(index.and_then(|it| it.parent()).context("no folder of the drill")?)?;
     node.start(&[]).await?;
     reconcile((&pool).into()).await?;
     node.run_cli(&["payout", "resume"], &[])?;
@@ -69,7 +69,7 @@ async fn restore_keeps_no_certificate_that_an_unreadable_location_may_know() -> 
     let root = tempfile::tempdir()?;
     let (remote, away) = (root.path().join("remote"), root.path().join("away"));
     fs::create_dir(&remote)?;
-    let mut pool = start_with_remote(&remote).await?;
+    let mut pool = start_with_remote(&remote, root.path()).await?;
     let address = raftpool_testkit::free_address().to_string();
     pool.node.run_cli(&["cluster", "invite"], &["--address", &address])?;
     pool.stop_node().await;
@@ -91,9 +91,11 @@ async fn restore_keeps_no_certificate_that_an_unreadable_location_may_know() -> 
     Ok(())
 }
 
-async fn start_with_remote(remote: &Path) -> Result<Pool> {
+/// `secrets` is the directory for the passphrase.
+async fn start_with_remote(remote: &Path, secrets: &Path) -> Result<Pool> {
     let sections =
-        format!("[backup]\ndirectory = \"backups\"\n[backup.remote]\ndirectory = {remote:?}\n");
+        format!("[backup]\ndirectory = \"backups\"\n[backup.remote]\ndirectory = {remote:?}\n")
+            + &write_passphrase(secrets)?;
     start(PoolOptions { sections, ..PoolOptions::default() }).await
 }
 

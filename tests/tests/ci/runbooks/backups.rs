@@ -3,6 +3,7 @@
 use anyhow::{Result, ensure};
 use raftpool_payout::AlarmKind;
 use raftpool_tests::processes::PoolOptions;
+use raftpool_tests::remote::write_passphrase;
 use raftpool_tests::scenario::{find_block, hashing_options, mine_until_paid};
 
 use crate::fixtures::runbooks::{alarm, check_paid_exactly, follow_runbook, start};
@@ -13,6 +14,7 @@ async fn a_payout_is_sent_with_an_alarm_while_remote_storage_fails() -> Result<(
     let mut pool = start(PoolOptions { sections: sections.into(), ..hashing_options() }).await?;
     pool.stop_node().await;
     pool.node.append_to_config("[backup.remote]\ndirectory = \"mount\"\n")?;
+    pool.node.append_to_config(&write_passphrase(pool.directory())?)?;
     pool.start_node(&[("RAFTPOOL__PAYOUT__BACKUP_TIMEOUT_MS", "2000")]).await?;
     find_block(&pool).await?;
     mine_until_paid(&pool).await?;

@@ -11,6 +11,7 @@ use raftpool_server::system::now_ms;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::tail;
+use raftpool_tests::remote::{PASSPHRASE_FILE, check_against_holder, files_in, write_passphrase};
 use raftpool_tests::scenario::atomic;
 use raftpool_tests::wait;
 
@@ -46,6 +47,7 @@ impl Pool {
         let payee = RegtestWallet::start(&root.join("payee"), &daemon).await?;
         std::fs::create_dir(root.join("remote"))?;
         std::fs::create_dir(root.join("host"))?;
+        write_passphrase(&root.join("host"))?;
         let node = NodeProcess::new("node", &root.join("host"), Vec::new())?;
         Ok(Self { root: root.to_owned(), node, node_id: 1, daemon, payee })
     }
@@ -68,6 +70,8 @@ impl Pool {
         self.mine_payout(1, &wallet).await?;
 
         self.node.kill().await;
+        let hidden = [subaddress.as_str(), self.payee.address().as_str()];
+        check_against_holder(&self.node, &self.root.join("remote"), &hidden)?;
         drop(wallet);
         let wallet = RegtestWallet::restore(&self.root.join("seed"), &self.daemon, &seed).await?;
         self.generate(PAYOUT_STABILITY_BLOCKS + 1, &wallet).await?;
@@ -117,7 +121,7 @@ wallet = {{ url = "{url}", username = "{username}", password_file = "wallet-pass
 stratum = {{ listen = ["127.0.0.1:0"], verifier_threads = 1 }}
 api = {{ listen = "127.0.0.1:0", requests_per_minute_per_ip_max = 0 }}
 payout = {{ step_interval_ms = 500, retry_interval_ms = 1000, observation_interval_ms = 500 }}
-backup = {{ directory = "backups", remote = {{ directory = {remote:?} }} }}
+backup = {{ directory = "backups", remote = {{ directory = {remote:?}, passphrase_file = "{PASSPHRASE_FILE}" }} }}
 settings = {{ payout_interval_ms = 200, payout_threshold_atomic = 1000000000000 }}
 [options]
 randomx_mode = "light"
@@ -136,14 +140,9 @@ daemon_password_file = "daemon-password"
     }
 
     fn newest_remote_backup(&self) -> Result<String> {
-        let mut names = Vec::new();
-        for owner in std::fs::read_dir(self.root.join("remote/backups"))? {
-            for index in std::fs::read_dir(owner?.path())? {
-                let name = index?.file_name().display().to_string();
-                names.extend(name.strip_suffix(".json").map(str::to_owned));
-            }
-        }
-        names.into_iter().max().context("no remote backup")
+        let indexes = files_in(&self.root.join("remote"), "backups")?;
+        let newest = indexes.iter().filter_map(|index| index.file_stem()).max();
+        Ok(newest.context("no remote backup")?.display().to_string())
     }
 
     /// Restores a backup on an empty host, and reconciles it without naming any payee.

@@ -8,8 +8,10 @@ use raftpool_testkit::free_address;
 use raftpool_tests::account::KEY_FILE;
 use raftpool_tests::cluster::Member;
 use raftpool_tests::proxy::source_address;
+use raftpool_tests::remote::{PASSPHRASE_FILE, without_passphrase, write_passphrase};
 use toml::{Table, Value};
 
+use super::plan::Step;
 use super::stage::Stage;
 
 /// The difficulty of every XELIS share: the lowest at which a share can be invalid.
@@ -35,13 +37,16 @@ impl Listeners {
 /// Replaces the configuration with which a voter has formed the cluster.
 pub async fn write_for_voter(stage: &Stage, member: &Member, mail_sections: &str) -> Result<()> {
     std::fs::create_dir_all(stage.pool.root().join("remote-backups"))?;
+    write_passphrase(stage.pool.root())?;
     let sections = [
         node_sections(stage, member),
         xelis_sections(stage, member.id),
         monero_sections(stage, member).await?,
         mail_sections.to_owned(),
     ];
-    Ok(std::fs::write(member.process.config_file(), sections.concat())?)
+    let is_old = stage.plan.calm.contains(&Step::Upgrade);
+    let text = if is_old { without_passphrase(&sections.concat()) } else { sections.concat() };
+    Ok(std::fs::write(member.process.config_file(), text)?)
 }
 
 /// Writes the keys that `cluster join` keeps from a host's existing file.
@@ -109,11 +114,13 @@ url = "https://pool.example"
 directory = "backups"
 [backup.remote]
 directory = {remote:?}
+passphrase_file = {passphrase_file:?}
 "#,
         id = member.id,
         address = member.address(),
         source = source_address(member.id),
         key_file = stage.pool.root().join(KEY_FILE),
+        passphrase_file = stage.pool.root().join(PASSPHRASE_FILE),
         remote = stage.pool.root().join("remote-backups"),
     )
 }

@@ -2,7 +2,8 @@
 
 use anyhow::{Context, Result, ensure};
 use raftpool_tests::cluster::{HEALING_DEADLINE, Member};
-use raftpool_tests::upgrade::{run_script_restarting, script, write_launcher};
+use raftpool_tests::remote::PASSPHRASE_FILE;
+use raftpool_tests::upgrade::{run_script_restarting, script, write_launcher, write_program};
 use raftpool_tests::wait;
 
 use super::alerts::{Cause, await_recovery};
@@ -14,7 +15,11 @@ pub async fn upgrade(stage: &Stage) -> Result<()> {
     let (pool, first) = (&stage.pool, stage.pool.member(SURVIVOR)?);
     stage.run(&first, "backup create", "").await?;
     let launcher = pool.root().join("new-release");
-    write_launcher(&stage.program, &launcher)?;
+    // The previous release rejects this key, so only the new one may see it.
+    let passphrase = pool.root().join(PASSPHRASE_FILE);
+    let variable = format!("RAFTPOOL__BACKUP__REMOTE__PASSPHRASE_FILE='{}'", passphrase.display());
+    let program = stage.program.display();
+    write_program(&launcher, &format!("#!/bin/sh\nexport {variable}\nexec '{program}' \"$@\"\n"))?;
     let mut command = script(pool, &launcher)?;
     // The script decides which node is next.
     let mut causes = Vec::from(VOTERS.map(|id| stage.alerts.begin(Cause::drain(id))));

@@ -7,6 +7,7 @@ use raftpool_testkit::is_updating;
 use raftpool_tests::account::create_key_file;
 use raftpool_tests::command::run_cli;
 use raftpool_tests::files::{read, repository};
+use raftpool_tests::remote::write_passphrase;
 use raftpool_tests::upgrade::Release;
 
 use super::list::{Surface, add, compare, released};
@@ -136,7 +137,9 @@ fn released_configurations_are_accepted() -> Result<()> {
     for (name, text) in configurations()? {
         let directory = tempfile::tempdir()?;
         let file = directory.path().join("raftpool.toml");
-        std::fs::write(&file, text)?;
+        // The only step that the upgrade guide requires.
+        let passphrase = write_passphrase(directory.path())?;
+        std::fs::write(&file, text.replace(".remote]\n", &format!(".remote]\n{passphrase}")))?;
         for secret in [
             "wallet-password",
             "mail-password",

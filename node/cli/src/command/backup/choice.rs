@@ -1,11 +1,12 @@
 //! Chooses the backup for a restore without a name.
 //!
 //! Each cluster ID stands for one ledger. Among several, the command chooses only one that has
-//! replaced all others, directly or in turn, and otherwise asks (guarantee P19).
+//! replaced all others, directly or in turn, and otherwise asks (guarantee P19). It never chooses an
+//! unencrypted remote backup, which may be planted (guarantee P20).
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use raftpool_base::time::DAY_MS;
 use raftpool_server::backup::{LedgerSummary, RestoreSummary, list_remote};
 use raftpool_server::config::Config;
@@ -45,7 +46,7 @@ struct Ledger {
 /// Chooses among all backups. A remote location that cannot be listed is an error, because it may
 /// have a newer one.
 pub(super) async fn newest(config: &Config, is_remote: bool) -> anyhow::Result<Choice> {
-    let mut candidates = candidates(config, is_remote).await?;
+    let mut candidates = without_unencrypted(candidates(config, is_remote).await?)?;
     ensure!(!candidates.is_empty(), "the configured locations have no backup");
     if let Some(position) = damaged_latest(&candidates) {
         return Ok(Choice::Newest {
@@ -69,6 +70,26 @@ pub(super) async fn newest(config: &Config, is_remote: bool) -> anyhow::Result<C
     ask_operator(&ledgers).map(Choice::Named)
 }
 
+/// Drops the unencrypted remote backups. Fails if one of them may be the pool's newest, because no
+/// other backup of its ledger is at least as recent.
+fn without_unencrypted(candidates: Vec<Candidate>) -> anyhow::Result<Vec<Candidate>> {
+    let (trusted, unencrypted): (Vec<_>, Vec<_>) =
+        candidates.into_iter().partition(|it| it.location.forgery_warning().is_none());
+    let is_superseded =
+        |old: &Candidate| trusted.iter().any(|it| it.cluster == old.cluster && it.name >= old.name);
+    let newest = unencrypted.iter().rfind(|it| !is_superseded(it));
+    if let Some(warning) = newest.and_then(|it| it.location.forgery_warning()) {
+        let latest = trusted.iter().max_by_key(|it| backup_time_ms(&it.name));
+        let other =
+            latest.map(|it| format!(" The latest local or encrypted backup is {}.", it.name));
+        bail!(
+            "{warning}.{} Choose from `raftpool backup list`, and run `raftpool backup restore NAME`",
+            other.unwrap_or_default()
+        );
+    }
+    Ok(trusted)
+}
+
 fn ask_operator(ledgers: &[Ledger]) -> anyhow::Result<String> {
     let lines =
         ledgers.iter().zip(1..).map(|(it, number)| format!("  {number}. {}\n", it.describe()));
@@ -90,8 +111,8 @@ fn ask_operator(ledgers: &[Ledger]) -> anyhow::Result<String> {
 async fn candidates(config: &Config, is_remote: bool) -> anyhow::Result<Vec<Candidate>> {
     let mut candidates = Vec::new();
     if is_remote || config.raw.backup.remote.is_some() {
-        let storage = open_remote(config, Purpose::Restore)?;
-        candidates.extend(list_remote(&storage).await?.into_iter().map(|it| {
+        let vault = open_remote(config, Purpose::Restore)?;
+        candidates.extend(list_remote(&vault).await?.into_iter().map(|it| {
             let (name, cluster) = (it.name.clone(), Some(it.cluster().to_owned()));
             Candidate { name, cluster, location: Location::Remote(it) }
         }));
@@ -174,7 +195,7 @@ impl Ledger {
     async fn try_read(&mut self, config: &Config, may_download: bool) -> anyhow::Result<()> {
         let location = &self.newest.location;
         if let Location::Remote(backup) = location {
-            self.summary = backup.index(&open_remote(config, Purpose::Compare)?).await??.ledger;
+            self.summary = backup.index().await??.ledger;
         }
         if self.summary.is_none() && (may_download || matches!(location, Location::Local(_))) {
             let source = location.fetch(&config.file, Purpose::Compare).await?;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
-use raftpool_object_storage::{Retries, Storage, StorageError};
+use raftpool_object_storage::{Retries, StorageError, Vault};
 use raftpool_server::backup::{RemoteBackup, download, list_remote, remote_checks};
 use raftpool_server::config::Config;
 use raftpool_server::host::unix_user::is_safe_to_write_in;
@@ -67,19 +67,18 @@ impl Location {
         if !is_remote && (path.exists() || config.raw.backup.remote.is_none()) {
             return Ok(Self::Local(path));
         }
-        let (storage, name) = (open_remote(&config, purpose)?, name.to_string_lossy());
+        let (vault, name) = (open_remote(&config, purpose)?, name.to_string_lossy());
         let age_ms = backup_time_ms(&name).map_or(u64::MAX, |at_ms| now_ms().abs_diff(at_ms));
         let deadline = Instant::now() + UPLOAD_WAIT.saturating_sub(Duration::from_millis(age_ms));
         loop {
-            if let Some(backup) =
-                list_remote(&storage).await?.into_iter().find(|it| it.name == name)
+            if let Some(backup) = list_remote(&vault).await?.into_iter().find(|it| it.name == name)
             {
                 return Ok(Self::Remote(backup));
             }
-            ensure!(path.exists(), "cannot find {name} in {storage}");
+            ensure!(path.exists(), "cannot find {name} in {vault}");
             if Instant::now() >= deadline {
                 bail!(
-                    "cannot find {name} in {storage}: the node has not copied it; if no upload is \
+                    "cannot find {name} in {vault}: the node has not copied it; if no upload is \
                      running, see `raftpool help BackupNotCopied`"
                 );
             }
@@ -87,8 +86,20 @@ impl Location {
         }
     }
 
+    /// Returns a warning if this is a remote backup that nothing authenticates.
+    pub(super) fn forgery_warning(&self) -> Option<String> {
+        match self {
+            Self::Remote(backup) if !backup.is_encrypted() => Some(format!(
+                "{} is not encrypted: either a release up to 0.11.0 has uploaded it, or somebody \
+                 who can write to the location has planted it, with balances of their choice",
+                backup.name
+            )),
+            _ => None,
+        }
+    }
+
     /// Reads only the backup's metadata, and writes nothing.
-    pub(super) async fn origin(&self, config: &Config) -> anyhow::Result<Origin> {
+    pub(super) async fn origin(&self) -> anyhow::Result<Origin> {
         let (path, info, manifest) = match self {
             Self::Local(path) => {
                 let (info, file) = (backup_files(path)?.0, path.join(BACKUP_MANIFEST));
@@ -97,8 +108,7 @@ impl Location {
                 (path.as_path(), info, manifest?)
             }
             Self::Remote(backup) => {
-                let storage = open_remote(config, Purpose::Restore)?;
-                let (info, manifest) = backup.manifest(&storage).await?;
+                let (info, manifest) = backup.manifest().await?;
                 (Path::new(&backup.name), info, manifest)
             }
         };
@@ -130,12 +140,12 @@ impl Source {
     }
 }
 
-pub(super) fn open_remote(config: &Config, purpose: Purpose) -> anyhow::Result<Storage> {
-    let storage = config.open_backup_remote()?;
-    let storage = storage.context("the configuration has no [backup.remote] section")?;
+pub(super) fn open_remote(config: &Config, purpose: Purpose) -> anyhow::Result<Vault> {
+    let vault = config.open_backup_remote()?;
+    let vault = vault.context("the configuration has no [backup.remote] section")?;
     Ok(match purpose {
-        Purpose::Verify { .. } => storage,
-        Purpose::Compare | Purpose::Restore => storage.with_retries(RESTORE_RETRIES),
+        Purpose::Verify { .. } => vault,
+        Purpose::Compare | Purpose::Restore => vault.with_retries(RESTORE_RETRIES),
     })
 }
 
@@ -149,7 +159,6 @@ async fn fetch_remote(
     backup: &RemoteBackup,
     purpose: Purpose,
 ) -> anyhow::Result<Source> {
-    let storage = open_remote(config, purpose)?;
     let directory = config.backup_directory();
     let scratch = match purpose {
         Purpose::Restore => DownloadDir::resumable(directory, &config.raw.node.data_directory)?,
@@ -159,9 +168,12 @@ async fn fetch_remote(
     let recorded = remote_checks(directory, config.raw.node.id, now_ms());
     let none = Checks::default();
     let checks = if purpose == (Purpose::Verify { is_full: false }) { &recorded } else { &none };
-    let downloaded = download(&storage, backup, &path, (directory, checks)).await;
+    let downloaded = download(backup, &path, (directory, checks)).await;
     // A `StoreError` occurs only when a file fails verification.
-    let has_damage = downloaded.as_ref().is_err_and(|error| error.is::<StoreError>());
+    let has_damage = downloaded.as_ref().is_err_and(|error| {
+        error.is::<StoreError>()
+            || matches!(error.downcast_ref(), Some(StorageError::Damaged { .. }))
+    });
     if has_damage && is_safe_to_write_in(directory) {
         recorded.discard();
     }

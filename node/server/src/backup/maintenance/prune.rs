@@ -3,34 +3,27 @@
 //! An index is deleted before its files, so an interruption leaves only unreferenced files, which
 //! the next run deletes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use anyhow::anyhow;
-use raftpool_archive::Locations;
 use raftpool_object_storage::StorageError;
 
 use super::{ListedBackup, Maintenance, Survey};
-use crate::backup::absent_from_archive;
 
 /// A run continues after this many failed deletions, so that a locked object holds back no others.
 const FAILURES_MAX: usize = 10;
 
 impl Maintenance {
-    /// Deletes the expired backups and the files that no other backup needs. `locations` has the
-    /// archive's remote copy, if it can be opened.
+    /// Deletes the expired backups and the files that no other backup needs.
     ///
     /// # Errors
     ///
     /// Fails if something that has expired may remain.
-    pub(crate) async fn prune(
-        &mut self,
-        survey: &mut Survey,
-        locations: Option<&Locations>,
-    ) -> anyhow::Result<()> {
+    pub(crate) async fn prune(&mut self, survey: &mut Survey) -> anyhow::Result<()> {
         let mut failures = Vec::new();
         let (mut spared, mut has_fallback) = (Vec::new(), false);
         for name in std::mem::take(&mut survey.expired) {
-            let key = self.own.backup(&name).index_key();
+            let key = self.own.backup(&survey.storage, &name).index_key();
             let is_superseded = self.is_superseded(survey, &spared, &name).await;
             if is_superseded && self.delete(survey, &key, &mut failures).await? {
                 self.indexes.remove(&name);
@@ -46,7 +39,7 @@ impl Maintenance {
             }
         }
         let remaining = Vec::from_iter(survey.retained.iter().chain(&spared));
-        let needed = needed_files(survey, &remaining, locations).await?;
+        let needed = needed_files(&remaining)?;
         for key in survey.files.keys().filter(|key| !needed.contains(*key)) {
             self.delete(survey, key, &mut failures).await?;
         }
@@ -89,7 +82,11 @@ impl Maintenance {
 }
 
 /// Returns whether a backup is verified, apart from the files with these hashes.
-fn is_intact_but_for(survey: &Survey, listed: &ListedBackup, hashes: &BTreeSet<&String>) -> bool {
+pub(super) fn is_intact_but_for(
+    survey: &Survey,
+    listed: &ListedBackup,
+    hashes: &BTreeSet<&String>,
+) -> bool {
     let (Ok(index), true) = (&listed.index, listed.is_index_intact) else {
         return false;
     };
@@ -99,27 +96,11 @@ fn is_intact_but_for(survey: &Survey, listed: &ListedBackup, hashes: &BTreeSet<&
 }
 
 /// Returns the keys of the files that these backups need.
-async fn needed_files(
-    survey: &Survey,
-    backups: &[&ListedBackup],
-    locations: Option<&Locations>,
-) -> anyhow::Result<BTreeSet<String>> {
-    let (mut needed, mut archive_copies) = (BTreeSet::new(), BTreeMap::new());
+fn needed_files(backups: &[&ListedBackup]) -> anyhow::Result<BTreeSet<String>> {
+    let mut needed = BTreeSet::new();
     for ListedBackup { backup, index, .. } in backups {
         let index = index.as_ref().map_err(|error| anyhow!("{error}; it may need any file"))?;
-        needed.extend(index.own_files().map(|file| backup.file_key(file)));
-        let archive = index.archive_files().iter().map(|file| (backup.file_key(file), file));
-        archive_copies.extend(archive.filter(|(key, _)| survey.files.contains_key(key)));
+        needed.extend(index.files.iter().map(|file| backup.file_key(file)));
     }
-    // An archive file that an earlier release has uploaded stays until the archive's own copy is
-    // known to have it.
-    archive_copies.retain(|key, _| !needed.contains(key));
-    let files = Vec::from_iter(archive_copies.values().copied().cloned());
-    if let Some(locations) = locations
-        && let Ok(absent) = absent_from_archive(locations, &files).await
-    {
-        archive_copies.retain(|_, file| absent.contains(*file));
-    }
-    needed.extend(archive_copies.into_keys());
     Ok(needed)
 }

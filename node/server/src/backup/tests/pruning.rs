@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use raftpool_archive::Locations;
+use raftpool_object_storage::{KeyCache, Vault};
 use raftpool_testkit::{Random, cases, seed};
 use serde_json::json;
 
@@ -32,7 +33,7 @@ impl PruningFixture {
     }
 
     fn backup(&self, number: u64) -> RemoteBackup {
-        self.own.backup(&format!("backup-{number:05}"))
+        self.own.backup(&self.base.storage, &format!("backup-{number:05}"))
     }
 
     /// Writes the files that the location lacks, or that are known to be damaged.
@@ -69,10 +70,9 @@ impl PruningFixture {
     /// local copy.
     async fn maintain(&mut self) {
         let storage = self.base.storage.clone();
-        let locations = Locations { archive: None, backups: Some(storage.clone()) };
         for _ in 0..3 {
             let mut survey = self.maintenance.survey(storage.clone(), 0).await.unwrap();
-            self.maintenance.prune(&mut survey, Some(&locations)).await.unwrap();
+            self.maintenance.prune(&mut survey).await.unwrap();
             let _ = self.maintenance.check(&mut survey, || false).await;
         }
     }
@@ -80,9 +80,9 @@ impl PruningFixture {
     /// Returns the names of the intact backups. Fails if any backup lacks a file.
     async fn intact(&self) -> Vec<String> {
         let (storage, mut names) = (&self.base.storage, Vec::new());
-        for backup in list_remote(storage).await.unwrap() {
+        for backup in RemoteBackup::list(storage, "backups").await.unwrap() {
             let mut is_intact = true;
-            for file in backup.index(storage).await.unwrap().unwrap().files {
+            for file in backup.index().await.unwrap().unwrap().files {
                 is_intact &= storage.get(&backup.file_key(&file)).await.unwrap() == file.name;
             }
             names.extend(is_intact.then_some(backup.name));
@@ -116,25 +116,40 @@ async fn newest_intact_backup_outlives_a_damaged_newer_one() {
 }
 
 #[tokio::test]
-async fn archive_file_of_an_earlier_release_stays_until_the_archive_has_it() {
-    let mut fixture = PruningFixture::new(1);
-    let (kept, lacking) = ("archive/xelis/kept", "archive/xelis/lacking");
-    let mut old = fixture.index(&["base", kept, lacking]);
-    fixture.write_files(&old).await;
-    old.info.missing.extend(old.files.pop());
-    fixture.write_index(1, &old).await;
-    // The archive's own copy does not help a restore by that release.
-    fixture.base.storage.put(kept, kept.into()).await.unwrap();
-    fixture.maintain().await;
-    assert!(fixture.has_file(kept).await && fixture.has_file(lacking).await);
+async fn unencrypted_backups_expire_once_replaced_and_their_archive_files_once_copied() {
+    static KEYS: KeyCache = KeyCache::new();
+    let mut fixture = PruningFixture::new(2);
+    let (copied, lacking) = ("archive/xelis/copied", "archive/xelis/lacking");
+    for number in [1, 2] {
+        fixture.write(number, &fixture.index(&["base", copied, lacking])).await;
+    }
+    let plain = fixture.base.storage.clone();
+    let of_other_node = key_of_node(2, "backups", "backup-00001.json");
+    plain.put(&of_other_node, "{}".into()).await.unwrap();
+    let vault = Vault::new(plain.clone(), "a passphrase of this test", rand::random, &KEYS);
+    fixture.base.storage = vault.folders_to_write().await.unwrap().0;
+    let locations = Locations { archive: None, backups: Some(vault) };
+    let archive = locations.target().await.unwrap().unwrap();
+    archive.put(&archive.blind("xelis/copied"), copied.into()).await.unwrap();
 
-    let mut new = fixture.index(&["base"]);
     let in_archive = |name: &str| BackupFile { name: name.replace("archive/", ""), ..file(name) };
-    new.archive = Some(vec![in_archive(kept), in_archive(lacking)]);
-    fixture.write(2, &new).await;
-    fixture.maintain().await;
-    assert_eq!(fixture.intact().await, ["backup-00002"]);
-    assert!(!fixture.has_file(kept).await && fixture.has_file(lacking).await);
+    // Each step has the number of unencrypted indexes and files that remain after it.
+    for (number, is_intact, expected) in [(3, false, (3, 3)), (4, true, (1, 1))] {
+        let name = number.to_string();
+        let mut index = fixture.index(&[&name]);
+        index.archive = Some(vec![in_archive(copied), in_archive(lacking)]);
+        fixture.write(number, &index).await;
+        if !is_intact {
+            fixture.damage(&name).await;
+        }
+        fixture.maintain().await;
+        let survey = fixture.maintenance.survey(fixture.base.storage.clone(), 0).await.unwrap();
+        fixture.maintenance.retire(&survey, &plain, Some(&locations)).await.unwrap();
+        let (indexes, files) = (plain.list("backups").await, plain.list("files").await);
+        assert_eq!((indexes.unwrap().len(), files.unwrap().len()), expected, "{number}");
+    }
+    plain.head(&of_other_node).await.unwrap();
+    plain.head(&key_of_node(1, "files", &file(lacking).blake3)).await.unwrap();
 }
 
 /// Interleaves the steps of uploads, which may be abandoned, with listings and with pruning from an
@@ -178,7 +193,7 @@ async fn no_interleaving_deletes_a_needed_file_or_the_newest_intact_backup() {
                     }
                     Some(mut survey) => {
                         let before = fixture.intact().await;
-                        fixture.maintenance.prune(&mut survey, None).await.unwrap();
+                        fixture.maintenance.prune(&mut survey).await.unwrap();
                         let after = fixture.intact().await;
                         assert_eq!(after.last(), before.last(), "step {number}");
                         pruned += before.len() - after.len();

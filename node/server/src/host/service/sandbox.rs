@@ -168,7 +168,9 @@ mod tests {
             daemon.urls = ["http://127.0.0.1:8080"]
             {keys}"#
         );
-        let config = Config::parse(Path::new("/etc/raftpool/raftpool.toml"), &text, []).unwrap();
+        let config =
+            Config::parse_without_secrets(Path::new("/etc/raftpool/raftpool.toml"), &text, [])
+                .unwrap();
         exceptions(&config, &BTreeSet::new())
     }
 

@@ -16,7 +16,7 @@ use tokio::time::timeout;
 
 use super::problems::{BackupProblems, Job};
 use super::uploader::{COPY_TIMEOUT, RETRY_INTERVAL};
-use crate::backup::{CheckProgress, Maintenance, OwnBackups, absent_from_archive};
+use crate::backup::{CheckProgress, Maintenance, OwnBackups, Survey, absent_from_archive};
 use crate::config::Config;
 use crate::system::now_ms;
 use crate::terminal::formatting::error_chain;
@@ -55,7 +55,7 @@ impl RemoteDestination {
 
     /// Uploads a local backup's ledger, and returns the archive files that it relies on.
     pub(super) async fn upload(&self, name: &str) -> anyhow::Result<Vec<BackupFile>> {
-        let uploading = async { self.own.upload(&self.open().await?, name, now_ms()).await };
+        let uploading = async { self.own.upload(&self.open().await?.0, name, now_ms()).await };
         let uploaded = timeout(COPY_TIMEOUT, uploading).await;
         let uploaded = uploaded.context("the upload timed out after 1 hour").flatten();
         if let Err(error) = &uploaded {
@@ -90,9 +90,12 @@ impl RemoteDestination {
         loop {
             let _ = timeout(pause, attempts.changed()).await;
             attempts.mark_unchanged();
-            let surveyed = async { maintenance.survey(self.open().await?, now_ms()).await };
-            let mut survey = match surveyed.await {
-                Ok(survey) => survey,
+            let surveyed = async {
+                let (storage, earlier) = self.open().await?;
+                anyhow::Ok((maintenance.survey(storage, now_ms()).await?, earlier))
+            };
+            let (mut survey, earlier) = match surveyed.await {
+                Ok(surveyed) => surveyed,
                 Err(error) => {
                     // A location that fails altogether needs only one alarm.
                     if !self.problems.is_failing(Job::Upload) {
@@ -102,8 +105,8 @@ impl RemoteDestination {
                     continue;
                 }
             };
-            let archive = self.open_remotes().await.ok();
-            self.record_pruning(maintenance.prune(&mut survey, archive.as_ref()).await, failures);
+            let pruned = self.prune(&mut maintenance, &mut survey, &earlier).await;
+            self.record_pruning(pruned, failures);
             if !std::mem::take(&mut has_checked) && check_pause.is_over() {
                 let has_upload = || attempts.has_changed().unwrap_or(false);
                 let checked = maintenance.check(&mut survey, has_upload).await;
@@ -121,6 +124,20 @@ impl RemoteDestination {
                 MAINTENANCE_INTERVAL
             };
         }
+    }
+
+    async fn prune(
+        &self,
+        maintenance: &mut Maintenance,
+        survey: &mut Survey,
+        earlier: &[Storage],
+    ) -> anyhow::Result<()> {
+        let mut pruned = maintenance.prune(survey).await;
+        let archive = self.open_remotes().await.ok();
+        for storage in earlier {
+            pruned = pruned.and(maintenance.retire(survey, storage, archive.as_ref()).await);
+        }
+        pruned
     }
 
     fn record_pruning(&self, pruned: anyhow::Result<()>, failures: &IntCounter) {
@@ -151,10 +168,14 @@ impl RemoteDestination {
     }
 
     /// Opens the location for each use, so that a missing or rotated secret needs no restart.
-    async fn open(&self) -> anyhow::Result<Storage> {
+    /// Returns the storage to write to, and the earlier ones.
+    async fn open(&self) -> anyhow::Result<(Storage, Vec<Storage>)> {
         let config = self.config.clone();
-        let storage = spawn_blocking(move || config.open_backup_remote()).await??;
-        storage.context("backup.remote is not configured")
+        let vault = spawn_blocking(move || config.open_backup_remote()).await??;
+        let vault = vault.context("backup.remote is not configured")?;
+        let (storage, mut earlier) = vault.folders_to_write().await?;
+        earlier.push(vault.plain().clone());
+        Ok((storage, earlier))
     }
 
     async fn open_remotes(&self) -> anyhow::Result<Locations> {

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use raftpool_ledger::archive::{Segment, Stage, Table};
 use raftpool_ledger::command::ArchiveFile;
-use raftpool_object_storage::{Storage, StorageError};
+use raftpool_object_storage::{Storage, StorageError, Vault};
 use tokio::time::Instant;
 
 use self::progress::CheckTimes;
@@ -58,7 +58,7 @@ impl Archiver {
         self.deps.remote.is_some() || self.open_backups.is_some()
     }
 
-    pub(super) async fn backup_location(&self) -> Result<Option<Storage>, ArchiverError> {
+    pub(super) async fn backup_location(&self) -> Result<Option<Vault>, ArchiverError> {
         match self.open_backups.clone() {
             Some(open) => blocking(move || Ok(open()?)).await,
             None => Ok(None),
@@ -67,7 +67,7 @@ impl Archiver {
 
     /// Makes sure that the remote storage, if there is one, returns a segment's files intact.
     pub(super) async fn copy_to_remote(&mut self, segment: &Segment) -> Result<(), ArchiverError> {
-        if let Some(remote) = self.target_location().await?.target() {
+        if let Some(remote) = self.target_location().await?.target().await? {
             for file in &segment.files {
                 self.store(&remote, file, true).await?;
             }
@@ -139,7 +139,7 @@ impl Archiver {
         if due.is_empty() {
             return Ok(());
         }
-        let Some(remote) = self.target_location().await?.target() else {
+        let Some(remote) = self.target_location().await?.target().await? else {
             return Ok(());
         };
         for file in due.iter().take(FILES_PER_ROUND) {
@@ -197,7 +197,8 @@ impl Archiver {
         file: &ArchiveFile,
         reads_content: bool,
     ) -> Result<(), ArchiverError> {
-        let failure = match remote.head(&file.name).await {
+        let key = remote.blind(&file.name);
+        let failure = match remote.head(&key).await {
             Ok(object) if object.size_bytes != file.size_bytes => None,
             Ok(_) if !reads_content => return Ok(()),
             Ok(_) => match read_back(remote, file).await {
@@ -222,7 +223,7 @@ impl Archiver {
             directory.path(&own.name)
         })
         .await?;
-        remote.put_file(&file.name, &path).await?;
+        remote.put_file(&key, &path).await?;
         self.run_step_hook(Step::Uploaded);
         let verified = read_back(remote, file).await;
         verified.inspect_err(|_| self.remote.unreadable_at = Some(Instant::now()))
@@ -238,7 +239,7 @@ impl Archiver {
 }
 
 async fn read_back(remote: &Storage, file: &ArchiveFile) -> Result<(), ArchiverError> {
-    if has_hash(remote, &file.name, &hex::encode(&file.hash)).await? {
+    if has_hash(remote, &remote.blind(&file.name), &hex::encode(&file.hash)).await? {
         Ok(())
     } else {
         let problem = "the remote storage returns other bytes than it was sent";

@@ -9,6 +9,7 @@ use raftpool_tests::files::read;
 use raftpool_tests::hosts::Hosts;
 use raftpool_tests::miner::ScriptedMiner;
 use raftpool_tests::processes::{MINERS, PoolOptions};
+use raftpool_tests::remote::PASSPHRASE;
 use raftpool_tests::s3::S3Server;
 use raftpool_tests::scenario::executed;
 use raftpool_tests::wait;
@@ -55,6 +56,7 @@ impl Operator {
         let values = vec![
             ("_amd64.deb", "_*.deb".to_owned()),
             ("RPC PASSWORD", "secret".to_owned()),
+            ("PASSPHRASE", PASSPHRASE.to_owned()),
             ("MAIL PASSWORD", RELAY_PASSWORD.to_owned()),
             ("ADDRESS", format!("{} --network devnet", network.addresses.pool_address)),
             ("sudoedit", "sudo sed -i s/RPC_PASSWORD/secret/".to_owned()),

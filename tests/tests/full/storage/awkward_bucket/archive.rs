@@ -9,6 +9,7 @@ use raftpool_tests::files::files_under;
 use raftpool_tests::history::Past;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{Pool, PoolOptions};
+use raftpool_tests::remote::{is_in, without_passphrase};
 use raftpool_tests::s3::{AwkwardBucket, Fault, Operation};
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
@@ -29,17 +30,15 @@ async fn miners_mine_before_the_archive_is_back() -> Result<()> {
     pool.node.start(&[]).await?;
     back_up(&pool.node).await?;
     lose_host(&pool).await?;
-    let keys = keys_with_content(&bucket, &files).await?;
-    let held = keys.clone();
-    bucket.set_rule(move |_, key| held.iter().any(|it| it == key).then_some(Fault::Hold));
+    bucket.set_rule(|_, key| is_in(key, "archive").then_some(Fault::Hold));
     let restored = pool.node.run_cli(&["backup", "restore"], &[])?;
     ensure_contains(&restored, "in the background")?;
     pool.node.start(&[]).await?;
     submit_share(&pool.node).await?;
 
-    let denied = keys.last().context("no file")?.clone();
-    let name = denied.trim_start_matches("archive/").to_owned();
-    bucket.set_rule(move |_, key| (key == denied).then_some(Fault::Deny));
+    let name = files.keys().last().context("no file")?.clone();
+    let denied = bucket.server.folder("").await?.blind(&name);
+    bucket.set_rule(move |_, key| key.ends_with(&denied).then_some(Fault::Deny));
     wait_for_problem(&pool.node, &["ArchiveIncomplete", &name, "AccessDenied"]).await?;
     ensure!(archive_of(&pool)?.len() == files.len() - 1, "one file holds back others");
     bucket.heal();
@@ -50,7 +49,7 @@ async fn miners_mine_before_the_archive_is_back() -> Result<()> {
 async fn backup_counts_as_copied_only_with_the_archive_which_is_kept_readable() -> Result<()> {
     let (pool, bucket, files) = aged_pool().await?;
     let node = &pool.node;
-    bucket.set_rule(|_, key| key.starts_with("archive/").then_some(Fault::Deny));
+    bucket.set_rule(|_, key| is_in(key, "archive").then_some(Fault::Deny));
     node.start(&[("RAFTPOOL__ARCHIVE__SCRUB_INTERVAL_MS", "1000")]).await?;
     let name = create(node).await?;
     wait_for_problem(node, &["ArchiveStalled", "AccessDenied"]).await?;
@@ -62,8 +61,9 @@ async fn backup_counts_as_copied_only_with_the_archive_which_is_kept_readable() 
 
     bucket.heal();
     wait_until_copied(node, &name).await?;
-    let keys = keys_with_content(&bucket, &files).await?;
-    ensure!(keys == Vec::from_iter(files.keys().map(|it| format!("archive/{it}"))), "{keys:?}");
+    let keys = bucket.keys("archive").await?;
+    ensure!(keys.len() == files.len() && !keys.concat().contains("xelis"), "{keys:?}");
+    ensure!(keys_with_content(&bucket, &files).await?.is_empty(), "the archive is not encrypted");
 
     let storage = bucket.server.storage("")?;
     bucket.make_cold(&keys[0]);
@@ -75,15 +75,18 @@ async fn backup_counts_as_copied_only_with_the_archive_which_is_kept_readable() 
 #[tokio::test(flavor = "multi_thread")]
 async fn bucket_of_the_previous_release_restores_with_its_archive() -> Result<()> {
     let (pool, bucket, files) = aged_pool().await?;
+    let text = std::fs::read_to_string(pool.config_file())?;
+    std::fs::write(pool.config_file(), without_passphrase(&text))?;
     let name = back_up_with_previous_release(&pool).await?;
+    std::fs::write(pool.config_file(), text)?;
     lose_host(&pool).await?;
     pool.node.run_cli(&["backup", "verify"], &[&name])?;
-    pool.node.run_cli(&["backup", "restore"], &[])?;
+    pool.node.run_cli(&["backup", "restore"], &[&name, "--yes"])?;
     pool.node.start(&[]).await?;
     wait_for_archive(&pool, &files).await?;
     back_up(&pool.node).await?;
-    wait::until_true("the archive has its own copy", || async {
-        Ok(bucket.keys("archive").await?.len() == files.len())
+    wait::until_true("the archive has an encrypted copy", || async {
+        Ok(bucket.server.folder("").await?.list("archive").await?.len() == files.len())
     })
     .await
 }
@@ -93,23 +96,27 @@ async fn upgrade_keeps_the_archive_in_old_backups_until_it_has_its_own_copy() ->
     let (pool, bucket, files) = pool_with_archive_in_backups().await?;
     let old_keys = keys_with_content(&bucket, &files).await?;
     bucket.set_rule(|operation, key| {
-        (operation == Operation::Write && key.starts_with("archive/")).then_some(Fault::Deny)
+        (operation == Operation::Write && is_in(key, "archive")).then_some(Fault::Deny)
     });
     pool.node.start(&[("RAFTPOOL__BACKUP__KEEP", "1")]).await?;
     // The second round of pruning begins only after the first has ended.
     for _ in 0..2 {
-        let name = back_up(&pool.node).await?;
-        let is_pruned = || async { Ok(bucket.keys("backups").await?.len() == 1) };
+        let name = create(&pool.node).await?;
+        let is_pruned = || async {
+            let indexes = bucket.keys("backups").await?;
+            Ok(indexes.len() == 1 && indexes[0].contains(&name))
+        };
         wait::until_true("the older backups are deleted", is_pruned).await?;
         pool.node.run_cli(&["backup", "verify"], &[&name, "--remote", "--full"])?;
     }
 
     bucket.heal();
     wait::until_true("the archive is stored once", || async {
-        back_up(&pool.node).await?;
+        create(&pool.node).await?;
         Ok(bucket.keys("files").await?.iter().all(|key| !old_keys.contains(key)))
     })
     .await?;
+    back_up(&pool.node).await?;
     lose_host(&pool).await?;
     pool.node.run_cli(&["backup", "restore"], &[])?;
     pool.node.start(&[]).await?;

@@ -19,6 +19,7 @@ use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::history::{History, NEW_YEAR, Past, on_fatal};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions, executable};
+use raftpool_tests::remote::is_in;
 use raftpool_tests::s3::{AwkwardBucket, Fault, Operation};
 use raftpool_tests::wait;
 
@@ -89,7 +90,8 @@ async fn time_restores(pool: &Pool) -> Result<usize> {
         ensure!(output.status.success(), "{output:?}");
         let keys = BTreeSet::from_iter(bucket.requests(Operation::Read));
         // A request of the killed node can arrive late, so the lowest count is the command's.
-        reads = reads.min(keys.iter().filter(|key| !key.starts_with("backups/")).count());
+        reads = reads
+            .min(keys.iter().filter(|key| !is_in(key, "backups") && !is_in(key, "keys")).count());
         node.start(&[]).await?;
         submit_share(&node).await?;
         times.push(began.elapsed());

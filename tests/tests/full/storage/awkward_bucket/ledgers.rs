@@ -4,6 +4,7 @@ use anyhow::{Context, Result, ensure};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
+use raftpool_tests::remote::without_passphrase;
 use raftpool_tests::s3::{AwkwardBucket, Fault};
 use raftpool_tests::scenario::{atomic, find_block, hashing_options, mine_until};
 use raftpool_tests::upgrade::Release;
@@ -21,8 +22,8 @@ async fn empty_node_creates_a_pool_only_once_the_bucket_proves_empty() -> Result
     ensure_contains(&format!("{:#}", started.err().context("it started")?), "has backups of one")?;
 
     let storage = bucket.server.storage("")?;
-    for key in bucket.keys("").await? {
-        storage.delete(&key).await?;
+    for object in storage.list("").await? {
+        storage.delete(&object.key).await?;
     }
     start_during_outage(&pool, &bucket).await??;
     pool.node.wait_for_stratum().await.map(drop)
@@ -77,11 +78,11 @@ async fn restore_lists_unrelated_ledgers_and_needs_a_name() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn restore_tells_apart_the_ledgers_of_the_previous_release() -> Result<()> {
+async fn backups_of_the_previous_release_restore_only_when_named_and_confirmed() -> Result<()> {
     let bucket = AwkwardBucket::start().await?;
     let pool = Pool::start(PoolOptions::default().without_gap()).await?;
     lose_host(&pool).await?;
-    pool.node.append_to_config(&sections(&bucket))?;
+    pool.node.append_to_config(&without_passphrase(&sections(&bucket)))?;
     let program = Release::Previous.program()?;
     let old = NodeProcess::new("old", pool.directory(), Vec::new())?.with_program(program.clone());
     let restore_with_old = || {
@@ -100,15 +101,13 @@ async fn restore_tells_apart_the_ledgers_of_the_previous_release() -> Result<()>
     let first = run_old().await?;
     restore_with_old()?;
     let second = run_old().await?;
-    let error = pool.node.cli_error(&["backup", "restore"], &[])?;
-    ensure!(error.contains(&first) && error.contains(&second), "{error}");
-    pool.node.run_cli(&["backup", "restore"], &[&second])?;
-
-    // A ledger that cannot be read may be the right one.
-    lose_host(&pool).await?;
-    let other = format!("backups/{}-node-1/{first}.json", "0".repeat(32));
-    bucket.server.storage("")?.put(&other, "{".into()).await?;
-    let error = pool.node.cli_error(&["backup", "restore"], &[])?;
-    ensure!(error.matches("owes 0 ").count() == 2 && error.contains("NOT USABLE"), "{error}");
-    Ok(())
+    pool.node.append_to_config(bucket.server.passphrase_line())?;
+    ensure_contains(&pool.node.cli_error(&["backup", "restore"], &[])?, "is not encrypted")?;
+    let listed = pool.node.run_cli(&["backup", "list"], &[])?;
+    for name in [&first, &second] {
+        let line = listed.lines().find(|line| line.contains(name.as_str()));
+        ensure_contains(line.unwrap_or_default(), "NOT ENCRYPTED")?;
+    }
+    ensure_contains(&pool.node.cli_error(&["backup", "restore"], &[&second])?, "pass --yes")?;
+    pool.node.run_cli(&["backup", "restore"], &[&second, "--yes"]).map(drop)
 }

@@ -5,11 +5,13 @@ use raftpool_tests::command::ensure_contains;
 use raftpool_tests::files::read;
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::PoolOptions;
+use raftpool_tests::remote::is_in;
 use raftpool_tests::s3::{AwkwardBucket, Fault, Operation, QUOTA_EXCEEDED};
 use raftpool_tests::scenario::{find_block, hashing_options, mine_until_paid};
 use raftpool_tests::wait;
 
 use super::{back_up, create, start, wait_for_no_backup_problem, wait_for_problem};
+use crate::full::storage::remote_backups::check_no_unreferenced_files;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn backups_and_payouts_do_not_wait_for_the_check_which_replaces_cold_files() -> Result<()> {
@@ -18,10 +20,14 @@ async fn backups_and_payouts_do_not_wait_for_the_check_which_replaces_cold_files
     pool.node.stop().await;
     // Without the record of the checks, every file is due.
     std::fs::remove_file(pool.directory().join("backups/.verified-remote-node-1.json"))?;
-    bucket.set_rule(|operation, _| (operation == Operation::Read).then_some(Fault::Hold));
+    // A node that starts must read its key file once.
+    let is_check =
+        |operation: Operation, key: &str| operation == Operation::Read && !is_in(key, "keys");
+    bucket.set_rule(move |operation, key| is_check(operation, key).then_some(Fault::Hold));
     bucket.keys("").await?.iter().for_each(|key| bucket.make_cold(key));
     pool.node.start(&[]).await?;
-    let is_reading = || async { Ok(!bucket.requests(Operation::Read).is_empty()) };
+    let is_reading =
+        || async { Ok(bucket.requests(Operation::Read).iter().any(|key| !is_in(key, "keys"))) };
     wait::until_true("the check has begun", is_reading).await?;
     back_up(&pool.node).await?;
     find_block(&pool).await?;
@@ -96,7 +102,7 @@ async fn key_that_cannot_delete_is_reported_while_backups_are_copied() -> Result
 async fn guides_check_fails_unless_the_remote_copy_can_be_restored() -> Result<()> {
     let (pool, bucket) = start(PoolOptions::default()).await?;
     ensure_contains(&follow_guide(&pool.node)?, "every file is intact")?;
-    let is_file = |key: &str| key.starts_with("files/");
+    let is_file = |key: &str| is_in(key, "files");
     for denied in [Operation::Read, Operation::Write] {
         back_up(&pool.node).await?;
         bucket.set_rule(move |it, key| (it == denied && is_file(key)).then_some(Fault::Deny));
@@ -124,12 +130,7 @@ async fn wait_for_only_backup(bucket: &AwkwardBucket, name: &str) -> Result<()> 
     wait::until_ok("the older backups are deleted", || async {
         let indexes = bucket.keys("backups").await?;
         ensure!(indexes.len() == 1 && indexes[0].contains(name), "{indexes:?}");
-        let index = bucket.server.storage("")?.get(&indexes[0]).await?;
-        let index = String::from_utf8_lossy(&index);
-        for key in bucket.keys("files").await? {
-            ensure_contains(&index, key.rsplit('/').next().unwrap_or_default())?;
-        }
-        Ok(())
+        check_no_unreferenced_files(&bucket.server.folder("").await?).await.map(drop)
     })
     .await
 }

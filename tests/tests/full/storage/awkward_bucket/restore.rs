@@ -8,6 +8,7 @@ use anyhow::{Result, ensure};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::files::files_under;
 use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions, executable};
+use raftpool_tests::remote::is_in;
 use raftpool_tests::s3::{AwkwardBucket, Fault, Operation};
 use raftpool_tests::wait;
 use tokio::process::{Child, Command};
@@ -65,7 +66,7 @@ async fn start_held_restore(pool: &Pool, bucket: &AwkwardBucket) -> Result<Child
     bucket.forget_requests();
     let reads = AtomicUsize::new(0);
     bucket.set_rule(move |operation, key| {
-        let is_file = operation == Operation::Read && key.starts_with("files/");
+        let is_file = operation == Operation::Read && is_in(key, "files");
         (is_file && reads.fetch_add(1, Ordering::SeqCst) >= FILE_READS).then_some(Fault::Hold)
     });
     let restore = Command::new(executable()?)
@@ -82,5 +83,5 @@ async fn start_held_restore(pool: &Pool, bucket: &AwkwardBucket) -> Result<Child
 }
 
 fn file_reads(bucket: &AwkwardBucket) -> Vec<String> {
-    bucket.requests(Operation::Read).into_iter().filter(|key| key.starts_with("files/")).collect()
+    bucket.requests(Operation::Read).into_iter().filter(|key| is_in(key, "files")).collect()
 }

@@ -13,6 +13,7 @@ use raftpool_testkit::{Random, seed, setting};
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::node::NodeProcess;
 use raftpool_tests::processes::{MINERS, PoolOptions, executable};
+use raftpool_tests::remote::without_passphrase;
 use raftpool_tests::s3::{AwkwardBucket, Fault, Operation};
 use raftpool_tests::scenario::PoolView;
 use raftpool_tests::upgrade::Release;
@@ -56,7 +57,7 @@ impl Year {
     async fn start(days: u64) -> Result<Self> {
         let bucket = AwkwardBucket::start().await?;
         let keys = format!("[backup]\nkeep = 3\ninterval_ms = {}\n", BACKUP_INTERVAL_DAYS * DAY_MS);
-        let sections = sections(&bucket).replace("[backup]\n", &keys);
+        let sections = without_passphrase(&sections(&bucket)).replace("[backup]\n", &keys);
         let pool = ClusterPool::start(ClusterOptions {
             pool: PoolOptions { sections, ..PoolOptions::default() },
             // Prevents unplanned elections on a busy machine.
@@ -91,6 +92,8 @@ impl Year {
                 member.process.stop().await;
                 std::fs::remove_file(member.program())?;
                 std::os::unix::fs::symlink(executable()?, member.program())?;
+                let keys = format!("[backup.remote]\n{}", self.bucket.server.passphrase_line());
+                member.process.replace_in_config("[backup.remote]\n", &keys)?;
                 member.process.start(&[]).await?;
             }
             self.pass_day().await.with_context(|| format!("day {day}"))?;
@@ -149,7 +152,9 @@ impl Year {
     async fn wait_for_repairs(&mut self) -> Result<()> {
         let node = self.pool.member(1)?;
         self.claimed_ms = wait::until_ok("the bucket is in order", || async {
-            let (cold, indexes) = (self.bucket.cold_keys(), self.bucket.keys("backups").await?);
+            let (mut cold, indexes) = (self.bucket.cold_keys(), self.bucket.keys("backups").await?);
+            // No node looks after the unencrypted archive any more.
+            cold.retain(|key| !key.starts_with("archive/"));
             ensure!(cold.is_empty() && indexes.len() == 9, "{cold:?}, {indexes:?}");
             let claimed_ms = status(&node.process)?["backup_copied_at_ms"].as_u64().unwrap_or(0);
             ensure!(claimed_ms + (BACKUP_INTERVAL_DAYS + 1) * DAY_MS >= self.pool.now_ms()?);

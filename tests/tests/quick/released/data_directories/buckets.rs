@@ -7,6 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use raftpool_testkit::is_updating;
 use raftpool_tests::node::NodeProcess;
+use raftpool_tests::remote::{files_in, without_passphrase, write_passphrase};
 use raftpool_tests::s3::S3Server;
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::wait;
@@ -35,7 +36,7 @@ async fn record(release: Release) -> Result<()> {
     let (name, server) = (name_of(release), S3Server::start().await?);
     let (directory, _network, node) = extract(&name, true).await?;
     let node = node.with_program(release.program()?);
-    node.append_to_config(&server.section("backup.remote", ""))?;
+    node.append_to_config(&without_passphrase(&server.section("backup.remote", "")))?;
     node.start(&[]).await?;
     node.wait_for_metric("raftpool_backup_copied_timestamp_seconds", |it| it > 0.0).await?;
     ensure!(node.stop().await, "the node did not stop cleanly");
@@ -54,7 +55,10 @@ async fn restore(node: &NodeProcess, directory: &Path) -> Result<()> {
         std::fs::remove_dir_all(directory.join(lost))?;
     }
     node.append_to_config(&format!("[backup.remote]\ndirectory = {BUCKET:?}\n"))?;
-    node.run_cli(&["backup", "restore"], &[])?;
+    node.append_to_config(&write_passphrase(directory)?)?;
+    let newest = files_in(&directory.join(BUCKET), "backups")?.pop().context("no index")?;
+    let name = newest.file_stem().context("no name")?.display().to_string();
+    node.run_cli(&["backup", "restore"], &[&name, "--yes"])?;
     serve(node).await?;
     // The archive follows in the background.
     node.retry_cli(&["ledger", "verify"], &["--full"]).await.map(drop)
