@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raftpool_base::time::{DAY_MS, HOUR_MS};
+use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::{Rule, verify};
 use raftpool_testkit::{Random, seed};
 
@@ -82,6 +83,7 @@ fn closed_coin_is_finished_exactly_when_everything_is_paid() {
             0 => {
                 is_closed = random.below(3) > 0;
                 ledger.apply_ok(close_coin(is_closed));
+                ledger.apply_ok(change_settings(open_settings()));
             }
             1 => {
                 let is_held = held.is_empty();
@@ -117,14 +119,14 @@ fn closed_coin_is_finished_exactly_when_everything_is_paid() {
         assert_eq!(payable(&ledger), due, "step {step}");
         let is_finished = is_closed && owed.is_empty() && maturing.is_empty();
         assert_eq!(ledger.view().is_finished().unwrap(), is_finished, "step {step}");
-        assert!(is_closed || ledger.view().settings().unwrap() == Some(open_settings()));
+        assert_eq!(ledger.view().stored_settings().unwrap(), Some(open_settings()));
     }
     assert_eq!(verify(&ledger.state).unwrap(), []);
 }
 
 #[test]
 fn reopening_keeps_a_setting_that_an_operator_changed_meanwhile() {
-    let mut ledger = TestLedger::new();
+    let mut ledger = TestLedger::of_version(Rule::DerivedClosure.version() - 1);
     ledger.apply_ok(change_settings(open_settings()));
     ledger.apply_ok(close_coin(true));
     let closed = ledger.view().settings().unwrap().unwrap();
@@ -135,6 +137,63 @@ fn reopening_keeps_a_setting_that_an_operator_changed_meanwhile() {
     ledger.apply_ok(close_coin(false));
     let expected = Settings { payout_threshold_atomic: 7, ..open_settings() };
     assert_eq!(ledger.view().settings().unwrap(), Some(expected));
+}
+
+#[test]
+fn settings_of_a_closed_coin_take_effect_when_it_reopens() {
+    let mut ledger = TestLedger::new();
+    ledger.apply_ok(change_settings(open_settings()));
+    ledger.apply_ok(deposit("a", 10));
+    ledger.apply_ok(move_funds(Account::Deposits, Account::FeesPplns, 500));
+    ledger.apply_ok(close_coin(true));
+    let recipients = [("heir".to_owned(), 10_000)].into();
+    let mut chosen = Settings { fee_recipients_bps: recipients, ..open_settings() };
+    ledger.apply_ok(change_settings(chosen.clone()));
+    ledger.apply_ok(Body::PayFeeRecipients(PayFeeRecipients {}));
+    assert_eq!(payable(&ledger), [("a".to_owned(), 10)].into());
+    let closed = ledger.view().settings().unwrap().unwrap();
+    assert_eq!(closed.network_fee_payer(), NetworkFeePayer::Pool);
+    assert_eq!(closed.payout_interval_ms, 60_000);
+    chosen.pool_address = "new".into();
+    ledger.apply_ok(Body::MoveWallet(MoveWallet {
+        network: chosen.network.clone(),
+        pool_address: chosen.pool_address.clone(),
+        reason: "test".into(),
+        ..MoveWallet::default()
+    }));
+    ledger.apply_ok(close_coin(false));
+    assert_eq!(ledger.view().settings().unwrap(), Some(chosen));
+    assert_eq!(payable(&ledger), BTreeMap::new());
+}
+
+#[test]
+fn finalization_repairs_each_coin_that_was_closed_before() {
+    let version = Rule::DerivedClosure.version();
+    for (coin, is_applied_again) in
+        [(CoinId::DEFAULT, true), (SAMPLE_COIN, true), (SAMPLE_COIN, false)]
+    {
+        let mut ledger = TestLedger::of_version(version - 1);
+        ledger.apply_ok(add_coin(sample_coin(), sample_coin_settings()));
+        ledger.coin = coin;
+        let chosen = Settings {
+            payout_threshold_atomic: THRESHOLD,
+            fee_recipients_bps: open_settings().fee_recipients_bps,
+            ..ledger.view().settings().unwrap().unwrap()
+        };
+        ledger.apply_ok(change_settings(chosen.clone()));
+        ledger.apply_ok(deposit("a", 10));
+        ledger.apply_ok(close_coin(true));
+        if is_applied_again {
+            ledger.apply_ok(change_settings(chosen.clone()));
+            assert_eq!(payable(&ledger), BTreeMap::new());
+        }
+        ledger.apply_ok(finalize_at(version, 1));
+        assert_eq!(payable(&ledger), [("a".to_owned(), 10)].into());
+        assert_eq!(ledger.view().stored_settings().unwrap(), Some(chosen.clone()));
+        assert_eq!(verify(&ledger.state).unwrap(), []);
+        ledger.apply_ok(close_coin(false));
+        assert_eq!(ledger.view().settings().unwrap(), Some(chosen));
+    }
 }
 
 #[test]

@@ -1,6 +1,9 @@
 //! The pool's coins, and their limits.
 
-use raftpool_proto::command::Settings;
+use std::collections::BTreeMap;
+
+use raftpool_base::time::MINUTE_MS;
+use raftpool_proto::command::{NetworkFeePayer, Settings};
 
 use crate::storage::coin::{Coin, CoinId, CoinParams, Currency};
 use crate::storage::key;
@@ -12,6 +15,8 @@ use crate::storage::version::Rule;
 /// Bounded because the payments for a share batch are computed in 128 bits.
 pub(crate) const EXPECTED_INCOME_LIMIT_ATOMIC: u64 = 1 << 46;
 pub(crate) const OPEN_PAYOUTS_LIMIT: u32 = 64;
+/// The longest payout interval of a closed coin.
+const CLOSED_INTERVAL_MS: u64 = MINUTE_MS;
 
 impl LedgerView<'_> {
     /// Returns the coin whose records this view reads.
@@ -66,6 +71,14 @@ impl LedgerView<'_> {
         Ok(params.currency)
     }
 
+    /// Returns the settings that are in effect, or `None` before the first `ChangeSettings`. They
+    /// differ from [`Self::stored_settings`] while the coin is closed.
+    pub fn settings(&self) -> ViewResult<Option<Settings>> {
+        let stored = self.stored_settings()?;
+        let is_derived = self.is_closed()? && self.has_rule(Rule::DerivedClosure)?;
+        Ok(if is_derived { stored.as_ref().map(closing_settings) } else { stored })
+    }
+
     /// Returns the default coin's settings, which include the pool-wide ones; all zero until they
     /// are first set.
     pub fn pool_settings(&self) -> ViewResult<Settings> {
@@ -80,5 +93,19 @@ impl LedgerView<'_> {
 
     pub fn is_closed(&self) -> ViewResult<bool> {
         Ok(self.load(key::closure())?.is_some())
+    }
+}
+
+/// Returns the terms under which a closed coin pays every balance.
+///
+/// The pool pays the network fee, because a payee's unused part of it would return to the balance.
+/// It keeps its fees for that.
+pub(crate) fn closing_settings(open: &Settings) -> Settings {
+    Settings {
+        payout_threshold_atomic: 1,
+        payout_interval_ms: open.payout_interval_ms.min(CLOSED_INTERVAL_MS),
+        network_fee_payer: NetworkFeePayer::Pool.into(),
+        fee_recipients_bps: BTreeMap::new(),
+        ..open.clone()
     }
 }

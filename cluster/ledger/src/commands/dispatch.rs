@@ -11,7 +11,6 @@ use crate::commands::add_coin;
 use crate::payments::payouts;
 use crate::storage::coin::CoinId;
 use crate::storage::error::CommandError;
-use crate::storage::key;
 use crate::storage::outcome::user::UserRejection;
 use crate::storage::outcome::{Outcome, Rejection};
 use crate::storage::reader::{LedgerView, Result as ViewResult};
@@ -220,7 +219,7 @@ pub(crate) fn run(draft: &mut Draft<'_>, body: &Body) -> Result<Outcome, Command
         Body::AddCoin(command) => add_coin::sets_default(command),
         _ => matches!(body, Body::ChangeSettings(_) | Body::FinalizeVersion(_)),
     };
-    let settings = match draft.get(&key::settings())? {
+    let settings = match draft.view().settings()? {
         None if !is_bootstrap => return Err(Rejection::NoSettings.into()),
         settings => settings.unwrap_or_default(),
     };
@@ -238,7 +237,12 @@ impl LedgerView<'_> {
     }
 
     fn selects_payees(&self, settings: &Settings, body: &Body) -> ViewResult<bool> {
-        Ok(match approvals(settings, body) {
+        // New settings are compared with the stored ones, which a closure leaves alone.
+        let stored = match body {
+            Body::ChangeSettings(_) => self.stored_settings()?,
+            _ => None,
+        };
+        Ok(match approvals(stored.as_ref().unwrap_or(settings), body) {
             Approvals::SelectsPayees => true,
             Approvals::Reversal(index) => {
                 self.has_rule(Rule::UndonePayments)? && self.is_move_of_balances(index)?

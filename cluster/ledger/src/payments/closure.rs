@@ -3,12 +3,12 @@
 //! Closing moves no funds and rejects no work. The nodes stop issuing jobs, so a share or block that
 //! is already on its way is credited as usual (guarantee P1), and ordinary payouts and sales pay the
 //! balances (guarantee P3). Whether the coin is finished is derived and never stored, so that any
-//! later credit makes it active again.
+//! later credit makes it active again. The same holds for the terms of its last payouts
+//! ([`LedgerView::settings`]), so that no change of the settings can stop them.
 
-use std::collections::BTreeMap;
+pub(crate) mod saved_settings;
 
-use raftpool_base::time::MINUTE_MS;
-use raftpool_proto::command::{ChangeSettings, CloseCoin, NetworkFeePayer, Settings};
+use raftpool_proto::command::{CloseCoin, Settings};
 use raftpool_proto::ledger as row;
 
 use crate::accounting::audits::audit;
@@ -16,7 +16,7 @@ use crate::accounting::check::check_reason;
 use crate::accounting::draft::Draft;
 use crate::accounting::losses::is_lost;
 use crate::accounting::miners::queue;
-use crate::payments::settings_change;
+use crate::payments::settings_change::check_settings;
 use crate::storage::coin::Currency;
 use crate::storage::error::CommandError;
 use crate::storage::key;
@@ -24,9 +24,7 @@ use crate::storage::outcome::Outcome;
 use crate::storage::period::day_of;
 use crate::storage::reader::{LedgerView, Result as ViewResult};
 use crate::storage::text::pluralize;
-
-/// The longest payout interval of a closed coin.
-const PAYOUT_INTERVAL_MS: u64 = MINUTE_MS;
+use crate::storage::version::Rule;
 
 /// A coin that the pool no longer mines.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -82,67 +80,31 @@ pub(crate) fn apply(
 ) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
     let reason = command.reason.clone();
+    let is_derived = draft.has_rule(Rule::DerivedClosure)?;
     match (draft.get(&key::closure())?, command.is_closed) {
         (None, false) => return Ok(Outcome::Done),
         (Some(closure), true) if closure.reason == reason => return Ok(Outcome::Done),
         (Some(closure), true) => draft.put(key::closure(), &row::Closure { reason, ..closure }),
         (None, true) => {
-            let settings_before = Some(current.clone());
+            let settings_before = (!is_derived).then(|| current.clone());
             let closure = row::Closure { since_ms: draft.time_ms, reason, settings_before };
             draft.put(key::closure(), &closure);
-            replace_settings(draft, closing_settings(current), &command.reason)?;
+            if !is_derived {
+                saved_settings::replace(draft, current, None, &command.reason)?;
+            }
+            queue::start_review(draft)?;
         }
         (Some(closure), false) => {
             draft.delete(key::closure());
-            let before = closure.settings_before.unwrap_or_default();
-            replace_settings(draft, reopened_settings(current, &before), &command.reason)?;
+            match &closure.settings_before {
+                Some(saved) => saved_settings::replace(draft, current, Some(saved), &reason)?,
+                None => check_settings(&draft.get_or_default(&key::settings())?, &draft.coin)?,
+            }
+            queue::start_review(draft)?;
         }
     }
     audit(draft, &command.reason, row::audit::Change::CoinClosed(command.is_closed))?;
     Ok(Outcome::Done)
-}
-
-fn replace_settings(
-    draft: &mut Draft<'_>,
-    new: Settings,
-    reason: &str,
-) -> Result<(), CommandError> {
-    let change = ChangeSettings { settings: Some(new), reason: reason.to_owned(), replaces: None };
-    settings_change::apply(draft, &change)?;
-    // The miners' own thresholds cease or resume to apply, even if the pool's is unchanged.
-    queue::start_review(draft)
-}
-
-/// The pool pays the network fee, because a payee's unused part of it would return to the balance.
-/// It keeps its fees for that.
-fn closing_settings(open: &Settings) -> Settings {
-    Settings {
-        payout_threshold_atomic: 1,
-        payout_interval_ms: open.payout_interval_ms.min(PAYOUT_INTERVAL_MS),
-        network_fee_payer: NetworkFeePayer::Pool.into(),
-        fee_recipients_bps: BTreeMap::new(),
-        ..open.clone()
-    }
-}
-
-/// Restores the settings that closing replaced, except those that an operator has changed since.
-fn reopened_settings(current: &Settings, before: &Settings) -> Settings {
-    let closing = closing_settings(before);
-    let mut settings = current.clone();
-    if current.payout_threshold_atomic == closing.payout_threshold_atomic {
-        settings.payout_threshold_atomic = before.payout_threshold_atomic;
-    }
-    if current.payout_interval_ms == closing.payout_interval_ms {
-        settings.payout_interval_ms = before.payout_interval_ms;
-    }
-    if current.network_fee_payer == closing.network_fee_payer {
-        settings.network_fee_payer = before.network_fee_payer;
-    }
-    // An address is valid on only one network.
-    if current.fee_recipients_bps.is_empty() && current.network == before.network {
-        settings.fee_recipients_bps.clone_from(&before.fee_recipients_bps);
-    }
-    settings
 }
 
 /// Queries about a closed coin.

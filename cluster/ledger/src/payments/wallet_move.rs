@@ -27,18 +27,15 @@ const LEFT_BEHIND_MS: u64 = 30 * DAY_MS;
 const PAUSE_REASON: &str = "the pool has moved to another wallet";
 
 /// Replaces the coin's address and network. Idempotent.
-pub(crate) fn apply(
-    draft: &mut Draft<'_>,
-    current: &Settings,
-    command: &MoveWallet,
-) -> Result<Outcome, CommandError> {
+pub(crate) fn apply(draft: &mut Draft<'_>, command: &MoveWallet) -> Result<Outcome, CommandError> {
     check_reason(&command.reason)?;
+    let current = draft.get_or_default(&key::settings())?;
     let mut settings = Settings {
         network: command.network.clone(),
         pool_address: command.pool_address.clone(),
         ..current.clone()
     };
-    if settings == *current {
+    if settings == current {
         return Ok(Outcome::Done);
     }
     let is_in_use = is_in_use(draft)?;

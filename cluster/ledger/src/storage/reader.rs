@@ -42,8 +42,9 @@ impl<'a> LedgerView<'a> {
         }
     }
 
-    /// Returns the pool's settings, or `None` before the first `ChangeSettings`.
-    pub fn settings(&self) -> Result<Option<Settings>> {
+    /// Returns the settings that operators have chosen, or `None` before the first `ChangeSettings`.
+    /// A change starts from these, whereas [`Self::settings`] are in effect.
+    pub fn stored_settings(&self) -> Result<Option<Settings>> {
         self.load(key::settings())
     }
 

@@ -74,6 +74,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(features::single_field_edits());
     scenario.extend(features::owner_request(super::sales::time_after(&scenario)));
     scenario.extend([finalize_at(19, 1), close_coin(true), close_coin(false), close_coin(true)]);
+    scenario.extend([finalize_at(20, 1), close_coin(false), close_coin(true)]);
     scenario
 }
 

@@ -37,7 +37,7 @@ pub(crate) enum CoinCommand {
 pub(crate) struct CloseArgs {
     #[command(flatten)]
     node: ConfigArgs,
-    /// Reopen the coin, and restore the settings that closing replaced
+    /// Reopen the coin, so that its thresholds and fee recipients apply again
     #[arg(long)]
     undo: bool,
     /// Do not prompt for confirmation

@@ -47,6 +47,7 @@ async fn settings_of_node(client: &AdminClient, coin: &CoinConfig) -> Option<Set
 fn settings_on_disk(config: &Config, coin: &CoinConfig) -> Option<Settings> {
     let ledger = OfflineLedger::open(&config.raw.node.data_directory).ok()??;
     let id = coin.kind.coin().params.id;
-    let settings = ledger.read(|state| LedgerView::new(state).in_coin(id, |view| view.settings()));
+    let settings =
+        ledger.read(|state| LedgerView::new(state).in_coin(id, |view| view.stored_settings()));
     settings.ok()?
 }

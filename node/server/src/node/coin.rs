@@ -172,7 +172,7 @@ impl NodeCoin {
     pub(super) fn find_in_ledger(&self) -> anyhow::Result<Option<(CoinParams, Settings)>> {
         let (coins, settings) = read(&*self.cluster, |state| {
             let view = LedgerView::new(state);
-            Ok((view.coins()?, view.settings()?))
+            Ok((view.coins()?, view.stored_settings()?))
         })?;
         let known = self.kind.coin();
         let is_related = |stored: &Coin| {

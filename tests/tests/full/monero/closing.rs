@@ -42,6 +42,7 @@ async fn close_with_maturing_block(pool: &Pool) -> Result<()> {
     until_first_item(node, "/api/v1/blocks", "maturing").await?;
     node.retry_cli(&["cluster", "transfer"], &["3"]).await?;
     node.retry_cli(&CLOSE, &["--reason", REASON, "--yes"]).await?;
+    node.retry_cli(&["pool", "set"], &threshold).await?;
     for node in &pool.nodes {
         until_rejected(node, pool).await?;
     }

@@ -15,15 +15,16 @@ use crate::commands::dispatch;
 use crate::people::users::{credentials, has_second_factor, is_stepped_up};
 use crate::recipients::user_records::store;
 use crate::storage::error::CommandError;
+use crate::storage::key;
 use crate::storage::outcome::user::UserRejection;
 use crate::storage::outcome::{Outcome, Rejection};
 use crate::storage::version::Rule;
 
 pub(crate) fn run_as_operator(
     draft: &mut Draft<'_>,
-    settings: &Settings,
     command: &ByOperator,
 ) -> Result<Outcome, CommandError> {
+    let settings = &draft.get_or_default(&key::settings())?;
     let body = command.command.as_ref().and_then(|inner| inner.body.as_ref());
     let body = body.ok_or_else(|| invalid("command", "is missing"))?;
     let (operator, session) = credentials::bearer(draft, &command.session_hash)?;

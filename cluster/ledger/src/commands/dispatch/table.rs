@@ -77,7 +77,7 @@ commands! { (draft, settings, it)
             HiddenMiners if it.settings.as_deref().is_some_and(settings::hides_miners);
         scope: Pool; access: Node, Routing;
         approvals: Usual; credits: [];
-    MoveWallet(reason) "move_wallet" => wallet_move::apply(draft, settings, it);
+    MoveWallet(reason) "move_wallet" => wallet_move::apply(draft, it);
         rule: WalletMove; scope: Coin; access: Node, Routing; approvals: Usual; credits: [];
     CloseCoin(reason) "close_coin" => closure::apply(draft, settings, it);
         rule: ClosedCoins; scope: Coin; access: Node, Routing; approvals: Usual; credits: [];
@@ -354,7 +354,7 @@ commands! { (draft, settings, it)
             operators::invitations::accept(with_accounts(draft)?, it);
         rule: OperatorInvitations; scope: Pool; access: Recipient, Control;
         approvals: Usual; credits: [];
-    ByOperator "by_operator" => panel::run_as_operator(with_accounts(draft)?, settings, it);
+    ByOperator "by_operator" => panel::run_as_operator(with_accounts(draft)?, it);
         // It only authenticates another command, whose own row applies.
         rule: Accounts,
             BoundPreviews if !it.basis.is_empty(),

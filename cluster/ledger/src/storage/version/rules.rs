@@ -216,6 +216,9 @@ rules! {
         RefundsSettleDebits "A cancelled payment settles the debit that stopped it, without a `debt_repaid` entry";
         ChannelRecovery "An undeliverable channel is announced on the others, and connecting a Telegram chat again enables it";
     }
+    20 {
+        DerivedClosure "[Closing a coin](../setup/coins.md#close-a-coin) leaves its settings as they are, and changing them cannot stop its last payouts";
+    }
 }
 
 impl Rule {

@@ -161,12 +161,12 @@ impl Admin {
         Source::new(self.cluster.leadership(), is_current)
     }
 
-    /// Returns the current settings as known to this node.
+    /// Returns the stored settings as known to this node.
     pub(crate) async fn settings(
         &self,
         min_index: Option<u64>,
     ) -> Result<At<Option<Settings>>, Problem> {
-        self.reader.read(min_index, |view| view.settings()).await
+        self.reader.read(min_index, |view| view.stored_settings()).await
     }
 
     /// Waits for the previous change to finish and takes the change lock.

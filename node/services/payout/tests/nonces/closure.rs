@@ -2,7 +2,7 @@
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, MoveWallet, ReconcilePayouts, Settings};
-use raftpool_ledger::testing::{close_coin, move_miner_funds};
+use raftpool_ledger::testing::{change_settings, close_coin, move_miner_funds};
 use raftpool_payout::AlarmKind;
 
 use super::fixtures::{miner, pool, settings};
@@ -11,7 +11,8 @@ use super::rules::{AMOUNT, run_until_idle, set_threshold};
 
 #[tokio::test]
 async fn closed_coin_pays_dust_and_balances_below_their_own_threshold() {
-    let fixture = PayoutFixture::with(Settings { solo_fee_bps: 1_000, ..settings() });
+    let chosen = Settings { solo_fee_bps: 1_000, ..settings() };
+    let fixture = PayoutFixture::with(chosen.clone());
     fixture.credit(&miner(1), AMOUNT);
     set_threshold(&fixture, 1, 2 * AMOUNT);
     // After the pool's tenth, this is a small part of the network fee of 121.
@@ -21,6 +22,8 @@ async fn closed_coin_pays_dust_and_balances_below_their_own_threshold() {
     assert!(fixture.payouts().is_empty());
 
     fixture.apply(close_coin(true));
+    // A scheduled job applies the unchanged settings again.
+    fixture.apply(change_settings(chosen));
     fixture.finish(&mut driver).await;
     let received = [1, 2].map(|number| fixture.executed_to(&miner(number)));
     assert_eq!(received, [AMOUNT - AMOUNT / 10, 9]);

@@ -80,10 +80,13 @@ pub(crate) fn consequences(
     after: &LedgerView<'_>,
     now_ms: u64,
 ) -> Result<Consequences, StateError> {
-    let current = before.settings()?.unwrap_or_default();
-    let proposed = after.settings()?.unwrap_or_default();
+    let current = before.stored_settings()?.unwrap_or_default();
+    let proposed = after.stored_settings()?.unwrap_or_default();
     let mut warnings = fee_warnings(&current, &proposed);
-    warnings.extend(threshold_warning(before.currency()?, &current, &proposed));
+    // The stored threshold is not in effect while the coin is closed.
+    if after.settings()?.is_some_and(|it| it == proposed) {
+        warnings.extend(threshold_warning(before.currency()?, &current, &proposed));
+    }
     warnings.extend(sale_warnings(&current, &proposed));
     if proposed.payout_two_approvals {
         warnings.extend(approver_warning(before, &proposed, now_ms)?);

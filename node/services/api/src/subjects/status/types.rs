@@ -32,7 +32,7 @@ pub struct Status {
     /// On-chain state of an open payout's nonce, as observed by this node while it is the leader;
     /// otherwise null.
     pub nonce: Option<NonceStatus>,
-    /// The current settings; null until the pool is set up.
+    /// The settings that are in effect; null until the pool is set up.
     pub settings: Option<AdminSettings>,
     /// The most recent manual changes, newest first.
     pub changes: Vec<ChangeByHand>,
