@@ -66,6 +66,17 @@ impl NodeProcess {
         Ok(serde_json::from_str(&self.run_cli(command, &options)?)?)
     }
 
+    /// Ends every pause by its ID. `options` may select a coin.
+    pub fn end_pauses(&self, options: &[&str]) -> Result<()> {
+        let status = self.run_cli_json(&["payout", "status"], options)?;
+        for pause in status["pauses"].as_array().into_iter().flatten() {
+            let id = pause["id"].as_u64().map(|id| format!("--pause={id}"));
+            let named = Vec::from_iter(options.iter().copied().chain(id.as_deref()));
+            self.run_cli(&["payout", "resume"], &named)?;
+        }
+        Ok(())
+    }
+
     /// Runs a command that must exit with code 1, and returns its stderr.
     pub fn cli_error(&self, command: &[&str], options: &[&str]) -> Result<String> {
         cli_error(&self.args(command, options))

@@ -174,7 +174,7 @@ impl Fixture {
         for field in ["tx_hash", "nonce", "fee_atomic", "transfer_atomic", "block_hash"] {
             ensure!(recovered[field] == payout[field], "`{field}` differs: {recovered}, {payout}");
         }
-        node.run_cli(&["payout", "resume"], &["--reason", "recovered"])?;
+        node.end_pauses(&[])?;
         let next = node.run_cli_json(&["payout", "simulate"], &[])?;
         ensure!(next["payees"] == json!([]), "the restored pool would pay again: {next}");
         self.check_audit(left_atomic).await?;

@@ -43,7 +43,7 @@
 //! | 7 | `mining::{blocks, strays}` | Weights that are frozen when a block is found, its settlement and its distribution |
 //! | 8 | `payments::{payouts, sales, schedule}` | Payment on chain and through a gateway (`docs/internals/sales.md`), and who is due. Sales own the destinations, which `recipients` stores |
 //! | 9 | `payments::incentives` | The daily run, which pays rebates and commissions only from the amount set aside, and bonuses only from the bonus pool |
-//! | 10 | `payments::{undo, holds, funds, differences}` | What a debit or a hold stops, operators' transfers and imports, and repairs |
+//! | 10 | `payments::{stops, undo, holds, funds, differences}` | Who ends a hold or a pause, what a debit or a hold stops, operators' transfers and imports, and repairs |
 //! | 11 | `payments::{settings_change, closure, wallet_move}` | Changing a coin's terms, closing it, and replacing its wallet |
 //!
 //! `commands::dispatch::table` is the single table of commands, with their handlers, rules, scope,

@@ -14,5 +14,6 @@ pub mod price;
 pub mod sales;
 pub mod schedule;
 pub(crate) mod settings_change;
+pub(crate) mod stops;
 pub(crate) mod undo;
 pub(crate) mod wallet_move;

@@ -294,6 +294,7 @@ impl Interpreter {
                 },
                 unexplained_nonce: args.number("unexplained", 0)?,
                 until_reconciled: args.number("until-reconciled", 0)? > 0,
+                ..PausePayouts::default()
             }),
             "resume" => set_paused(false, args.name(0)?),
             _ => return rules::command(verb, args).unwrap_or_else(|| token_command(verb, args)),

@@ -33,6 +33,7 @@ mod second_factor;
 mod securing;
 mod security;
 mod staff_changes;
+mod stops;
 mod takeover;
 mod undo;
 

@@ -3,9 +3,10 @@
 use raftpool_api::Undone;
 use raftpool_api::audit::types::ChangeByHand;
 use raftpool_api::gateways::types::ApprovedSale;
-use raftpool_api::payouts::admin_types::Hold;
+use raftpool_api::payouts::admin_types::Stop;
 use raftpool_api::payouts::types::PayoutSummary;
 use raftpool_client::pool_coin::PoolCoin;
+use raftpool_ledger::command::StopKind;
 use raftpool_server::terminal::formatting::{ago, date_time, sanitize};
 
 /// Maximum number of facts in the line of a change.
@@ -72,11 +73,13 @@ pub(crate) fn approval_line(approved: &ApprovedSale, coin: &PoolCoin) -> String 
     )
 }
 
-/// Describes each hold on an address, in the order in which they are removed.
-pub(crate) fn hold_lines(hold: &Hold, now_ms: u64) -> Vec<String> {
-    let line = |author: &str, since_ms: u64, reason: &str| {
-        format!("by {} {}: {}", sanitize(author), ago(since_ms, now_ms), sanitize(reason))
+/// Describes a hold or a pause, as `noun` says, with the ID by which a command ends it.
+pub(crate) fn stop_line(stop: &Stop, noun: &str, now_ms: u64) -> String {
+    let by = match sanitize(&stop.author) {
+        _ if stop.kind != StopKind::Operator => format!("by the {} ", stop.kind).replace('_', " "),
+        author if author.is_empty() => String::new(),
+        author => format!("by {author} "),
     };
-    let queued = hold.queued.iter().map(|it| line(&it.author, it.since_ms, &it.reason));
-    std::iter::once(line(&hold.author, hold.since_ms, &hold.reason)).chain(queued).collect()
+    let id = stop.id.map(|id| format!(" ({noun} {id})")).unwrap_or_default();
+    format!("{by}{}{id}: {}", ago(stop.since_ms, now_ms), sanitize(&stop.reason))
 }

@@ -11,8 +11,8 @@ use raftpool_ledger::coin::{Coin, CoinCluster, CoinId};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Command, Scheme, Settings, Share};
 use raftpool_ledger::testing::{
-    MemoryCluster, add_coin, change_settings, finalize_at, record_block, sample_settings,
-    sample_share, set_paused,
+    MemoryCluster, add_coin, change_settings, end_pause, finalize_at, record_block,
+    sample_settings, sample_share, set_paused,
 };
 use raftpool_ledger::view::{LedgerView, Miner, Payout, PayoutStatus};
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
@@ -107,9 +107,15 @@ impl<N> TestPool<N> {
         assert_eq!(self.propose(body), Outcome::Done);
     }
 
+    /// Adds a pause, or ends every pause.
     #[track_caller]
     pub fn pause(&self, paused: bool) {
-        self.apply(set_paused(paused, "by the test"));
+        if paused {
+            return self.apply(set_paused(true, "by the test"));
+        }
+        for pause in self.view(|view| view.pauses()) {
+            self.apply(end_pause(pause.id));
+        }
     }
 
     /// Records a solo block found by `miner`.

@@ -246,6 +246,7 @@ const LEDGER_LAYERS: &[(&str, &[&str])] = &[
     (
         "payments",
         &[
+            "stops",
             "blocker incentives miner_settings price",
             "large",
             "payouts",

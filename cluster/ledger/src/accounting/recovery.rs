@@ -251,18 +251,16 @@ pub(crate) fn was_bonus_due_at_restore(
     Ok(running.first_day > draft.get_or_default(&key::credit_head())?.bonus_from_day)
 }
 
-/// Records the first reconciliation after a restore, which the pause then no longer demands.
-pub(crate) fn end_recovery(
-    draft: &mut Draft<'_>,
-    pause: &mut row::Pause,
-) -> Result<(), CommandError> {
+/// Records the first reconciliation after a restore. Returns the restore's reason then, because its
+/// pause no longer demands one.
+pub(crate) fn end_recovery(draft: &mut Draft<'_>) -> Result<Option<String>, CommandError> {
     let mut restore = draft.get_or_default(&key::beginning())?;
-    if restore.awaits_recovery {
-        restore.awaits_recovery = false;
-        pause.reason.clone_from(&restore.reason);
-        draft.put(key::beginning(), &restore);
+    if !restore.awaits_recovery {
+        return Ok(None);
     }
-    Ok(())
+    restore.awaits_recovery = false;
+    draft.put(key::beginning(), &restore);
+    Ok(Some(restore.reason))
 }
 
 impl LedgerView<'_> {

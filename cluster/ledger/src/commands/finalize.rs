@@ -10,7 +10,7 @@ use crate::accounting::check::{check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::accounting::journal::earnings;
 use crate::accounting::miners::queue;
-use crate::payments::{closure, sales};
+use crate::payments::{closure, holds, payouts, sales};
 use crate::storage::error::{ApplyError, CommandError};
 use crate::storage::key;
 use crate::storage::outcome::{Outcome, Rejection};
@@ -88,6 +88,10 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
     }
     if starts(Rule::DerivedClosure) {
         draft.in_each_coin(closure::saved_settings::restore)?;
+    }
+    if starts(Rule::NamedStops) {
+        draft.in_each_coin(holds::name_existing)?;
+        draft.in_each_coin(payouts::name_existing_pause)?;
     }
     Ok(())
 }

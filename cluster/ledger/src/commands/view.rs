@@ -41,6 +41,7 @@ pub use crate::payments::payouts::outline::{PayeeSums, PayoutOutline};
 pub use crate::payments::payouts::request::by_owner::{RequestBlocker, RequestTerms};
 pub use crate::payments::payouts::view::{Payout, PayoutStatus, Variant};
 pub use crate::payments::payouts::wallet_history::WalletHistory;
+pub use crate::payments::stops::Stop;
 pub use crate::people::groups::view::UserWorker;
 pub use crate::storage::names::entry_kind_name;
 pub use crate::storage::names::{reject_reason_name, scheme_name};

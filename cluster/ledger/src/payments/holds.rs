@@ -1,5 +1,7 @@
 //! Places and lifts the holds that keep an address from being paid (guarantee P12).
 
+mod unnamed;
+
 use raftpool_proto::command::{HoldAddress, NotificationKind, Role};
 use raftpool_proto::ledger as row;
 
@@ -7,13 +9,13 @@ use crate::accounting::audits::audit;
 use crate::accounting::check::{check_known, check_reason};
 use crate::accounting::draft::Draft;
 use crate::payments::miner_settings::update_payable_index;
-use crate::payments::miner_settings::view::Hold;
+use crate::payments::stops::{self, Stop};
 use crate::payments::undo;
 use crate::recipients::events::{address_event, announce};
 use crate::storage::error::CommandError;
 use crate::storage::key;
+use crate::storage::outcome::Outcome;
 use crate::storage::outcome::user::UserRejection;
-use crate::storage::outcome::{Outcome, Rejection};
 use crate::storage::version::Rule;
 
 /// Places or lifts a payout hold on an address. Support may lift only what Support has placed.
@@ -24,70 +26,52 @@ pub(crate) fn hold(draft: &mut Draft<'_>, command: &HoldAddress) -> Result<Outco
     let miner = &command.miner;
     check_reason(&command.reason)?;
     check_known(draft, miner)?;
-    let existing = draft.get(&key::hold(miner))?;
     let is_by_support = draft.has_rule(Rule::SupportHolds)?
         && draft.view().user(draft.author_id)?.is_some_and(|it| it.role() == Role::Support);
-    // Replacing such a hold with its own would let Support lift it.
-    let is_protected = is_by_support && existing.as_ref().is_some_and(|it| !it.is_by_support);
-    if command.is_held {
-        let hold = row::Hold {
-            reason: command.reason.clone(),
-            since_ms: draft.time_ms,
-            author: draft.author.to_owned(),
-            is_by_support,
-            queued: Vec::new(),
-        };
-        match existing {
-            None => {
-                announce(draft, address_event(NotificationKind::PayoutHeld, miner, 0))?;
-                draft.put(key::hold(miner), &hold);
-            }
-            Some(existing) if draft.has_rule(Rule::SingleHold)? => {
-                draft.put(key::hold(miner), &combine(existing, hold)?);
-            }
-            Some(_) if is_protected => {}
-            Some(_) => draft.put(key::hold(miner), &hold),
+    let mut all = draft.view().miner_settings(miner)?.hold.map_or_else(Vec::new, |it| it.stops);
+    let mut recorded = command.clone();
+    if !draft.has_rule(Rule::NamedStops)? {
+        unnamed::apply(draft, command, is_by_support)?;
+    } else if command.is_held {
+        if all.is_empty() {
+            announce(draft, address_event(NotificationKind::PayoutHeld, miner, 0))?;
         }
-        undo::record_hold(draft, miner)?;
-    } else if is_protected {
-        return Err(UserRejection::RoleNeeded(Role::Cashier).into());
+        let new = stops::new(draft, command.kind(), command.reason.clone());
+        stops::place(&mut all, Stop { is_by_support, ..new })?;
+        store(draft, miner, all);
     } else {
-        let mut queued = existing.unwrap_or_default().queued.into_iter();
-        match queued.next() {
-            Some(next) => {
-                draft.put(key::hold(miner), &row::Hold { queued: queued.collect(), ..next });
-            }
-            None => draft.delete(key::hold(miner)),
+        let Some(lifted) = stops::take(&mut all, command.hold_id, draft.author, "hold")? else {
+            return Ok(Outcome::Done);
+        };
+        if is_by_support && !lifted.is_by_support {
+            return Err(UserRejection::RoleNeeded(Role::Cashier).into());
         }
+        recorded.hold_id = lifted.id;
+        store(draft, miner, all);
+    }
+    if command.is_held {
+        undo::record_hold(draft, miner)?;
     }
     update_payable_index(draft, miner)?;
-    let change = row::audit::Change::AddressHeld(command.clone());
-    audit(draft, &command.reason, change)?;
+    audit(draft, &command.reason, row::audit::Change::AddressHeld(recorded))?;
     Ok(Outcome::Done)
 }
 
-/// Returns the hold of an address on which `new` is placed while it has `current` (guarantee P12).
-///
-/// A second hold is rejected unless that would lose a safeguard. Then both stay, and each must be
-/// lifted.
-fn combine(mut current: row::Hold, mut new: row::Hold) -> Result<row::Hold, Rejection> {
-    let is_former_wallet = new.reason == Hold::FORMER_WALLET_REASON && !new.is_by_support;
-    let is_repeated = |it: &row::Hold| {
-        (&it.reason, it.is_by_support) == (&new.reason, new.is_by_support)
-            && (it.author == new.author || is_former_wallet)
-    };
-    if is_repeated(&current) || current.queued.iter().any(is_repeated) {
-        Ok(current)
-    } else if current.is_by_support && !new.is_by_support {
-        // Support could otherwise free an address that a higher role wants held.
-        new.queued = std::mem::take(&mut current.queued);
-        new.queued.insert(0, current);
-        Ok(new)
-    } else if is_former_wallet {
-        // Another hold must neither block a wallet move, nor end this one when it is lifted.
-        current.queued.push(new);
-        Ok(current)
-    } else {
-        Err(Rejection::AlreadyHeld { author: current.author, reason: current.reason })
+/// Gives the holds from before [`Rule::NamedStops`] their IDs and kinds. The IDs are below the log
+/// index of every later hold.
+pub(crate) fn name_existing(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    let held = draft.view().holds(None, usize::MAX)?;
+    for hold in held {
+        let named = hold.stops.into_iter().zip(1..).map(|(stop, id)| Stop { id, ..stop });
+        store(draft, &hold.miner, named.collect());
+    }
+    Ok(())
+}
+
+fn store(draft: &mut Draft<'_>, miner: &str, all: Vec<Stop>) {
+    let mut all = all.into_iter();
+    match all.next() {
+        Some(first) => draft.put(key::hold(miner), &Stop { queued: all.collect(), ..first }),
+        None => draft.delete(key::hold(miner)),
     }
 }

@@ -41,7 +41,7 @@ pub(crate) use abandon::abandon;
 pub(crate) use approval::{approve, reject};
 pub(crate) use confirm::confirm;
 pub(crate) use open::{check_term, open_ids};
-pub(crate) use pause::{pause, pause_for};
+pub(crate) use pause::{is_incident, name_existing as name_existing_pause, pause, pause_for};
 pub(crate) use reconcile::reconcile;
 pub(crate) use release::release;
 pub(crate) use replan::replan;

@@ -5,7 +5,7 @@
 //! pay a miner (guarantee P3).
 
 use raftpool_base::time::DAY_MS;
-use raftpool_proto::command::{MoveWallet, Settings, WalletStart};
+use raftpool_proto::command::{MoveWallet, Settings, StopKind, WalletStart};
 use raftpool_proto::ledger as row;
 
 use crate::accounting::audits::audit;
@@ -157,7 +157,7 @@ fn restart_payouts(draft: &mut Draft<'_>, is_in_use: bool) -> Result<(), Command
     let is_restored = draft.view().last_restore()?.is_some();
     wallet_history::restart(draft, is_restored.then(WalletStart::default))?;
     if is_in_use || is_restored {
-        payouts::pause_for(draft, PAUSE_REASON.to_owned(), true)?;
+        payouts::pause_for(draft, StopKind::WalletMove, PAUSE_REASON.to_owned(), true)?;
     }
     Ok(())
 }

@@ -175,6 +175,12 @@ pub enum Rejection {
         "this hold was not placed, because {author} has already put the address on hold: {reason}"
     )]
     AlreadyHeld { author: String, reason: String },
+    /// A command names no hold or pause, and its author has none of them, or several.
+    #[error(
+        "nothing was changed, because {problem}: name the {noun} to end (`--{noun} ID`) from \
+         these: {stops}"
+    )]
+    StopNotNamed { noun: &'static str, problem: &'static str, stops: String },
     #[error(
         "a payout of {} would exceed the daily limit of {} ({} already used today): wait until \
          midnight UTC, or raise the limit",

@@ -118,7 +118,9 @@ fn split_payouts(attacker: &mut Attacker) {
         attacker.wait(8 * HOUR_MS);
         // The honest operators put the payees of a rejected payout on hold.
         for address in &addresses {
-            attacker.operate(hold(address, false));
+            for hold in attacker.pool.ledger.holds(address) {
+                attacker.operate(lift_hold(address, hold.id));
+            }
         }
     }
 }

@@ -15,7 +15,6 @@ use raftpool_ledger::view::User;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
-use super::commands::pause_payouts;
 use super::table::{observe, row_of};
 use crate::users::fixture::*;
 
@@ -259,11 +258,14 @@ impl Pool {
         if self.settings() != self.intended {
             assert!(self.run(change_settings(self.intended.clone())));
         }
-        self.run(pause_payouts(false));
+        let pauses = self.ledger.view().pauses().unwrap();
+        for pause in pauses {
+            self.run(end_pause(pause.id));
+        }
         self.run(pause_gateway(Provider::Paypal, false));
         for miner in MINERS {
-            if self.ledger.view().miner_settings(miner).unwrap().hold.is_some() {
-                self.run(hold(miner, false));
+            for hold in self.ledger.holds(miner) {
+                self.run(lift_hold(miner, hold.id));
             }
         }
         for (id, name, role) in STAFF.into_iter().chain([(SELLER, "seller", Role::None)]) {

@@ -32,6 +32,7 @@ pub static BLANKS: LazyLock<BTreeMap<&str, Body>> = LazyLock::new(|| {
     let cases = [
         Body::PausePayouts(pause(false)),
         Body::PausePayouts(pause(true)),
+        Body::HoldAddress(HoldAddress { kind: StopKind::WalletMove.into(), ..Default::default() }),
         Body::SettleBlock(SettleBlock { reason: "test".into(), ..SettleBlock::default() }),
         pause_gateway(Provider::Paypal, true),
         Body::PauseGateway(PauseGateway { until_reconciled: true, ..PauseGateway::default() }),

@@ -355,3 +355,17 @@ pub fn single_field_edits() -> Vec<Body> {
     };
     vec![finalize_at(18, 1), edit(true), edit(false)]
 }
+
+/// Two pauses and a wallet move's hold, from log index `first`. The pauses end, and the hold stays.
+pub fn named_stops(first: u64) -> Vec<Body> {
+    let (reason, kind) = (|| "golden".to_owned(), StopKind::WalletMove.into());
+    let finding = PausePayouts { paused: true, is_by_audit: true, ..PausePayouts::default() };
+    let hold = HoldAddress { miner: "a".into(), is_held: true, reason: reason(), kind, hold_id: 0 };
+    vec![
+        Body::PausePayouts(PausePayouts { reason: reason(), ..finding }),
+        set_paused(true, "golden"),
+        set_paused(false, "golden"),
+        raftpool_ledger::testing::end_pause(first),
+        Body::HoldAddress(hold),
+    ]
+}

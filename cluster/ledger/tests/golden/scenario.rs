@@ -75,6 +75,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(features::owner_request(super::sales::time_after(&scenario)));
     scenario.extend([finalize_at(19, 1), close_coin(true), close_coin(false), close_coin(true)]);
     scenario.extend([finalize_at(20, 1), close_coin(false), close_coin(true)]);
+    scenario.extend(features::named_stops(scenario.len() as u64 + 1));
     scenario
 }
 
@@ -335,7 +336,12 @@ fn miner_controls() -> Vec<Body> {
         })
     };
     vec![
-        Body::HoldAddress(HoldAddress { miner: "c".into(), is_held: true, reason: reason() }),
+        Body::HoldAddress(HoldAddress {
+            miner: "c".into(),
+            is_held: true,
+            reason: reason(),
+            ..HoldAddress::default()
+        }),
         Body::SetMinerPreferences(SetMinerPreferences {
             miner: "b".into(),
             payout_threshold_atomic: 1_500,

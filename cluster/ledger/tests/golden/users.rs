@@ -27,6 +27,7 @@ pub fn version_6_scenario() -> Vec<Body> {
             miner: "b".into(),
             is_held: false,
             reason: "golden".into(),
+            ..HoldAddress::default()
         }),
         create_user(40, "careful", Role::None),
         Body::RecordFailedLogin(RecordFailedLogin { user_id: 40, is_code: false, source }),

@@ -1,11 +1,8 @@
-//! Property test of holds by several operators and by a wallet move (guarantee P12): a confirmed
-//! hold lasts until a removal lifts that very hold, and a rejected one removes no safeguard.
-
-use std::collections::BTreeSet;
+//! Property test of holds and pauses by several operators and by the pool (guarantees P3 and P12): a
+//! confirmed stop lasts until a command that means it ends it.
 
 use proptest::prelude::*;
 use raftpool_ledger::COMMAND_VERSION;
-use raftpool_ledger::view::Hold;
 
 use crate::users::fixture::*;
 use crate::users::moved_funds::{act, with_operators};
@@ -18,66 +15,104 @@ const OPERATORS: [(&str, u64, bool); 5] = [
     ("sam", 12, true),
     ("sue", 13, true),
 ];
-const REASONS: [&str; 3] = ["paperwork", "theft", Hold::FORMER_WALLET_REASON];
+const REASONS: [&str; 2] = ["paperwork", "theft"];
 
-/// Author, reason and whether Support placed it.
-type Placed = (String, String, bool);
-
-/// Returns the holds on `b`, in the order in which they are lifted.
-fn listed(pool: &TestLedger) -> Vec<Placed> {
-    let first = pool.view().miner_settings("b").unwrap().hold;
-    let all = first.iter().flat_map(|first| std::iter::once(first).chain(&first.queued));
-    all.map(|it| (it.author.clone(), it.reason.clone(), it.is_by_support)).collect()
+#[derive(Debug, Clone, Copy)]
+enum Step {
+    Place(&'static str),
+    /// A wallet move's hold, or the audit's pause.
+    PlaceAsPool,
+    EndOwn,
+    /// Names one of the stops that were ever placed, by its position.
+    EndNamed(usize),
 }
 
-fn run(steps: &[(usize, Option<usize>)]) {
+#[derive(Clone, Copy, PartialEq)]
+struct Placed {
+    /// `None` for the pool.
+    author: Option<&'static str>,
+    reason: &'static str,
+    is_by_support: bool,
+}
+
+fn command(is_pause: bool, step: Step, id: u64) -> Body {
+    let (is_placed, reason) = match step {
+        Step::Place(reason) => (true, reason.to_owned()),
+        Step::PlaceAsPool => (true, "by the pool".to_owned()),
+        Step::EndOwn | Step::EndNamed(_) => (false, "cleared".to_owned()),
+    };
+    let is_by_pool = matches!(step, Step::PlaceAsPool);
+    if is_pause {
+        let pause = PausePayouts { paused: is_placed, reason, ..PausePayouts::default() };
+        return Body::PausePayouts(PausePayouts { is_by_audit: is_by_pool, pause_id: id, ..pause });
+    }
+    let kind = if is_by_pool { StopKind::WalletMove } else { StopKind::Operator }.into();
+    let miner = "b".to_owned();
+    Body::HoldAddress(HoldAddress { miner, is_held: is_placed, reason, kind, hold_id: id })
+}
+
+fn run(is_pause: bool, steps: &[(usize, Step)]) {
     let mut pool = with_operators(COMMAND_VERSION, sample_settings());
     pool.apply_ok(create_user(12, "sam", Role::Support));
     pool.apply_ok(create_user(13, "sue", Role::Support));
-    let mut confirmed = BTreeSet::new();
-    let is_of_move = |it: &Placed| it.1 == Hold::FORMER_WALLET_REASON && !it.2;
-    for &(operator, reason) in steps {
-        let (name, id, is_support) = OPERATORS[operator];
-        let (is_held, reason) = (reason.is_some(), reason.map_or("cleared", |it| REASONS[it]));
-        let body =
-            Body::HoldAddress(HoldAddress { miner: "b".into(), is_held, reason: reason.into() });
-        let before = listed(&pool);
-        let outcome = if id == 0 { pool.run(body) } else { act(&mut pool, id, body) };
-        let is_done = outcome == Outcome::Done;
-        let is_out_of_supports_reach = before.first().is_some_and(|first| !first.2);
-        if is_held {
-            let placed = (name.to_owned(), reason.to_owned(), is_support);
-            let is_needed = before.is_empty() || !(is_support || is_out_of_supports_reach);
-            let expected = is_needed || is_of_move(&placed) || confirmed.contains(&placed);
-            assert_eq!(is_done, expected, "{placed:?} after {before:?}");
-            if is_done && !(is_of_move(&placed) && confirmed.iter().any(is_of_move)) {
-                confirmed.insert(placed);
+    let (mut open, mut ids) = (Vec::<(u64, Placed)>::new(), vec![u64::MAX]);
+    for &(operator, step) in steps {
+        let (name, user_id, is_support) = OPERATORS[operator];
+        let id = if let Step::EndNamed(position) = step { ids[position % ids.len()] } else { 0 };
+        let body = command(is_pause, step, id);
+        let outcome = if user_id == 0 { pool.run(body) } else { act(&mut pool, user_id, body) };
+        let placed = match step {
+            Step::Place(reason) => {
+                Some(Placed { author: Some(name), reason, is_by_support: is_support })
             }
+            Step::PlaceAsPool => Some(Placed { author: None, reason: "", is_by_support: false }),
+            Step::EndOwn | Step::EndNamed(_) => None,
+        };
+        let is_allowed = if let Some(placed) = placed {
+            let is_allowed = placed.author.is_some() || user_id == 0;
+            if is_allowed && open.iter().all(|it| it.1 != placed) {
+                open.push((pool.index, placed));
+                ids.push(pool.index);
+            }
+            is_allowed
         } else {
-            assert_eq!(is_done, !(is_support && is_out_of_supports_reach), "{before:?}");
-            if let Some(first) = before.first().filter(|_| is_done) {
-                confirmed.remove(first);
+            let is_meant = |it: &&(u64, Placed)| it.0 == id || id == 0 && it.1.author == Some(name);
+            match Vec::from_iter(open.iter().filter(is_meant).copied())[..] {
+                _ if is_pause && is_support => false,
+                [(ended, placed)] if placed.is_by_support || !is_support => {
+                    open.retain(|it| it.0 != ended);
+                    true
+                }
+                [] => id > 0 || open.is_empty(),
+                _ => false,
             }
-        }
-        let mut after = listed(&pool);
-        after.sort();
-        assert_eq!(after, Vec::from_iter(confirmed.iter().cloned()));
-        assert!(after.len() <= 3, "{after:?}");
-        let is_payable = pool.view().payable(1, 10).unwrap().iter().any(|it| it.0 == "b");
-        assert_eq!(is_payable, confirmed.is_empty());
+        };
+        assert_eq!(outcome == Outcome::Done, is_allowed, "{name}: {step:?}: {outcome:?}");
+        let listed = if is_pause { pool.view().pauses().unwrap() } else { pool.holds("b") };
+        assert!(listed.iter().map(|it| it.id).eq(open.iter().map(|it| it.0)), "{listed:?}");
+        let is_payable = pool.view().payable(1, 10).unwrap().iter().any(|it| it.0 == "b")
+            && pool.view().payouts_paused().unwrap().is_none();
+        assert_eq!(is_payable, open.is_empty());
     }
+}
+
+fn step() -> impl Strategy<Value = Step> {
+    prop_oneof![
+        4 => proptest::sample::select(REASONS.to_vec()).prop_map(Step::Place),
+        2 => Just(Step::PlaceAsPool),
+        3 => Just(Step::EndOwn),
+        3 => (0_usize..16).prop_map(Step::EndNamed),
+    ]
 }
 
 proptest! {
     #![proptest_config(super::config(300))]
 
     #[test]
-    fn no_hold_is_confirmed_and_then_forgotten(
-        steps in proptest::collection::vec(
-            (0..OPERATORS.len(), proptest::option::weighted(0.7, 0..REASONS.len())),
-            1..16,
-        ),
+    fn stop_ends_only_by_a_command_that_means_it(
+        is_pause in any::<bool>(),
+        steps in proptest::collection::vec((0..OPERATORS.len(), step()), 1..16),
     ) {
-        run(&steps);
+        run(is_pause, &steps);
     }
 }

@@ -160,6 +160,7 @@ impl Scenario {
                     miner,
                     is_held,
                     reason: "test".into(),
+                    ..HoldAddress::default()
                 }));
             }
             88..90 => self.repeat(),

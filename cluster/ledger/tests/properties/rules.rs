@@ -191,7 +191,7 @@ pub fn commands() -> impl Strategy<Value = Body> {
     prop_oneof![
             2 => (miner(), prop::bool::weighted(0.25)).prop_map(|(miner, is_held)| {
                 let reason = "test".into();
-                Body::HoldAddress(HoldAddress { miner, is_held, reason })
+                Body::HoldAddress(HoldAddress { miner, is_held, reason, ..HoldAddress::default() })
             }),
             3 => (miner(), threshold, 0_i32..6).prop_map(|(miner, payout_threshold_atomic, scheme)| {
                 Body::SetMinerPreferences(SetMinerPreferences {

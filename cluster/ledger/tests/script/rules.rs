@@ -57,6 +57,7 @@ fn build(verb: &str, args: &ScriptArgs<'_>) -> Result<Body> {
             miner: args.name(0)?.into(),
             is_held: verb == "hold",
             reason,
+            ..HoldAddress::default()
         }),
     })
 }

@@ -207,7 +207,7 @@ fn terms(view: &LedgerView<'_>, miner: &str) -> String {
     let own_scheme = scheme_name(terms.own_scheme);
     let scheme = scheme_name(terms.scheme);
     let by = terms.last_change;
-    let hold = terms.hold.map(|hold| hold.reason);
+    let hold = terms.hold.map(|hold| hold.reason());
     format!(
         "threshold {own}, in force {threshold}; scheme {own_scheme}, in force {scheme}; set by \
          {by:?}; held {hold:?}"
@@ -218,9 +218,8 @@ fn holds(view: &LedgerView<'_>) -> String {
     let holds = view.holds(None, 100).unwrap();
     let lines = holds.iter().map(|hold| {
         let miner = &hold.miner;
-        let reason = &hold.reason;
-        let author = &hold.author;
-        format!("{miner}: {reason}, since {} by {author}\n", hold.since_ms)
+        let (reason, first) = (hold.reason(), &hold.stops[0]);
+        format!("{miner}: {reason}, since {} by {}\n", first.since_ms, first.author)
     });
     lines.collect()
 }

@@ -13,7 +13,7 @@ use raftpool_base::time::{DAY_MS, MINUTE_MS};
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::state::MemoryState;
 use raftpool_ledger::users::credential_hash;
-use raftpool_ledger::view::{LedgerView, User};
+use raftpool_ledger::view::{LedgerView, Stop, User};
 use raftpool_ledger::{EntryContext, Rule, compose, verify};
 
 /// The default coin's settings, under which operators need no second factor.
@@ -136,6 +136,19 @@ impl TestLedger {
     pub fn reset_by_wallet(&mut self, miner: &str) -> Outcome {
         let by = reset_password::By::Address(self.sign(miner));
         self.reset(self.user().secrets_version, by)
+    }
+
+    pub fn holds(&self, miner: &str) -> Vec<Stop> {
+        self.view().miner_settings(miner).unwrap().hold.map_or_else(Vec::new, |hold| hold.stops)
+    }
+
+    /// Ends every pause by its ID.
+    #[track_caller]
+    pub fn resume(&mut self) {
+        let pauses = self.view().pauses().unwrap();
+        for pause in pauses {
+            self.apply_ok(end_pause(pause.id));
+        }
     }
 
     pub fn payee(&self) -> String {
@@ -335,7 +348,12 @@ pub fn record_restore() -> Body {
 }
 
 pub fn hold(miner: &str, is_held: bool) -> Body {
-    Body::HoldAddress(HoldAddress { miner: miner.into(), is_held, reason: "test".into() })
+    Body::HoldAddress(HoldAddress {
+        miner: miner.into(),
+        is_held,
+        reason: "test".into(),
+        ..HoldAddress::default()
+    })
 }
 
 pub fn sign_payout(payout_id: u64) -> Body {

@@ -500,7 +500,7 @@ fn sale_keys_keep_their_prefix_when_the_coin_moves_to_another_wallet() {
         reason: "test".into(),
         ..ReconcilePayouts::default()
     }));
-    ledger.apply_ok(Body::PausePayouts(PausePayouts::default()));
+    ledger.resume();
     ledger.apply_ok(sample_price("USD", 1_000_000_000, ledger.now_ms));
     ledger.apply_ok(reserve_sale(1, "a"));
     assert!(sale(&ledger, 1).key.starts_with(&prefix));

@@ -147,7 +147,7 @@ fn only_a_reversal_that_changes_a_balance_makes_payouts_count_together() {
 
 #[test]
 fn support_lifts_only_the_holds_that_support_placed() {
-    let lifted = [Rule::SupportHolds.version() - 1, COMMAND_VERSION].map(|version| {
+    let lifted = [Rule::SupportHolds.version() - 1, Rule::SingleHold.version()].map(|version| {
         let mut pool = with_operators(version, sample_settings());
         pool.apply_ok(create_user(SUPPORT, "sam", Role::Support));
         // The authors of the successive holds, with 0 for the admin socket.
@@ -164,7 +164,7 @@ fn support_lifts_only_the_holds_that_support_placed() {
             let outcome = act(&mut pool, SUPPORT, hold("a", false));
             if outcome != Outcome::Done {
                 assert_eq!(outcome, Outcome::Rejected(RoleNeeded(Role::Cashier).into()));
-                assert_ne!(pool.view().miner_settings("a").unwrap().hold.unwrap().author, "sam");
+                assert_ne!(pool.holds("a")[0].author, "sam");
                 assert_eq!(act(&mut pool, 11, hold("a", false)), Outcome::Done);
             }
             outcome == Outcome::Done
@@ -175,16 +175,21 @@ fn support_lifts_only_the_holds_that_support_placed() {
 
 #[test]
 fn a_second_hold_is_rejected_or_both_stay() {
-    let reasons = [Rule::SingleHold.version() - 1, COMMAND_VERSION].map(|version| {
+    let reasons = [Rule::SingleHold.version() - 1, Rule::SingleHold.version()].map(|version| {
         [(11, SUPPORT), (10, 11), (SUPPORT, 11)].map(|(first, second)| {
             let mut pool = with_operators(version, sample_settings());
             pool.apply_ok(create_user(SUPPORT, "sam", Role::Support));
             let outcomes = [(first, "paperwork"), (second, "theft")].map(|(id, reason)| {
-                let hold = HoldAddress { miner: "a".into(), is_held: true, reason: reason.into() };
+                let hold = HoldAddress {
+                    miner: "a".into(),
+                    is_held: true,
+                    reason: reason.into(),
+                    ..HoldAddress::default()
+                };
                 act(&mut pool, id, Body::HoldAddress(hold))
             });
             let mut lifted = Vec::new();
-            while let Some(current) = pool.view().miner_settings("a").unwrap().hold {
+            while let Some(current) = pool.holds("a").into_iter().next() {
                 lifted.push(current.reason);
                 pool.apply_ok(hold("a", false));
             }

@@ -131,6 +131,14 @@ pub(super) const PAYOUT_PAUSE: &str = r#"Examples:
   raftpool payout pause --reason "wallet maintenance"
   raftpool payout resume --reason "maintenance complete""#;
 
+pub(super) const PAYOUT_RESUME: &str = r#"Examples:
+  # End your own pause
+  raftpool payout resume
+
+  # End another operator's pause, and then the audit's
+  raftpool payout resume --pause 1042 --reason "agreed with ann"
+  raftpool payout resume --pause audit --reason "it was our transfer""#;
+
 pub(super) const PAYOUT_HOLD: &str = r#"Examples:
   # Hold payouts to an address, and remove the hold later
   raftpool payout hold xel:MINER_ADDRESS --reason "under review"

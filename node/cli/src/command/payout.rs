@@ -3,6 +3,7 @@
 mod decisions;
 mod history;
 mod holds;
+mod pauses;
 mod proof;
 mod reconcile;
 mod recover;
@@ -21,7 +22,8 @@ use crate::arguments::{ChangeArgs, QueryArgs};
 use crate::wording::payout_status;
 use decisions::{AbandonArgs, DecideArgs};
 use history::HistoryArgs;
-use holds::HoldArgs;
+use holds::{HoldArgs, UnholdArgs};
+use pauses::ResumeArgs;
 use proof::ProofArgs;
 use reconcile::ReconcileArgs;
 use recover::RecoverArgs;
@@ -42,16 +44,18 @@ pub(crate) enum PayoutCommand {
     /// Pause payouts: create no new payout and send no new transaction
     ///
     /// A transaction that was already sent may still execute, and is tracked until it is final. The
-    /// reason is public.
+    /// reason is public. The pause is added to any others, unless it repeats your own reason.
     #[command(after_help = examples::PAYOUT_PAUSE)]
     Pause(ChangeArgs),
-    /// Resume payouts
+    /// End a pause; payouts resume when none remains
     ///
-    /// If the pool paused payouts automatically, `raftpool payout status` shows why. Account for
-    /// the funds before you resume. If the cause persists, the pool pauses payouts again.
-    /// The command lists the differences between the ledger and the wallet that are still
-    /// unrecorded.
-    Resume(ChangeArgs),
+    /// Without --pause, the command ends only your own pause, and fails if payouts are paused and
+    /// you have none, or several. `raftpool payout status` lists the pauses. Ending the audit's
+    /// pause accepts the transactions that caused it, and they do not pause payouts again, so
+    /// account for the funds first. The command lists the differences between the ledger and the
+    /// wallet that are still unrecorded.
+    #[command(after_help = examples::PAYOUT_RESUME)]
+    Resume(ResumeArgs),
     /// Cancel an open payout and return its amounts to the payees' balances
     ///
     /// The request is rejected once a transaction is signed, because it may have been sent. Pause
@@ -73,12 +77,14 @@ pub(crate) enum PayoutCommand {
     /// Hold payouts to an address; it continues to earn
     ///
     /// If a reserved, unsigned payout includes the address, that payout is cancelled and planned
-    /// again without it. The command fails if the address has another hold, unless Support placed
-    /// that one; then both stay. Repeating a hold with the same reason succeeds.
+    /// again without it. The hold is added to any others, unless it repeats your own reason.
     #[command(after_help = examples::PAYOUT_HOLD)]
     Hold(HoldArgs),
-    /// Remove the hold on an address, or the first of several
-    Unhold(HoldArgs),
+    /// Remove a hold; the address is paid again when none remains
+    ///
+    /// Without --hold, the command removes only your own hold, and fails if the address is on hold
+    /// and you have none, or several. `raftpool payout holds` lists the holds.
+    Unhold(UnholdArgs),
     /// List the addresses on hold
     Holds(QueryArgs),
     /// Abandon a signed payout that another transaction has permanently superseded
@@ -131,13 +137,13 @@ pub(super) async fn execute(
 ) -> anyhow::Result<ExitCode> {
     match command {
         PayoutCommand::Status(args) => status::execute(args, option).await?,
-        PayoutCommand::Pause(args) => decisions::pause(args, option).await?,
-        PayoutCommand::Resume(args) => decisions::resume(args, option).await?,
+        PayoutCommand::Pause(args) => pauses::pause(args, option).await?,
+        PayoutCommand::Resume(args) => pauses::resume(args, option).await?,
         PayoutCommand::Cancel(args) => decisions::release(args, option).await?,
         PayoutCommand::Approve(args) => decisions::approve(args, option).await?,
         PayoutCommand::Reject(args) => decisions::reject(args, option).await?,
-        PayoutCommand::Hold(args) => holds::hold(args, true, option).await?,
-        PayoutCommand::Unhold(args) => holds::hold(args, false, option).await?,
+        PayoutCommand::Hold(args) => holds::hold(args, option).await?,
+        PayoutCommand::Unhold(args) => holds::unhold(args, option).await?,
         PayoutCommand::Holds(args) => holds::show(args, option).await?,
         PayoutCommand::Reconcile(args) => return reconcile::execute(args, option).await,
         PayoutCommand::Recover(args) => recover::execute(args, option).await?,

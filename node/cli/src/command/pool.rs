@@ -23,7 +23,7 @@ use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_ledger::view::Hold;
+use raftpool_ledger::command::StopKind;
 use raftpool_server::coins;
 use raftpool_server::config::{Config, environment};
 use raftpool_server::system::user_name;
@@ -238,7 +238,7 @@ async fn move_wallet(args: &MoveWalletArgs, option: &CoinOption) -> anyhow::Resu
     println!(
         "if payouts are paused, run {} and {}",
         coin.command("payout reconcile --apply --reason TEXT"),
-        coin.command("payout resume")
+        coin.command("payout resume --pause wallet-move")
     );
     println!("then create a backup with `raftpool backup create`");
     for address in held_addresses(&client).await?.difference(&held_before) {
@@ -278,8 +278,7 @@ async fn held_addresses(client: &AdminClient) -> anyhow::Result<BTreeSet<String>
     let mut page = client.get(paths::HOLDS).await?.value.holds;
     loop {
         for hold in page.items {
-            let mut reasons = hold.queued.iter().map(|it| &it.reason).chain([&hold.reason]);
-            if reasons.any(|reason| reason == Hold::FORMER_WALLET_REASON) {
+            if hold.stops().any(|stop| stop.kind == StopKind::WalletMove) {
                 addresses.insert(hold.address);
             }
         }

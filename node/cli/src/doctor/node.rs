@@ -234,9 +234,8 @@ fn difference_finding(difference: &Difference, coin: &PoolCoin) -> Finding {
 fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
     let (mut findings, subject) = (Vec::new(), coin.key("payouts"));
     if let Some(reason) = &status.payouts_paused_reason {
-        let (show, resume) = (coin.command("payout status"), coin.command("payout resume"));
         let advice = match &status.resume_blocker {
-            None => format!("run {show} for details, or {resume} to resume payouts"),
+            None => format!("{} shows how to resume payouts", coin.command("payout status")),
             Some(blocker) => format!(
                 "{}; after a restore, run {}",
                 coin.qualify_commands(blocker),

@@ -28,6 +28,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use raftpool_leader::{ControlLoop, leading_term, time};
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::{PausePayouts, Payee, ReleasePayout, command::Body};
 use raftpool_ledger::text::pluralize;
 use raftpool_ledger::view::Payout;
@@ -332,14 +333,23 @@ impl PayoutDriver {
         // If an unsigned payout is then cancelled, the next one continues after its nonce.
         let accepted = spend.filter(|_| payout.variants.is_empty());
         let unexplained_nonce = accepted.map_or(0, UnknownSpend::marker);
-        let pause = PausePayouts { paused: true, reason, unexplained_nonce, ..Default::default() };
-        self.pause_payouts(pause).await
+        self.pause_payouts(reason, unexplained_nonce).await
     }
 
     /// Pauses payouts and records the cause in the ledger, so that a later leader does not pause
     /// again for a cause that an operator has accepted.
-    async fn pause_payouts(&self, pause: PausePayouts) -> Result<PayoutStep, WaitReason> {
-        let reason = pause.reason.clone();
+    async fn pause_payouts(
+        &self,
+        reason: String,
+        unexplained_nonce: u64,
+    ) -> Result<PayoutStep, WaitReason> {
+        let pause = PausePayouts {
+            paused: true,
+            reason: reason.clone(),
+            unexplained_nonce,
+            is_by_audit: self.ctx.read(|view| view.has_rule(Rule::NamedStops))?,
+            ..PausePayouts::default()
+        };
         let (before, after) = (CrashPoint::BeforePause, CrashPoint::AfterPause);
         self.propose(Proposal {
             step: "pause_payouts",

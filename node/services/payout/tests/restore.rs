@@ -390,6 +390,12 @@ impl<N: Network> Pool<N> {
     }
 
     fn pause(&self, paused: bool, until_reconciled: bool) {
+        if !paused {
+            for pause in self.view(|view| view.pauses()) {
+                self.apply(end_pause(pause.id));
+            }
+            return;
+        }
         self.apply(Body::PausePayouts(PausePayouts {
             paused,
             until_reconciled,

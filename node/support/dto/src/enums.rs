@@ -2,7 +2,7 @@
 
 use raftpool_ledger::command::{
     BonusPeriod, NetworkFeePayer, NotificationKind, Provider, Registration, Role as OperatorRole,
-    SaleState, Scheme, SecondFactorRule,
+    SaleState, Scheme, SecondFactorRule, StopKind,
 };
 use raftpool_ledger::notifications::{KINDS, kind_name};
 use raftpool_ledger::operators::role_name;
@@ -109,6 +109,7 @@ api_enums! {
         CoinReopened = "coin_reopened",
         PayoutsPaused = "payouts_paused",
         PayoutsResumed = "payouts_resumed",
+        PauseEnded = "pause_ended",
         PayoutsReconciled = "payouts_reconciled",
         PayoutApproved = "payout_approved",
         PayoutRejected = "payout_rejected",
@@ -319,6 +320,10 @@ ledger_enums! {
         second_factor_rule_name;
     /// Bonus period, in UTC: a week from Monday to Sunday, or a calendar month.
     BonusPeriodName of BonusPeriod: [BonusPeriod::Week, BonusPeriod::Month].into_iter(), period_name;
+    /// What placed a hold or a pause.
+    StopKindName of StopKind:
+        [StopKind::Operator, StopKind::Audit, StopKind::Restore, StopKind::WalletMove].into_iter(),
+        stop_kind_name;
     /// A payment provider.
     ProviderName of Provider: PROVIDERS.into_iter(), provider_name;
     /// Status of a sale. An `unknown` sale waits for an operator; the coins of a `returned` or
@@ -397,6 +402,15 @@ pub const ENTRY_KINDS: [EntryKind; 24] = [
     EntryKind::BlockReversed,
     EntryKind::PayoutReversed,
 ];
+
+fn stop_kind_name(kind: StopKind) -> &'static str {
+    match kind {
+        StopKind::Operator => "operator",
+        StopKind::Audit => "audit",
+        StopKind::Restore => "restore",
+        StopKind::WalletMove => "wallet_move",
+    }
+}
 
 /// Returns the name of the network fee payer, as used in the configuration.
 fn payer_name(payer: NetworkFeePayer) -> &'static str {

@@ -115,7 +115,8 @@ fn take_digit<T: Copy>(number: &mut u64, choices: &[T]) -> T {
 /// one packet, and is repeated until it is in the log, where the ledger rejects it.
 async fn propose_large_command(machine: &Machine) {
     let miner = hex::encode(rand::random::<[u8; 2 * SMALL_BYTES_MAX]>());
-    let hold = HoldAddress { miner, is_held: false, reason: REASON.to_owned() };
+    let hold =
+        HoldAddress { miner, is_held: false, reason: REASON.to_owned(), ..HoldAddress::default() };
     let command = compose(REASON, now_ms(), Body::HoldAddress(hold));
     while let Some(process) = machine.process()
         && process.raft.propose(command.clone()).await.is_err()

@@ -57,7 +57,12 @@ impl Injection<'_> {
         let (world, reason) = (self.world, || REASON.to_owned());
         let miner = &world.miners[self.target.site].address;
         let hold = |is_held| {
-            Body::HoldAddress(HoldAddress { miner: miner.clone(), is_held, reason: reason() })
+            Body::HoldAddress(HoldAddress {
+                miner: miner.clone(),
+                is_held,
+                reason: reason(),
+                ..HoldAddress::default()
+            })
         };
         let payout = world.view(|view| view.open_payout()).flatten();
         let release = payout.and_then(|payout| operator::release(world, payout.id));

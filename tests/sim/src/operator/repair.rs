@@ -5,15 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
-use raftpool_ledger::Outcome;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, AdoptBlock, DifferenceKind, MoveWallet, Scheme};
-use raftpool_ledger::testing::abandon_payout;
+use raftpool_ledger::testing::{abandon_payout, end_pause};
 use raftpool_ledger::view::{PayoutStatus, StrayBlock};
+use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::{AlarmKind, PayoutQueries, ServiceStatus, Statements};
 use tokio::time::sleep;
 
-use super::{REASON, TASK_SECONDS, command, pause, propose, release};
+use super::{REASON, TASK_SECONDS, command, leader, pause, propose, release};
 use crate::chain::Wallet;
 use crate::runtime::note;
 use crate::world::World;
@@ -50,7 +50,7 @@ pub async fn reconcile_payouts(world: &World) {
 }
 
 pub async fn resume(world: &World) {
-    command(world, pause(false)).await;
+    repeat(world, "payouts are resumed", async || end_pauses(world).await).await;
 }
 
 /// Moves the pool and its funds to the second wallet.
@@ -103,7 +103,7 @@ async fn respond(world: &World) -> anyhow::Result<()> {
         record_transactions(world).await?;
         distribute_strays(world).await?;
         record_balance(world).await?;
-        return apply(world, pause(false)).await;
+        return end_pauses(world).await;
     }
     distribute_strays(world).await?;
     let status = status(world)?;
@@ -217,6 +217,16 @@ async fn repeat(world: &World, expectation: &str, task: impl AsyncFn() -> anyhow
         None
     };
     world.until(expectation, TASK_SECONDS, attempt).await;
+}
+
+/// `payout resume --pause ID` for each pause.
+async fn end_pauses(world: &World) -> anyhow::Result<()> {
+    // A leader that is behind could miss a pause.
+    leader(world).context("there is no leader")?.linearize().await?;
+    for pause in world.view(|view| view.pauses()).context("there is no leader")? {
+        apply(world, end_pause(pause.id)).await?;
+    }
+    Ok(())
 }
 
 async fn apply(world: &World, body: Body) -> anyhow::Result<()> {

@@ -73,8 +73,13 @@ async fn held_address_is_not_paid_and_custom_threshold_is_shown() -> Result<()> 
     for _ in 0..2 {
         node.run_cli(&["payout", "hold"], &[MINERS[0], "--reason", "a key was lost"])?;
     }
-    let second = node.cli_error(&["payout", "hold"], &[MINERS[0], "--reason", "paperwork"])?;
-    ensure_contains(&second, "otto has already put the address on hold: a key was lost")?;
+    node.run_cli(&["payout", "hold"], &[MINERS[0], "--reason", "paperwork"])?;
+    ensure_contains(&node.cli_error(&["payout", "unhold"], &[MINERS[0]])?, "placed several")?;
+    let holds = node.run_cli_json(&["payout", "holds"], &[])?;
+    let second = format!("--hold={}", holds["items"][0]["queued"][0]["id"]);
+    for expected in ["which is still on hold", "nothing to change"] {
+        ensure_contains(&node.run_cli(&["payout", "unhold"], &[MINERS[0], &second])?, expected)?;
+    }
     let block = format!("/api/v1/blocks/{hash}");
     mine_until(&pool, "the block settles", &block, |block| {
         (block["status"] == json!("settled")).then_some(())

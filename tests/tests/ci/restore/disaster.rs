@@ -57,7 +57,7 @@ async fn force_new(pool: &Arc<ClusterPool>) -> Result<()> {
     let error = node.cli_error(&["payout", "resume"], &["--reason", "drill"])?;
     ensure_contains(&error, "reconcile it with the chain first")?;
     reconcile(through).await?;
-    node.run_cli(&["payout", "resume"], &["--reason", "drill"])?;
+    node.run_cli(&["payout", "resume"], &["--pause=restore"])?;
     find_block(through).await?;
     mine_until_paid(through).await?;
     ensure!(audit_payouts(through).await? == 2, "two payouts, each once");

@@ -51,7 +51,7 @@ async fn restore_asks_after_a_drill_and_chooses_a_ledger_that_has_served() -> Re
     fs::remove_dir_all(index.and_then(|it| it.parent()).context("no folder of the drill")?)?;
     node.start(&[]).await?;
     reconcile((&pool).into()).await?;
-    node.run_cli(&["payout", "resume"], &[])?;
+    node.end_pauses(&[])?;
     node.stop().await;
     pool.network.advance_time(now_ms() + 25 * HOUR_MS).await?;
     let clock = pool.network.clock_file().display().to_string();

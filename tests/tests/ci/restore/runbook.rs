@@ -175,7 +175,7 @@ async fn recovery_credits_every_lost_block_and_none_to_a_newcomer() -> Result<()
 
     ensure!(pool.api("/api/v1/pool").await?["totals"]["blocks_settled"] == count + 1);
     ensure!(!printed.contains("surplus") && !printed.contains(MINERS[1]), "{printed}");
-    pool.node.run_cli(&["payout", "resume"], &[])?;
+    pool.node.run_cli(&["payout", "resume"], &["--pause=restore"])?;
     check_paid_exactly(&pool).await.map(drop)
 }
 
@@ -268,7 +268,7 @@ async fn runbook_pays_lost_solo_blocks_to_their_finder_once() -> Result<()> {
         follow_runbook(&pool, "recovery/RestoreFromBackup", "Solo blocks", &values).await?;
     }
     pool.node.run_cli(&["payout", "recover"], &["--yes", "--scheme", "pplns"])?;
-    pool.node.run_cli(&["payout", "resume"], &[])?;
+    pool.node.run_cli(&["payout", "resume"], &["--pause=restore"])?;
     check_paid_exactly(&pool).await?;
     // The five blocks have almost equal rewards, and three of them are solo.
     let (received, _) = executed(&pool.network).await?;
@@ -371,7 +371,7 @@ async fn distribute_lost_blocks(pool: PoolView<'_>, pplns_block: &str) -> Result
     ensure!(!question.contains("solo"), "{question}");
     let printed = pool.node.run_cli(&["payout", "recover"], &["--yes", "--scheme", "pplns"])?;
     ensure_contains(&printed, "was paid before the restore")?;
-    pool.node.run_cli(&["payout", "resume"], &[])?;
+    pool.node.run_cli(&["payout", "resume"], &["--pause=restore"])?;
     mine_until_paid(pool).await?;
     let now = &pool.node.api("/api/v1/pool").await?["totals"]["payouts"];
     ensure!(*now == payouts, "a lost block was paid twice");

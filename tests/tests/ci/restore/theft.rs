@@ -51,6 +51,7 @@ async fn recover(pool: &ClusterPool, chain_file: &Path) -> Result<()> {
     let old = PoolView { network, node };
     pool.retry_command(&["transfer"], &["1"]).await?;
     steal(old, chain_file).await?;
+    check_script_leaves_the_pause(old)?;
     follow_runbook(old, RUNBOOK, SECURE, &[]).await?;
     check_transfer_is_not_recorded_as_a_payout(old).await?;
     // This block pays the old wallet, and is still maturing at the move.
@@ -112,6 +113,14 @@ async fn steal(old: PoolView<'_>, chain_file: &Path) -> Result<()> {
         summary["payouts"]["paused_reason"].as_str().map(drop)
     })
     .await
+}
+
+fn check_script_leaves_the_pause(pool: PoolView<'_>) -> Result<()> {
+    let node = pool.node;
+    node.run_cli(&["payout", "pause"], &["--reason", "nightly maintenance"])?;
+    let printed = node.run_cli(&["payout", "resume"], &[])?;
+    ensure_contains(&printed, "payouts remain paused by the audit")?;
+    ensure_contains(&node.cli_error(&["payout", "resume"], &[])?, "you have placed none")
 }
 
 /// To the pool, the theft looks like the operator's transfer to the new wallet.
@@ -204,7 +213,7 @@ async fn restart_each_node(pool: &ClusterPool, new: PoolView<'_>) -> Result<()> 
         ensure!(member.process.stop().await, "node {id} did not stop cleanly");
         if id == 2 {
             // This needs the vote of node 3, whose configuration has the old address.
-            run_all(new, ["raftpool payout pause"].into_iter(), &[]).await?;
+            run_all(new, ["raftpool payout pause --reason TEXT"].into_iter(), &[]).await?;
         }
         switch_network(&member.process, &pool.network, new.network)?;
         member.process.start(&[]).await?;
@@ -266,5 +275,6 @@ async fn restore(pool: &ClusterPool, new: &SimulatedNetwork, backup: &Path) -> R
     ensure!(node.stop().await, "the restored node did not stop cleanly");
     node.start(&[]).await?;
     follow_runbook(new, RUNBOOK, RESUME, &[]).await?;
+    node.run_cli(&["payout", "resume"], &["--pause=restore"])?;
     check_paid_once_from_the_new_wallet(new).await
 }

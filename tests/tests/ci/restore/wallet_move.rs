@@ -39,7 +39,11 @@ async fn move_keeps_the_reserve_and_the_public_totals() -> Result<()> {
     run_all(new, ["raftpool pool move-wallet --reason TEXT"].into_iter(), &[]).await?;
     ensure!(node.stop().await, "the node did not stop cleanly");
     node.start(&[]).await?;
-    let steps = ["raftpool payout reconcile --apply --reason TEXT", "raftpool payout resume"];
+    let steps = [
+        "raftpool payout reconcile --apply --reason TEXT",
+        "raftpool payout resume --pause wallet-move",
+        "raftpool payout resume",
+    ];
     run_all(new, steps.into_iter(), &[]).await?;
 
     let after = pool.api("/api/v1/pool").await?;

@@ -42,7 +42,7 @@ impl PaidTwice {
         new.start(&[]).await?;
         let pool = PoolView { network, node: new };
         new.wait_for_stratum().await?;
-        new.run_cli(&["payout", "resume"], &["--reason", "upgraded"])?;
+        new.end_pauses(&[])?;
         let miner = format!("/api/v1/miners/{}", MINERS[0]);
         let has_debt = |miner: &Value| atomic(&miner["debt_atomic"]).filter(|debt| *debt > 0);
         mine_until(pool, "the overpayment is a debt", &miner, has_debt).await?;

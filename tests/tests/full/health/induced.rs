@@ -112,7 +112,7 @@ async fn induce(observer: &Observer<'_>, cause: &str) -> Result<()> {
         "unexplained_nonce" => {
             network.control("foreign_spend", json!({"amount_atomic": XEL})).await?;
             observer.expect_views(Experience::Delayed, Some(cause)).await?;
-            cli(&["payout", "resume"], &[])
+            cli(&["payout", "resume"], &["--pause=audit"])
         }
         _ => bail!("cannot induce {cause}"),
     }

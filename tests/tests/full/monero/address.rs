@@ -45,7 +45,7 @@ async fn run(fixture: &MoneroFixture) -> Result<()> {
     drop(second);
     let apply = [&CHANGE[..], &["--apply"]].concat();
     node.retry_cli(&["payout", "reconcile"], &apply).await?;
-    node.run_cli(&["payout", "resume"], &CHANGE)?;
+    node.run_cli(&["payout", "resume"], &[&CHANGE[..], &["--pause=wallet-move"]].concat())?;
     let total = pay(fixture, node, &third, 2).await?;
     ensure!(paid < total && total <= 2 * CREDIT_ATOMIC, "{paid} {total}");
     node.verify_ledger()

@@ -101,7 +101,7 @@ impl Pool {
         }
         self.node.retry_cli(&["payout", "reconcile"], &APPLY).await?;
         self.distribute(blocks[0], self.payee.address()).await?;
-        self.node.run_cli(&["payout", "resume"], &[])?;
+        self.node.end_pauses(&[])?;
         self.mine_payout(2, &new).await?;
         self.generate(PAYOUT_STABILITY_BLOCKS + 1, old).await?;
         ensure!(old.client().balance().await?.total_atomic == before, "the old wallet was paid");

@@ -66,7 +66,7 @@ async fn move_and_fail_over(pool: &Pool, root: &Path) -> Result<()> {
     );
     until_printed(node, &["payout", "reconcile"], &advice).await?;
     node.retry_cli(&["payout", "reconcile"], &["--apply", "--reason=test"]).await?;
-    node.retry_cli(&["payout", "resume"], &[]).await?;
+    node.end_pauses(&[])?;
     until_printed(node, &["status"], &advice).await?;
     until_printed(node, &["doctor"], &advice).await
 }

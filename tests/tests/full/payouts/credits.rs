@@ -53,7 +53,7 @@ async fn scenario(pool: &ClusterPool) -> Result<()> {
 
     let (network, node) = (&pool.network, &member.process);
     pool.wait_for_same_ledger().await?;
-    node.run_cli(&["payout", "resume"], &["--reason=the run has ended"])?;
+    node.end_pauses(&[])?;
     mine_until_paid(PoolView { network, node }).await?;
     ensure!(audit_payouts(PoolView { network, node }).await? > 0);
     pool.wait_for_same_ledger().await?;

@@ -139,14 +139,18 @@ async fn restore_drill(pool: &Arc<ClusterPool>) -> Result<()> {
     wait_for_stratum(&fresh.node).await?;
     let through = PoolView { network, node: &fresh.node };
     credentials.check_after_restore(&fresh.node).await?;
-    let error = fresh.node.cli_error(&["payout", "resume"], &["--reason", "drill"])?;
+    let error = fresh.node.cli_error(&["payout", "resume"], &["--pause=restore"])?;
     ensure_contains(&error, "reconcile it with the chain first")?;
     let dry = fresh.node.run_cli(&["payout", "reconcile"], &[])?;
     ensure_contains(&dry, "nothing was changed")?;
     ensure_contains(&dry, "not in the ledger")?;
     reconcile(through).await?;
     ensure!(audit_payouts(through).await? == 2, "after the reconciliation");
-    fresh.node.run_cli(&["payout", "resume"], &["--reason", "drill"])?;
+    // The backup has the operator's own pause, which a script would end.
+    let printed = fresh.node.run_cli(&["payout", "resume"], &[])?;
+    ensure_contains(&printed, "payouts remain paused by the restore")?;
+    let printed = fresh.node.run_cli(&["payout", "resume"], &["--pause=restore"])?;
+    ensure_contains(&printed, "payouts resumed")?;
     // The next block is paid, and no earlier payout is repeated.
     find_block(through).await?;
     mine_until_paid(through).await?;

@@ -173,11 +173,11 @@ commands! { (draft, settings, it)
         rule: Initial; scope: Coin; access: Node, Transfer; approvals: Usual; credits: [];
     // An older release would let payouts resume without a reconciliation.
     PausePayouts(reason) "pause_payouts" => payouts::pause(draft, it);
-        rule: Initial, Reconciliation if it.until_reconciled; scope: Coin;
-        // These report an on-chain event or a restore of the ledger.
-        case "incident"
-            if it.until_reconciled || it.unexplained_nonce > 0 || !it.executed_tx_hash.is_empty()
-            => Node, Terms;
+        rule: Initial,
+            Reconciliation if it.until_reconciled,
+            NamedStops if it.is_by_audit || it.pause_id > 0;
+        scope: Coin;
+        case "incident" if payouts::is_incident(it) => Node, Terms;
         case "resume" if !it.paused => Operator(Cashier), Terms;
         access: Operator(Support), Terms;
         approvals: Pause(Rule::UrgentPayoutPause).only_if(it.paused); credits: [];
@@ -273,7 +273,9 @@ commands! { (draft, settings, it)
 
     // Lifting a hold that Support did not place needs a cashier, which the handler checks.
     HoldAddress(reason) "hold_address" => holds::hold(draft, it);
-        rule: Initial; scope: Coin; access: Operator(Support), Terms;
+        rule: Initial, NamedStops if it.kind != 0 || it.hold_id > 0; scope: Coin;
+        case "automatic" if it.kind != 0 => Node, Terms;
+        access: Operator(Support), Terms;
         approvals: SelectsPayees; credits: [];
     RequestPayout(reason) "request_payout" => payouts::request::create(draft, it);
         rule: PayoutRequests; scope: Coin; access: Operator(Cashier), Terms;

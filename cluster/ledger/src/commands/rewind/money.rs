@@ -20,7 +20,10 @@ pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError
     journal(draft, now)?;
     blocks(draft, now)?;
     payouts(draft, now)?;
-    rewrite_one(draft, key::pause(), |pause| now.cap(&mut pause.since_ms))?;
+    rewrite_one(draft, key::pause(), |pause| {
+        now.cap(&mut pause.since_ms);
+        pause.stops.iter_mut().for_each(|it| now.cap(&mut it.since_ms));
+    })?;
     rewrite_one(draft, key::closure(), |closure| now.cap(&mut closure.since_ms))?;
     rewrite_one(draft, key::wallet_history(), |history| {
         now.cap(&mut history.moved_at_ms);
@@ -30,7 +33,11 @@ pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError
     rewrite_one(draft, key::recovery(), |it| now.cap_day(&mut it.until_day))?;
     rewrite_one(draft, key::fee_payments(), |it| now.cap_day(&mut it.next_day))?;
     rewrite(draft, key::payout_requests(), |it| now.cap(&mut it.requested_at_ms))?;
-    rewrite(draft, key::holds_after(None), |it| now.cap(&mut it.since_ms))?;
+    rewrite(draft, key::holds_after(None), |first| {
+        now.cap(&mut first.since_ms);
+        // Only holds since `Rule::NamedStops` have an ID.
+        first.queued.iter_mut().filter(|it| it.id > 0).for_each(|it| now.cap(&mut it.since_ms));
+    })?;
     Ok(())
 }
 

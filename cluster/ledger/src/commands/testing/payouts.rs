@@ -33,7 +33,12 @@ pub fn request_payout(miner: &str) -> Body {
     Body::RequestPayout(RequestPayout { miner: miner.into(), reason: "test".into() })
 }
 
-/// Pauses or resumes payouts.
+/// Ends the pause with this ID, whoever placed it.
+pub fn end_pause(pause_id: u64) -> Body {
+    Body::PausePayouts(PausePayouts { pause_id, reason: "test".into(), ..PausePayouts::default() })
+}
+
+/// Adds a pause, or ends the author's own.
 pub fn set_paused(paused: bool, reason: &str) -> Body {
     Body::PausePayouts(PausePayouts { paused, reason: reason.into(), ..PausePayouts::default() })
 }

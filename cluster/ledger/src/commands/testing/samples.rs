@@ -191,5 +191,20 @@ pub fn reverse_move(index: u64) -> Body {
 
 /// Places or lifts a hold.
 pub fn hold_address(miner: &str, is_held: bool) -> Body {
-    Body::HoldAddress(HoldAddress { miner: miner.into(), is_held, reason: "test".into() })
+    Body::HoldAddress(HoldAddress {
+        miner: miner.into(),
+        is_held,
+        reason: "test".into(),
+        ..HoldAddress::default()
+    })
+}
+
+/// Lifts the hold with this ID, whoever placed it.
+pub fn lift_hold(miner: &str, hold_id: u64) -> Body {
+    Body::HoldAddress(HoldAddress {
+        miner: miner.into(),
+        hold_id,
+        reason: "test".into(),
+        ..HoldAddress::default()
+    })
 }

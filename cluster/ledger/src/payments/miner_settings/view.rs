@@ -1,9 +1,10 @@
 //! Queries for per-miner settings.
 
-use raftpool_proto::command::{Scheme, Settings};
+use raftpool_proto::command::{Scheme, Settings, StopKind};
 use raftpool_proto::ledger as row;
 
 use crate::payments::miner_settings::effective_scheme;
+use crate::payments::stops::{self, Stop};
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::text;
@@ -25,24 +26,23 @@ pub struct MinerSettings {
     pub hold: Option<Hold>,
 }
 
-/// A temporary block on payouts to an address.
+/// The holds on an address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hold {
     pub miner: String,
-    pub reason: String,
-    /// Ledger time at which the hold began.
-    pub since_ms: u64,
-    pub author: String,
-    /// Whether Support placed it, and may therefore lift it.
-    pub is_by_support: bool,
-    /// The holds that take this one's place, in turn, when it is lifted.
-    pub queued: Vec<Hold>,
+    /// Never empty.
+    pub stops: Vec<Stop>,
 }
 
 impl Hold {
-    /// The reason of the holds that a wallet move places. The ledger recognizes them by it, so it
-    /// cannot change.
+    /// The reason of the holds that a wallet move places. Holds from before `Rule::NamedStops` have
+    /// no kind and are recognized by it, so it cannot change.
     pub const FORMER_WALLET_REASON: &str = "belongs to a former wallet of the pool";
+
+    /// Returns the reasons of all holds.
+    pub fn reason(&self) -> String {
+        stops::reasons(&self.stops)
+    }
 }
 
 impl LedgerView<'_> {
@@ -72,8 +72,13 @@ impl LedgerView<'_> {
     }
 }
 
-fn read_hold(miner: String, hold: row::Hold) -> Hold {
-    let row::Hold { reason, since_ms, author, is_by_support, queued } = hold;
-    let queued = queued.into_iter().map(|next| read_hold(miner.clone(), next)).collect();
-    Hold { miner, reason, since_ms, author, is_by_support, queued }
+fn read_hold(miner: String, mut first: row::Hold) -> Hold {
+    let mut stops = std::mem::take(&mut first.queued);
+    stops.insert(0, first);
+    for stop in &mut stops {
+        if stop.id == 0 && stop.reason == Hold::FORMER_WALLET_REASON && !stop.is_by_support {
+            stop.set_kind(StopKind::WalletMove);
+        }
+    }
+    Hold { miner, stops }
 }

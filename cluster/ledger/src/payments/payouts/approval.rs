@@ -4,7 +4,9 @@
 //! record. Later settings do not affect it.
 
 use raftpool_base::time::DAY_MS;
-use raftpool_proto::command::{ApprovePayout, ChangeSettings, Payee, RejectPayout, Settings};
+use raftpool_proto::command::{
+    ApprovePayout, ChangeSettings, Payee, RejectPayout, Settings, StopKind,
+};
 use raftpool_proto::ledger as row;
 use row::payout::End;
 
@@ -242,7 +244,8 @@ pub(crate) fn reject(
     });
     announce::payout_failed(draft, &payout)?;
     refund_payout(draft, payout, end, &command.reason)?;
-    pause_for(draft, format!("payout {id} was rejected: {}", command.reason), false)?;
+    let reason = format!("payout {id} was rejected: {}", command.reason);
+    pause_for(draft, StopKind::Operator, reason, false)?;
     let change = row::audit::Change::PayoutRejected(id);
     audit(draft, &command.reason, change)?;
     Ok(Outcome::Done)

@@ -30,6 +30,7 @@ use crate::accounting::settings::pool_pays_network_fee;
 use crate::accounting::{losses, recovery};
 use crate::payments::payouts::confirm::confirm;
 use crate::payments::payouts::open::{all_open, refund_unexecutable};
+use crate::payments::payouts::pause::reword_restore;
 use crate::payments::payouts::sign::find_variant;
 use crate::payments::payouts::{daily_limit, end, fee_budget, inputs, lost, wallet_history};
 use crate::payments::sales;
@@ -86,7 +87,9 @@ pub(crate) fn reconcile(
     }
     if command.is_complete {
         pause.until_reconciled = false;
-        recovery::end_recovery(draft, &mut pause)?;
+        if let Some(reason) = recovery::end_recovery(draft)? {
+            reword_restore(&mut pause, reason);
+        }
         draft.put(key::pause(), &pause);
     }
     let change = row::audit::Change::PayoutsReconciled(command.is_complete);

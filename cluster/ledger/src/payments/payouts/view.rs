@@ -285,7 +285,7 @@ impl LedgerView<'_> {
         Ok(ids.into_iter().rev().take(limit).collect())
     }
 
-    /// Returns the pause reason if payouts are paused.
+    /// Returns the reasons of all pauses if payouts are paused.
     pub fn payouts_paused(&self) -> Result<Option<String>> {
         Ok(self.load(key::pause())?.map(|pause| pause.reason))
     }

@@ -5,7 +5,9 @@
 //! on-chain payouts, unless an operator waives the reconciliation for them.
 
 use raftpool_base::time::DAY_MS;
-use raftpool_proto::command::{PauseGateway, Provider, ReconcileGateway, WaiveReconciliation};
+use raftpool_proto::command::{
+    PauseGateway, Provider, ReconcileGateway, StopKind, WaiveReconciliation,
+};
 
 use super::settings::is_offered;
 use super::{
@@ -131,7 +133,7 @@ pub(super) fn require_reconciliation(
     draft.put(key::gateway_of(provider), &gateway);
     if draft.view().payouts_paused()?.is_none() {
         let reason = "the ledger must be reconciled with the payment gateways";
-        pause_for(draft, reason.to_owned(), false)?;
+        pause_for(draft, StopKind::Restore, reason.to_owned(), false)?;
     }
     Ok(())
 }

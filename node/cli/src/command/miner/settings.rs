@@ -17,7 +17,7 @@ use raftpool_server::terminal::formatting::{ago, date_time, sanitize, table};
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};
-use crate::wording::{approval_line, hold_lines, payout_status};
+use crate::wording::{approval_line, payout_status, stop_line};
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowMinerArgs {
@@ -196,7 +196,9 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
              this many: {probability})"
         );
     }
-    for hold in terms.hold.iter().flat_map(|hold| hold_lines(hold, now_ms)) {
+    for hold in
+        terms.hold.iter().flat_map(|hold| hold.stops()).map(|it| stop_line(it, "hold", now_ms))
+    {
         let _ = writeln!(lines, "held        {hold}");
     }
     if let Some(destination) = &terms.destination {

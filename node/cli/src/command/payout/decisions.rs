@@ -1,21 +1,17 @@
-//! The `raftpool payout` subcommands that pause or resume payouts, or act on an open payout.
+//! The `raftpool payout` subcommands that act on an open payout.
 
 use anyhow::{Context, bail};
 use clap::Args;
-use raftpool_api::ledger::account_types::AccountsAndReserve;
 use raftpool_api::paths;
-use raftpool_api::payouts::admin_types::{
-    AbandonRequest, DecisionRequest, PauseRequest, ReleaseRequest,
-};
+use raftpool_api::payouts::admin_types::{AbandonRequest, DecisionRequest, ReleaseRequest};
 use raftpool_api::payouts::types::PayoutSummary;
 use raftpool_api::status::types::Status;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
-use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::system::user_name;
-use raftpool_server::terminal::formatting::{pluralize, sanitize};
+use raftpool_server::terminal::formatting::pluralize;
 
-use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason};
+use crate::arguments::{ConfigArgs, OptionalReason};
 
 #[derive(Debug, Args)]
 pub(crate) struct DecideArgs {
@@ -39,41 +35,6 @@ pub(crate) struct AbandonArgs {
     /// longer execute
     #[arg(long)]
     force: bool,
-}
-
-pub(super) async fn pause(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.node.coin_client(option, Access::Financial).await?;
-    let paused = client.post(paths::PAUSE, &request(args, "payouts paused")).await?;
-    println!("payouts paused at log index {}", paused.index);
-    println!(
-        "a transaction that was already sent may still execute, and is tracked until it is final"
-    );
-    Ok(())
-}
-
-pub(super) async fn resume(args: &ChangeArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.node.coin_client(option, Access::Financial).await?;
-    let resumed = client.post(paths::RESUME, &request(args, "payouts resumed")).await?;
-    println!("payouts resumed at log index {}", resumed.index);
-    // The change is applied, so a failure here must not change the exit code.
-    match client.get(paths::ACCOUNTS).await {
-        Ok(accounts) => print_unrecorded(&accounts.value, client.coin()),
-        Err(error) => eprintln!("cannot check for unrecorded differences: {error:#}"),
-    }
-    Ok(())
-}
-
-fn print_unrecorded(accounts: &AccountsAndReserve, coin: &PoolCoin) {
-    for difference in &accounts.differences {
-        println!("still unrecorded: {}", sanitize(&difference.detail));
-    }
-    if !accounts.differences.is_empty() {
-        println!("run {} to record each difference", coin.command("payout reconcile"));
-    }
-}
-
-fn request(args: &ChangeArgs, action: &str) -> PauseRequest {
-    PauseRequest { author: user_name(), reason: args.reason.text(action) }
 }
 
 pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::Result<()> {

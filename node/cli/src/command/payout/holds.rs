@@ -4,13 +4,13 @@ use anyhow::Context;
 use clap::Args;
 use raftpool_api::paths;
 use raftpool_api::payouts::admin_types::{Hold, HoldRequest};
-use raftpool_client::admin_client::encode_path_segment;
+use raftpool_client::admin_client::{AdminClient, encode_path_segment};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::{now_ms, user_name};
 use serde_json::json;
 
 use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};
-use crate::wording::{hold_lines, undone_lines};
+use crate::wording::{stop_line, undone_lines};
 
 #[derive(Debug, Args)]
 pub(crate) struct HoldArgs {
@@ -23,39 +23,65 @@ pub(crate) struct HoldArgs {
     reason: OptionalReason,
 }
 
-pub(super) async fn hold(
-    args: &HoldArgs,
-    is_held: bool,
-    option: &CoinOption,
-) -> anyhow::Result<()> {
+#[derive(Debug, Args)]
+pub(crate) struct UnholdArgs {
+    #[command(flatten)]
+    target: HoldArgs,
+    /// ID of the hold to remove instead of your own
+    #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
+    hold: Option<u64>,
+}
+
+pub(super) async fn hold(args: &HoldArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = args.node.coin_client(option, Access::Financial).await?;
-    let action = if is_held { "hold placed" } else { "hold removed" };
     let request = HoldRequest {
         author: user_name(),
-        reason: args.reason.text(action),
+        reason: args.reason.text("hold placed"),
         address: args.address.clone(),
-        is_held,
+        is_held: true,
+        hold_id: None,
     };
     let changed = client.post(paths::HOLD, &request).await?;
-    let path = paths::MINER_TERMS.with_segment(&encode_path_segment(&args.address));
-    let terms = client.get(path).await;
-    let terms =
-        terms.with_context(|| format!("{action}, but the address's holds cannot be read"))?;
-    let remaining = terms.value.hold;
-    match (is_held, &remaining) {
-        (true, _) => {
-            println!("payouts to {} are on hold; the address continues to earn", args.address)
-        }
-        (false, None) => println!("removed the hold on {}", args.address),
-        (false, Some(_)) => {
-            println!("removed one hold on {}, which is still on hold", args.address)
-        }
-    }
-    if let Some(hold) = remaining.filter(|hold| !is_held || !hold.queued.is_empty()) {
+    let held = holds_on(&client, &args.address).await;
+    let held = held.context("hold placed, but the address's holds cannot be read")?;
+    println!("payouts to {} are on hold; the address continues to earn", args.address);
+    if let Some(hold) = held.filter(|hold| !hold.queued.is_empty()) {
         print!("{}", hold_list(&[hold], now_ms()));
     }
     print!("{}", undone_lines(changed.undone, client.coin()));
     Ok(())
+}
+
+pub(super) async fn unhold(args: &UnholdArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let HoldArgs { node, address, reason } = &args.target;
+    let client = node.coin_client(option, Access::Financial).await?;
+    let is_meant = |id| args.hold.is_none() || args.hold == id;
+    let before = holds_on(&client, address).await?;
+    let was_held = before.is_some_and(|hold| hold.stops().any(|stop| is_meant(stop.id)));
+    let request = HoldRequest {
+        author: user_name(),
+        reason: reason.text("hold removed"),
+        address: address.clone(),
+        is_held: false,
+        hold_id: args.hold,
+    };
+    client.post(paths::HOLD, &request).await?;
+    let remaining = holds_on(&client, address).await;
+    let remaining = remaining.context("hold removed, but the address's holds cannot be read")?;
+    match &remaining {
+        _ if !was_held => println!("nothing to change: {address} has no such hold"),
+        None => println!("removed the hold on {address}"),
+        Some(_) => println!("removed one hold on {address}, which is still on hold"),
+    }
+    if let Some(hold) = remaining {
+        print!("{}", hold_list(&[hold], now_ms()));
+    }
+    Ok(())
+}
+
+async fn holds_on(client: &AdminClient, address: &str) -> anyhow::Result<Option<Hold>> {
+    let path = paths::MINER_TERMS.with_segment(&encode_path_segment(address));
+    Ok(client.get(path).await?.value.hold)
 }
 
 pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
@@ -81,30 +107,27 @@ fn hold_list(holds: &[Hold], now_ms: u64) -> String {
         return "no address is on hold\n".into();
     }
     let lines = holds.iter().flat_map(|hold| {
-        hold_lines(hold, now_ms).into_iter().map(|line| format!("{}: held {line}\n", hold.address))
+        hold.stops().map(|it| format!("{}: held {}\n", hold.address, stop_line(it, "hold", now_ms)))
     });
     lines.collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use raftpool_api::payouts::admin_types::QueuedHold;
-
     use super::*;
 
     #[test]
-    fn hold_list_shows_author_and_reason() {
-        let hold = Hold {
-            address: "xel:a".into(),
-            reason: "looked\u{7}at".into(),
-            since_ms: 0,
-            author: "eve".into(),
-            is_by_support: false,
-            queued: vec![QueuedHold { reason: "theft".into(), since_ms: 0, author: "sam".into() }],
-        };
+    fn hold_list_shows_author_id_and_reason() {
+        let hold = json!({
+            "address": "xel:a", "id": 7, "reason": "looked\u{7}at", "since_ms": 0, "author": "eve",
+            "queued": [
+                {"id": 9, "kind": "wallet_move", "reason": "ours", "since_ms": 0, "author": "sam"},
+            ],
+        });
         assert_eq!(
-            hold_list(&[hold], 60_000),
-            "xel:a: held by eve 1 minute ago: looked at\nxel:a: held by sam 1 minute ago: theft\n"
+            hold_list(&[serde_json::from_value(hold).unwrap()], 60_000),
+            "xel:a: held by eve 1 minute ago (hold 7): looked at\n\
+             xel:a: held by the wallet move 1 minute ago (hold 9): ours\n"
         );
         assert_eq!(hold_list(&[], 0), "no address is on hold\n");
     }

@@ -124,9 +124,9 @@ pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow
         return Ok(ExitCode::SUCCESS);
     }
     println!(
-        "reconciled the ledger at log index {}; if payouts are paused, run {}",
+        "reconciled the ledger at log index {}; {} shows how to resume payouts",
         changed.index,
-        coin.command("payout resume")
+        coin.command("payout status")
     );
     Ok(ExitCode::SUCCESS)
 }

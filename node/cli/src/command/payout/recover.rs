@@ -60,7 +60,7 @@ pub(super) async fn execute(args: &RecoverArgs, option: &CoinOption) -> anyhow::
     println!(
         "payouts are unchanged: review the next one with {}, then run {}",
         coin.command("payout simulate"),
-        coin.command("payout resume")
+        coin.command("payout resume --pause restore")
     );
     Ok(())
 }

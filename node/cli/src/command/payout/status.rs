@@ -12,8 +12,9 @@ use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 
+use super::pauses::resume_command;
 use crate::arguments::QueryArgs;
-use crate::wording::describe_change;
+use crate::wording::{describe_change, stop_line};
 
 pub(super) async fn execute(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
@@ -31,6 +32,14 @@ fn describe(response: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
         Some(reason) => ("payouts", format!("paused: {}", message(reason))),
         None => ("payouts", "running".to_owned()),
     });
+    if status.pauses.iter().any(|pause| pause.id.is_some()) {
+        let pauses = status.pauses.iter();
+        lines.extend(pauses.map(|it| ("paused", message(&stop_line(it, "pause", now_ms)))));
+    }
+    if !status.pauses.is_empty() {
+        let command = || resume_command(&status.pauses, coin);
+        lines.push(("resume", status.resume_blocker.as_deref().map_or_else(command, message)));
+    }
     if let Some(step) = &status.payout_step {
         lines.push(("now", message(step)));
     }

@@ -65,6 +65,7 @@ async fn payouts_are_batched_hourly_and_hold_is_reported() {
         miner: address(1),
         is_held: true,
         reason: "test".into(),
+        ..HoldAddress::default()
     }));
     pool.service().sweep().await.unwrap();
     received.extend(pool.deliver_webhooks().await);

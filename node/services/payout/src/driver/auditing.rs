@@ -4,7 +4,7 @@
 //! only after several identical observations. A reservation waits from the first.
 
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Difference, DifferenceKind, PausePayouts, ReportDifferences};
+use raftpool_ledger::command::{Difference, DifferenceKind, ReportDifferences};
 use raftpool_ledger::differences::{describe, is_lost};
 use tokio::time::Instant;
 
@@ -244,8 +244,7 @@ impl PayoutDriver {
             None => self.name(is_lost, 2).ok_or(WaitReason::Reorganized)?,
         };
         let unexplained_nonce = spend.map_or(0, UnknownSpend::marker);
-        let pause = PausePayouts { paused: true, reason, unexplained_nonce, ..Default::default() };
-        self.pause_payouts(pause).await.map(Some)
+        self.pause_payouts(reason, unexplained_nonce).await.map(Some)
     }
 }
 

@@ -249,7 +249,7 @@ impl<'a> ExclusionClassifier<'a> {
         }
         let terms = view.miner_settings(address)?;
         if let Some(hold) = terms.hold {
-            return Ok(LeftOutReason::Held(hold.reason));
+            return Ok(LeftOutReason::Held(hold.reason()));
         }
         if view.is_sold_without(self.disabled_gateways, address)? {
             let state = match view.sale_quote(address, self.now_ms)? {

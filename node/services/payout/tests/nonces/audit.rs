@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Account, DifferenceKind, RecordRestore};
-use raftpool_ledger::testing::{abandon_payout, move_funds, set_paused};
+use raftpool_ledger::command::{Account, DifferenceKind, RecordRestore, StopKind};
+use raftpool_ledger::testing::{abandon_payout, end_pause, move_funds};
 use raftpool_ledger::{COMMAND_VERSION, Outcome};
 use raftpool_payout::testing::PayoutDriver;
 use raftpool_payout::{AlarmKind, PayoutConfig, Statements};
@@ -86,7 +86,9 @@ async fn missed_fork_is_reversed_and_its_return_pays_nobody_twice() {
         old.iter().flat_map(|it| &it.executed).all(|tx| detail.contains(&tx.hash().to_string()))
     );
     assert!(is_paused(&fixture));
-    assert_ne!(fixture.propose(set_paused(false, "too early")), Outcome::Done);
+    let pause = fixture.view(|view| view.pauses()).remove(0);
+    assert_eq!(pause.kind(), StopKind::Audit);
+    assert_ne!(fixture.propose(end_pause(pause.id)), Outcome::Done);
 
     repair(&fixture, trusting()).await.unwrap();
     assert_eq!(fixture.miner(&miner(1)).earned_atomic, 0);

@@ -57,7 +57,7 @@ fn propose_abandon(fixture: &PayoutFixture, payout_id: u64, keeps_nonce: bool) -
 pub(super) fn hold(fixture: &PayoutFixture, number: u64, is_held: bool) {
     let miner = miner(number);
     let reason = reason();
-    let hold = HoldAddress { miner, is_held, reason };
+    let hold = HoldAddress { miner, is_held, reason, ..HoldAddress::default() };
     assert_eq!(fixture.propose(Body::HoldAddress(hold)), Outcome::Done);
 }
 

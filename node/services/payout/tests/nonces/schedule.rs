@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use raftpool_ledger::cluster::Leadership;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, HoldAddress, MoveFunds, ReleasePayout};
-use raftpool_ledger::testing::{Fault, abandon_payout, set_paused};
+use raftpool_ledger::testing::{Fault, abandon_payout, end_pause, set_paused};
 use raftpool_ledger::view::BlockStatus;
 use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::testing::{BlockSettler, PayoutDriver};
@@ -32,7 +32,12 @@ const MINERS: u64 = 6;
 const OPERATOR: &str = "by the operator";
 
 fn hold(miner: &str, is_held: bool) -> Body {
-    Body::HoldAddress(HoldAddress { miner: miner.into(), is_held, reason: OPERATOR.into() })
+    Body::HoldAddress(HoldAddress {
+        miner: miner.into(),
+        is_held,
+        reason: OPERATOR.into(),
+        ..HoldAddress::default()
+    })
 }
 
 struct Pool {
@@ -191,6 +196,7 @@ impl Pool {
         let reason = OPERATOR.to_owned();
         let miner = miner(1 + self.below(MINERS));
         let pause = |paused| set_paused(paused, &reason);
+        let pauses = self.fixture.view(|view| view.pauses());
         let adjust = |from: Account, to: Account| {
             Body::MoveFunds(MoveFunds {
                 from: from.into(),
@@ -205,7 +211,7 @@ impl Pool {
         let abandon = abandon_payout(payout_id, &reason, true);
         let actions = match self.below(10) {
             0 => vec![pause(true)],
-            1..=3 => vec![pause(false)],
+            1..=3 => pauses.iter().map(|it| end_pause(it.id)).collect(),
             4 => vec![Body::ReleasePayout(ReleasePayout {
                 is_manual: false,
                 payout_id,

@@ -91,6 +91,7 @@ impl Ledger {
             miner: miner.to_string(),
             is_held,
             reason: "test".into(),
+            ..HoldAddress::default()
         }));
     }
 

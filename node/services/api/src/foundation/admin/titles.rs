@@ -11,6 +11,7 @@ pub(crate) fn title(kind: Kind) -> &'static str {
         Kind::BrandingChanged => "Branding changed",
         Kind::CoinClosed => "Coin closed",
         Kind::CoinReopened => "Coin reopened",
+        Kind::PauseEnded => "One of several pauses ended",
         Kind::PayoutsPaused => "Payouts paused",
         Kind::PayoutsResumed => "Payouts resumed",
         Kind::PayoutsReconciled => "Payouts reconciled",

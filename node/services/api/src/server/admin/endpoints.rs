@@ -60,7 +60,7 @@ use crate::ledger::types::BlockProof;
 use crate::miners::admin_types::{LargestMiners, MinerTerms, PreferencesRequest};
 use crate::payouts::admin_types::{
     AbandonRequest, DecisionRequest, History, HoldRequest, Holds, PauseRequest, PayMinerRequest,
-    ReleaseRequest, Simulation,
+    ReleaseRequest, ResumeRequest, Simulation,
 };
 use crate::payouts::reconcile::{ReconcileRequest, Reconciliation};
 use crate::payouts::types::PaymentProof;
@@ -241,11 +241,11 @@ endpoints! {
     /// Abandons a signed payout.
     ABANDON: Post<AbandonRequest, Changed> = "/admin/v1/payouts/abandon"
         => payouts::admin::abandon, socket_change("AbandonPayout");
-    /// Pauses payouts.
+    /// Adds a pause of payouts.
     PAUSE: Post<PauseRequest, Changed> = "/admin/v1/payouts/pause"
         => payouts::admin::pause, pause("PausePayouts");
-    /// Resumes payouts.
-    RESUME: Post<PauseRequest, Changed> = "/admin/v1/payouts/resume"
+    /// Ends the named pause, or the author's own. Payouts resume when none remains.
+    RESUME: Post<ResumeRequest, Changed> = "/admin/v1/payouts/resume"
         => payouts::admin::resume, change("PausePayouts resume");
     /// The differences between a restored ledger and the chain.
     RECONCILIATION: Get<At<Reconciliation>> = "/admin/v1/payouts/reconciliation"
@@ -256,7 +256,7 @@ endpoints! {
     /// Lists the addresses whose payouts are on hold (`after`, `limit`).
     HOLDS: Get<At<Holds>> = "/admin/v1/holds"
         => payouts::admin::holds, read(Viewer);
-    /// Places or lifts a hold.
+    /// Adds a hold, or lifts the named one or the author's own.
     HOLD: Post<HoldRequest, Changed> = "/admin/v1/holds"
         => payouts::admin::hold, change("HoldAddress");
     /// Includes a miner's balance in the next payout, even if it is below the payout threshold.

@@ -99,6 +99,7 @@ fn describe_values(
         Change::CoinClosed(false) => bare(Kind::CoinReopened),
         Change::Paused(true) => bare(Kind::PayoutsPaused),
         Change::Paused(false) => bare(Kind::PayoutsResumed),
+        Change::PauseEnded(id) => bare(Kind::PauseEnded).detail(format!("pause {id}")),
         Change::PayoutsReconciled(true) => bare(Kind::PayoutsReconciled),
         Change::PayoutsReconciled(false) => bare(Kind::PayoutsReconciled).detail("in part"),
         Change::DifferenceRepaired(it) => {
@@ -141,6 +142,9 @@ fn describe_values(
         Change::BlockDiscarded(hash) => subject(Kind::BlockDiscarded, &hex::encode(hash)),
 
         Change::AddressHeld(it) if it.is_held => of_miner(Kind::AddressHeld, &it.miner),
+        Change::AddressHeld(it) if it.hold_id > 0 => {
+            of_miner(Kind::AddressNotHeld, &it.miner).detail(format!("hold {}", it.hold_id))
+        }
         Change::AddressHeld(it) => of_miner(Kind::AddressNotHeld, &it.miner),
         Change::PayoutRequested(miner) => of_miner(Kind::PayoutRequested, miner),
         Change::PreferencesSet(it) => {

@@ -57,9 +57,12 @@ fn command_of(admin: &Admin, query: UndoQuery) -> AdminResult<Body> {
     Ok(match (query.index, query.sale_id, miner, query.amount_atomic) {
         (Some(index), None, None, None) => Body::ReverseMove(ReverseMove { index, reason }),
         (None, Some(sale_id), None, None) => rejection(sale_id, reason),
-        (None, None, Some(miner), None) => {
-            Body::HoldAddress(HoldAddress { miner, is_held: true, reason })
-        }
+        (None, None, Some(miner), None) => Body::HoldAddress(HoldAddress {
+            miner,
+            is_held: true,
+            reason,
+            ..HoldAddress::default()
+        }),
         (None, None, Some(miner), Some(amount_atomic)) => Body::MoveFunds(MoveFunds {
             from: Account::Mature.into(),
             to: Account::FeesPplns.into(),

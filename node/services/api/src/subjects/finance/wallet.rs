@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{HoldAddress, MoveWallet};
-use raftpool_ledger::compose;
+use raftpool_ledger::command::{HoldAddress, MoveWallet, StopKind};
 use raftpool_ledger::view::Hold;
+use raftpool_ledger::{Rule, compose};
 use serde::{Deserialize, Serialize};
 
 use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
@@ -106,9 +106,12 @@ pub(crate) async fn move_wallet(
         defunct_payout_ids,
         reason: request.reason,
     });
+    let has_kinds = admin.reader.read(None, |view| view.has_rule(Rule::NamedStops)).await?.value;
+    let kind = if has_kinds { StopKind::WalletMove } else { StopKind::Operator };
     // The holds come first, so that an interruption cannot leave the former wallet payable.
     for miner in addresses_to_hold(&admin, &*payouts, &body).await? {
-        let hold = HoldAddress { miner, is_held: true, reason: Hold::FORMER_WALLET_REASON.into() };
+        let reason = Hold::FORMER_WALLET_REASON.into();
+        let hold = HoldAddress { miner, is_held: true, reason, kind: kind.into(), hold_id: 0 };
         admin.propose(&author, ChangeKind::AddressHeld, Body::HoldAddress(hold)).await?;
     }
     admin.propose(&author, ChangeKind::SettingsChanged, body).await

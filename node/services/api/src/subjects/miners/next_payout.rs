@@ -47,7 +47,7 @@ impl PayoutOutlook<'_> {
         if let Some(hold) = &self.terms.hold {
             return Ok((
                 State::Held,
-                format!("Payouts to this address are on hold: {}", hold.reason),
+                format!("Payouts to this address are on hold: {}", hold.reason()),
             ));
         }
         if let Some(reason) = view.payouts_paused()? {

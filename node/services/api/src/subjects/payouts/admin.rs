@@ -13,7 +13,7 @@ use raftpool_ledger::command::{
 use super::PayoutInspector;
 use super::admin_types::{
     AbandonRequest, DecisionRequest, History, HistoryEntry, Hold, HoldRequest, Holds, PauseRequest,
-    PayMinerRequest, ReleaseRequest, Simulation,
+    PayMinerRequest, ReleaseRequest, ResumeRequest, Simulation,
 };
 use super::readers::payment_proof;
 use super::types::PaymentProof;
@@ -44,7 +44,8 @@ change_requests!(
     HoldRequest,
     PauseRequest,
     PayMinerRequest,
-    ReleaseRequest
+    ReleaseRequest,
+    ResumeRequest
 );
 
 pub(crate) async fn history(
@@ -91,22 +92,25 @@ pub(crate) async fn simulation(
     admin.reader.read(params.min_index, move |_| Ok(simulated)).await
 }
 
-pub(crate) async fn pause(admin: Admin, request: Authored<PauseRequest>) -> AdminResult<Changed> {
-    set_paused(&admin, request, true).await
-}
-
-pub(crate) async fn resume(admin: Admin, request: Authored<PauseRequest>) -> AdminResult<Changed> {
-    set_paused(&admin, request, false).await
-}
-
-async fn set_paused(
-    admin: &Admin,
+pub(crate) async fn pause(
+    admin: Admin,
     Authored(author, PauseRequest { reason, .. }): Authored<PauseRequest>,
-    paused: bool,
 ) -> AdminResult<Changed> {
-    let name = if paused { ChangeKind::PayoutsPaused } else { ChangeKind::PayoutsResumed };
-    let body = Body::PausePayouts(PausePayouts { paused, reason, ..PausePayouts::default() });
-    admin.lock_and_propose(&author, name, body).await
+    let body = Body::PausePayouts(PausePayouts { paused: true, reason, ..PausePayouts::default() });
+    admin.lock_and_propose(&author, ChangeKind::PayoutsPaused, body).await
+}
+
+pub(crate) async fn resume(
+    admin: Admin,
+    Authored(author, ResumeRequest { reason, pause_id, .. }): Authored<ResumeRequest>,
+) -> AdminResult<Changed> {
+    let pause_id = pause_id.unwrap_or(0);
+    let _lock = admin.lock_changes().await?;
+    let pauses = admin.reader.read(None, |view| view.pauses()).await?.value;
+    let is_partial = pauses.len() > 1 || pauses.iter().any(|it| pause_id > 0 && it.id != pause_id);
+    let change = if is_partial { ChangeKind::PauseEnded } else { ChangeKind::PayoutsResumed };
+    let body = Body::PausePayouts(PausePayouts { reason, pause_id, ..PausePayouts::default() });
+    admin.propose(&author, change, body).await
 }
 
 pub(crate) async fn release(
@@ -255,7 +259,12 @@ pub(crate) async fn hold(
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;
     let change = if request.is_held { ChangeKind::AddressHeld } else { ChangeKind::AddressNotHeld };
-    let command = HoldAddress { miner, is_held: request.is_held, reason: request.reason };
+    let HoldRequest { is_held, reason, hold_id, .. } = request;
+    if is_held && hold_id.is_some() {
+        return Err(Problem::field("hold_id", "must be omitted when a hold is placed"));
+    }
+    let hold_id = hold_id.unwrap_or(0);
+    let command = HoldAddress { miner, is_held, reason, hold_id, ..HoldAddress::default() };
     admin.lock_and_propose(&author, change, Body::HoldAddress(command)).await
 }
 

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use raftpool_ledger::command::Payee;
+use raftpool_ledger::command::{Payee, StopKind};
 use raftpool_ledger::view;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::types::{PayoutSummary, Transfer, transfers_of};
 use crate::foundation::admin::Source;
-use crate::foundation::dto::enums::LeftOutName;
+use crate::foundation::dto::enums::{LeftOutName, StopKindName};
 use crate::foundation::dto::{Decimal, Page, PageBack};
 
 /// Request body for `POST /admin/v1/payouts/approve` and `.../reject`.
@@ -52,8 +52,11 @@ pub struct HoldRequest {
     pub reason: String,
     /// The miner's address.
     pub address: String,
-    /// True puts the address's payouts on hold; false resumes them.
+    /// True adds a hold; false removes one.
     pub is_held: bool,
+    /// ID of the hold to remove. It may be omitted if the author has placed exactly one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold_id: Option<u64>,
 }
 
 /// Request body for `POST /admin/v1/miners/pay`.
@@ -81,36 +84,39 @@ pub struct Holds {
     pub holds: Page<Hold>,
 }
 
-/// A hold on the payouts of an address.
+/// The holds on the payouts of an address.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Hold {
     /// The miner's address.
     pub address: String,
-    /// Reason for the hold.
-    pub reason: String,
-    /// Start time of the hold.
-    pub since_ms: u64,
-    /// Author of the hold.
-    pub author: String,
-    /// Whether Support placed it. Removing any other hold needs a cashier.
-    pub is_by_support: bool,
-    /// The holds that take this one's place, in turn, when it is removed.
+    /// Its first hold.
+    #[serde(flatten)]
+    pub first: Stop,
+    /// Its further holds.
     #[serde(default)]
-    pub queued: Vec<QueuedHold>,
+    pub queued: Vec<Stop>,
 }
 
-/// A further hold on an address.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct QueuedHold {
-    /// Reason for the hold.
+/// One hold on an address, or one pause of all payouts.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct Stop {
+    /// The ID by which a request ends it; null until command version 20 is finalized.
+    pub id: Option<u64>,
+    /// What placed it.
+    #[serde(default = "operator_kind")]
+    pub kind: StopKindName,
+    /// Its reason.
     pub reason: String,
-    /// Start time of the hold.
+    /// Its start time.
     pub since_ms: u64,
-    /// Author of the hold.
+    /// Its author; empty for a pause from before command version 20.
     pub author: String,
+    /// Whether it is a hold that Support placed. Ending any other needs a cashier.
+    #[serde(default)]
+    pub is_by_support: bool,
 }
 
-/// Request body for `POST /admin/v1/payouts/pause` and `.../resume`.
+/// Request body for `POST /admin/v1/payouts/pause`.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PauseRequest {
@@ -118,8 +124,23 @@ pub struct PauseRequest {
     #[serde(default)]
     #[schema(ignore)]
     pub author: String,
-    /// Reason for the change. The reason for a pause is public.
+    /// Reason for the pause. It is public.
     pub reason: String,
+}
+
+/// Request body for `POST /admin/v1/payouts/resume`, which ends one pause.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ResumeRequest {
+    /// Author of the change. The panel uses the logged-in account.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the change.
+    pub reason: String,
+    /// ID of the pause to end. It may be omitted if the author has placed exactly one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pause_id: Option<u64>,
 }
 
 /// Request body for `POST /admin/v1/payouts/release`, which cancels a payout.
@@ -280,19 +301,36 @@ pub struct PastRecipient {
     pub last_tx_hash: String,
 }
 
+impl Hold {
+    /// Returns every hold on the address.
+    pub fn stops(&self) -> impl Iterator<Item = &Stop> {
+        std::iter::once(&self.first).chain(&self.queued)
+    }
+}
+
 impl From<view::Hold> for Hold {
     fn from(hold: view::Hold) -> Self {
-        let queued =
-            |view::Hold { reason, since_ms, author, .. }| QueuedHold { reason, since_ms, author };
+        let mut stops = hold.stops.into_iter();
+        let first = stops.next().unwrap_or_default().into();
+        Self { address: hold.miner, first, queued: stops.map(Stop::from).collect() }
+    }
+}
+
+impl From<view::Stop> for Stop {
+    fn from(stop: view::Stop) -> Self {
         Self {
-            address: hold.miner,
-            reason: hold.reason,
-            since_ms: hold.since_ms,
-            author: hold.author,
-            is_by_support: hold.is_by_support,
-            queued: hold.queued.into_iter().map(queued).collect(),
+            id: (stop.id > 0).then_some(stop.id),
+            kind: stop.kind().into(),
+            reason: stop.reason,
+            since_ms: stop.since_ms,
+            author: stop.author,
+            is_by_support: stop.is_by_support,
         }
     }
+}
+
+fn operator_kind() -> StopKindName {
+    StopKind::Operator.into()
 }
 
 impl HistoryEntry {

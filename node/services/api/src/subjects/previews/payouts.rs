@@ -1,10 +1,11 @@
 //! Pauses, decisions on payouts, holds and a miner's payout terms.
 
+use raftpool_ledger::Rule;
 use raftpool_ledger::command::HoldAddress;
 use raftpool_ledger::operators::ManualCredit;
 use raftpool_ledger::text::pluralize;
 use raftpool_ledger::view::{
-    Approval, Audit, Change, LedgerView, Payout, PayoutStatus, Result, scheme_name,
+    Approval, Audit, Change, LedgerView, Payout, PayoutStatus, Result, Stop, scheme_name,
 };
 
 use super::{Writer, by, latest_audit};
@@ -23,6 +24,15 @@ pub(super) fn last_decision(view: &LedgerView<'_>, id: u64) -> Result<Option<Str
         .and_then(|it| Some(format!("It was {} by {}: “{}”.", verb(&it)?, it.author, it.reason))))
 }
 
+/// Returns the author and the reason of each hold or pause.
+fn describe_stops(stops: &[Stop]) -> String {
+    let parts = stops.iter().map(|stop| match stop.author.as_str() {
+        "" => format!("with the reason “{}”", stop.reason),
+        author => format!("by {author}: “{}”", stop.reason),
+    });
+    Vec::from_iter(parts).join(", and ")
+}
+
 impl Writer<'_, '_, '_> {
     pub(super) fn pause(&mut self, is_paused: bool) -> Result<()> {
         match (self.describe_pause()?, is_paused) {
@@ -32,11 +42,18 @@ impl Writer<'_, '_, '_> {
             ),
             (Some(pause), true) => {
                 self.warn(format!("Payouts have already been {pause}."));
-                self.say("Your reason replaces that one, also for miners.");
+                self.say(if self.before.has_rule(Rule::NamedStops)? {
+                    "Your pause is added, and payouts resume only when every pause has ended."
+                } else {
+                    "Your reason replaces that one, also for miners."
+                });
             }
             (Some(pause), false) => {
                 self.warn(format!("Payouts were {pause}."));
-                self.say("Payouts are sent again, starting with those that are due.");
+                match self.after.pauses()?.as_slice() {
+                    [] => self.say("Payouts are sent again, starting with those that are due."),
+                    rest => self.say(format!("Payouts stay paused {}.", describe_stops(rest))),
+                }
             }
             (None, false) => {
                 let last = latest_audit(self.before, |it| it.change == Change::Paused(false))?;
@@ -47,16 +64,10 @@ impl Writer<'_, '_, '_> {
         Ok(())
     }
 
-    /// Returns "paused by NAME" and the reason, if payouts are paused.
+    /// Returns "paused by NAME" and the reason of each pause, if payouts are paused.
     fn describe_pause(&self) -> Result<Option<String>> {
-        let Some(reason) = self.before.payouts_paused()? else {
-            return Ok(None);
-        };
-        let last = latest_audit(self.before, |it| {
-            matches!(it.change, Change::Paused(true) | Change::PayoutRejected(_))
-                && reason.ends_with(&it.reason)
-        })?;
-        Ok(Some(format!("paused{}: “{reason}”", by(last))))
+        let pauses = self.before.pauses()?;
+        Ok((!pauses.is_empty()).then(|| format!("paused {}", describe_stops(&pauses))))
     }
 
     pub(super) fn approve_payout(&mut self, id: u64) -> Result<()> {
@@ -183,17 +194,16 @@ impl Writer<'_, '_, '_> {
     pub(super) fn hold(&mut self, command: &HoldAddress) -> Result<()> {
         let current = self.before.miner_settings(&command.miner)?.hold;
         if let Some(hold) = &current {
-            self.warn(format!("The address is on hold by {}: “{}”.", hold.author, hold.reason));
+            self.warn(format!("The address is on hold {}.", describe_stops(&hold.stops)));
         }
         match (self.after.miner_settings(&command.miner)?.hold, command.is_held) {
             (_, true) => self.say(
                 "The address continues to earn rewards but is excluded from every payment that has \
                  not been signed or sent.",
             ),
-            (Some(next), false) => self.say(format!(
-                "This removes that hold. The address stays on hold by {}: “{}”.",
-                next.author, next.reason
-            )),
+            (Some(rest), false) => {
+                self.say(format!("The address stays on hold {}.", describe_stops(&rest.stops)));
+            }
             (None, false) if current.is_some() => self.say("Payouts to this address resume."),
             (None, false) => self.say("The address is not on hold, so nothing changes."),
         }

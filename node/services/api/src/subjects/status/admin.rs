@@ -15,7 +15,7 @@ use crate::cluster::types::{ClusterNode, ClusterStatus};
 use crate::foundation::admin::{Admin, AdminResult, Source};
 use crate::foundation::{At, QueryParams};
 use crate::payouts::PayoutInspector;
-use crate::payouts::admin_types::{Approval, NonceStatus};
+use crate::payouts::admin_types::{Approval, NonceStatus, Stop};
 use crate::payouts::types::PayoutDetail;
 use crate::settings::types::AdminSettings;
 
@@ -44,10 +44,12 @@ impl Status {
     ) -> Result<Self, StateError> {
         let open = view.open_payouts()?;
         let changes = view.audits(None, CHANGES_SHOWN)?;
+        let pauses = view.pauses()?;
         Ok(Self {
             source,
             payouts_paused_reason: view.payouts_paused()?,
-            resume_blocker: resume_blocker(view)?,
+            resume_blocker: resume_blocker(view, &pauses)?,
+            pauses: pauses.into_iter().map(Stop::from).collect(),
             payout_step: leader.as_ref().and_then(|node| node.payout_status.clone()),
             leader_errors: leader.map(|node| node.errors).unwrap_or_default(),
             stray_blocks: StrayCounts::read(view)?,
@@ -65,13 +67,17 @@ impl Status {
     }
 }
 
-fn resume_blocker(view: &LedgerView<'_>) -> Result<Option<String>, StateError> {
-    if view.payouts_paused()?.is_none() {
-        return Ok(None);
-    }
-    let resume = PausePayouts { reason: "preview".to_owned(), ..PausePayouts::default() };
-    let command = compose("preview", view.time_ms()?, Body::PausePayouts(resume));
-    Ok(view.preview_rejection(&command)?.map(|rejection| rejection.to_string()))
+fn resume_blocker(
+    view: &LedgerView<'_>,
+    pauses: &[view::Stop],
+) -> Result<Option<String>, StateError> {
+    let time_ms = view.time_ms()?;
+    let commands = Vec::from_iter(pauses.iter().map(|pause| {
+        let reason = "preview".to_owned();
+        let end = PausePayouts { reason, pause_id: pause.id, ..PausePayouts::default() };
+        compose("preview", time_ms, Body::PausePayouts(end))
+    }));
+    Ok(view.preview_all(&commands, |_| Ok(()))?.err().map(|rejection| rejection.to_string()))
 }
 
 impl OpenPayout {

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use crate::audit::types::ChangeByHand;
 use crate::blocks::stray_types::StrayCounts;
 use crate::foundation::admin::{ManualCredit, Source};
-use crate::payouts::admin_types::{Approval, MovedFunds, NonceStatus};
+use crate::payouts::admin_types::{Approval, MovedFunds, NonceStatus, Stop};
 use crate::payouts::types::PayoutDetail;
 use crate::settings::types::AdminSettings;
 
@@ -16,9 +16,12 @@ pub struct Status {
     /// The responding node and the current leader.
     #[serde(flatten)]
     pub source: Source,
-    /// The reason that payouts are paused; null if they are not paused.
+    /// The reasons of all pauses; null if payouts are not paused.
     pub payouts_paused_reason: Option<String>,
-    /// Why a request to resume payouts would be rejected; null if it would not.
+    /// The pauses, oldest first. Payouts resume when the last one has ended.
+    #[serde(default)]
+    pub pauses: Vec<Stop>,
+    /// Why the pauses cannot all be ended yet; null if they can.
     pub resume_blocker: Option<String>,
     /// Description of the leader's current payout step, or of what it is waiting for; null if the
     /// leader does not respond.

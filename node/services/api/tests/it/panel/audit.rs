@@ -19,7 +19,7 @@ use raftpool_ledger::sales::PROVIDERS;
 use raftpool_ledger::testing::{
     abandon_payout, as_user, attempt_sale, close_coin, create_user, discard_block, follow_address,
     import_balance, log_in, manage_user, note_refund, pause_gateway, reconcile_gateway,
-    record_sale, report_block, resolve_sale, settle_refund, waive_reconciliation,
+    record_sale, report_block, resolve_sale, set_paused, settle_refund, waive_reconciliation,
 };
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{COMMAND_VERSION, Clock};
@@ -154,7 +154,11 @@ async fn change_payouts(fixture: &PanelFixture, round: Round) -> Result<()> {
         reason: "a try".into(),
         ..ReconcilePayouts::default()
     }))?;
-    post(fixture, "/payouts/resume", json!({})).await?;
+    pool.propose(set_paused(true, "a try"))?;
+    let pauses = fixture.read("/status").await?["pauses"].take();
+    for position in round.of([[0_usize, 1], [1, 0]]) {
+        post(fixture, "/payouts/resume", json!({"pause_id": pauses[position]["id"]})).await?;
+    }
     pool.propose(fixture.settings_change(|settings| {
         settings.payout_approval_above_atomic = Some(0);
         settings.incentives = Some(Incentives { referral_bps: 1_000, ..Default::default() }.into());

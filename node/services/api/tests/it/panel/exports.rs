@@ -46,6 +46,7 @@ async fn the_audit_log_exports_one_month_and_text_stays_text() -> Result<()> {
         miner: BOB.into(),
         is_held: true,
         reason,
+        ..HoldAddress::default()
     }))?;
     let rows = export(&fixture, "changes", fixture.pool.clock.now_ms()).await?;
     assert_eq!(rows.len(), 2, "{rows:?}");

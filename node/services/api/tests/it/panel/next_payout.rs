@@ -142,7 +142,12 @@ async fn next_payout_follows_the_ledger() -> Result<()> {
     let pause = PausePayouts { paused: true, reason: "a check".into(), ..PausePayouts::default() };
     pool.propose(Body::PausePayouts(pause))?;
     expect(&pool, BOB, "paused", "All payouts are paused: a check.").await?;
-    let hold = HoldAddress { miner: BOB.into(), is_held: true, reason: "a theft".into() };
+    let hold = HoldAddress {
+        miner: BOB.into(),
+        is_held: true,
+        reason: "a theft".into(),
+        ..HoldAddress::default()
+    };
     pool.propose(Body::HoldAddress(hold))?;
     expect(&pool, BOB, "held", "on hold: a theft.").await
 }

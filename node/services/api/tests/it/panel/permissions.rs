@@ -34,6 +34,7 @@ fn changes(settings: &Value, deposit_index: u64) -> Vec<(&'static str, &'static 
         ("cashier", "/payouts/approve", json!({"payout_id": 3})),
         ("cashier", "/payouts/release", json!({"payout_id": 3})),
         ("cashier", "/payouts/reject", json!({"payout_id": 4})),
+        ("cashier", "/payouts/resume", json!({})),
         ("support", "/payouts/pause", json!({})),
         ("cashier", "/payouts/resume", json!({})),
         ("support", "/holds", json!({"address": BOB, "is_held": true})),

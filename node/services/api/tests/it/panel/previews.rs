@@ -134,7 +134,8 @@ async fn the_second_operator_sees_what_the_first_did() -> Result<()> {
     pause.confirm("overtaken").await?;
     pause.reopen().await?.assert_says("paused by cashier: “payout 3 was rejected: a try”");
 
-    let resumption = Dialog::open(&fixture, "owner", "/payouts/resume", json!({})).await?;
+    let named = json!({"pause_id": fixture.read("/status").await?["pauses"][0]["id"]});
+    let resumption = Dialog::open(&fixture, "owner", "/payouts/resume", named).await?;
     fixture.post("cashier", "/payouts/resume", json!({}), "ok").await?;
     resumption.confirm("overtaken").await?;
     resumption.reopen().await?.assert_says("already been resumed by cashier");
@@ -173,10 +174,11 @@ async fn removing_one_of_two_holds_says_that_the_other_stays() -> Result<()> {
     let hold = |is_held| json!({"address": BOB, "is_held": is_held});
     fixture.post("support", "/holds", hold(true), "ok").await?;
     fixture.post("cashier", "/holds", hold(true), "ok").await?;
-    let removal = Dialog::open(&fixture, "owner", "/holds", hold(false)).await?;
+    let removal = Dialog::open(&fixture, "cashier", "/holds", hold(false)).await?;
     removal.assert_says("stays on hold by support");
     removal.confirm("ok").await?;
-    removal.reopen().await?.assert_says("Payouts to this address resume");
+    let last = Dialog::open(&fixture, "support", "/holds", hold(false)).await?;
+    last.assert_says("Payouts to this address resume");
     Ok(())
 }
 

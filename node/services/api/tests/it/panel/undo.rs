@@ -77,18 +77,19 @@ async fn support_removes_only_the_holds_of_support() -> Result<()> {
     fixture.socket.post("/admin/v1/holds", &by_otto(hold(ALICE, true))).await?;
     fixture.post("owner", "/holds", hold(BOB, true), "ok").await?;
     for address in [ALICE, BOB] {
-        let second = fixture.post("support", "/holds", hold(address, true), "refused").await?;
-        assert!(second.to_string().contains("has already put the address on hold"), "{second}");
-        fixture.post("support", "/holds", hold(address, false), "forbidden").await?;
-        fixture.post("cashier", "/holds", hold(address, false), "ok").await?;
+        fixture.post("support", "/holds", hold(address, true), "ok").await?;
+        let held = fixture.read("/holds").await?["items"][0].take();
+        assert_eq!(column(&held["queued"], "is_by_support"), [true]);
+        let first = json!({"address": address, "is_held": false, "hold_id": held["id"]});
+        fixture.post("support", "/holds", first.clone(), "forbidden").await?;
+        fixture.post("support", "/holds", hold(address, false), "ok").await?;
+        for repeater in ["support", "cashier"] {
+            let again = fixture.post(repeater, "/holds", hold(address, false), "refused").await?;
+            assert!(again.to_string().contains(&format!("hold {}", held["id"])), "{again}");
+        }
+        fixture.post("cashier", "/holds", first, "ok").await?;
     }
-    fixture.post("support", "/holds", hold(BOB, true), "ok").await?;
-    fixture.post("cashier", "/holds", hold(BOB, true), "ok").await?;
-    assert_eq!(fixture.read("/holds").await?["items"][0]["queued"][0]["author"], "support");
-    fixture.post("support", "/holds", hold(BOB, false), "forbidden").await?;
-    fixture.post("cashier", "/holds", hold(BOB, false), "ok").await?;
-    assert_eq!(column(&fixture.read("/holds").await?["items"], "is_by_support"), [true]);
-    fixture.post("support", "/holds", hold(BOB, false), "ok").await?;
+    assert_eq!(fixture.read("/holds").await?["items"], json!([]));
     Ok(())
 }
 
