@@ -107,6 +107,8 @@ async function startFailingProvider(fixture) {
 
 const operate = (command, ...rest) =>
   pool.run([...command.split(" "), pool.config(1), ...rest, "--reason=test"]);
+const endPause = async () =>
+  operate("payout resume", `--pause=${(await read("/status")).pauses[0].id}`);
 const read = (path) =>
   first.page.evaluate(async (url) => (await fetch(url)).json(), `/admin/v1${path}`);
 const preview = (page) => region(dialog(page), "Preview");
@@ -170,14 +172,14 @@ async function miner() {
   const on = (label, fields, within) =>
     opening(`/miners?id=${seller.address}`, label, fields, within);
   const hold = on("Hold payouts");
-  await race(hold, "has already put the address on hold");
+  await race(hold, "The address is on hold by");
   await race(on("Remove hold"), "The address is not on hold");
   const minimum = (text) => on("Edit payout settings", { "Minimum payout (XEL)": text });
   await race(minimum("3"), "changes from 2 XEL to 3 XEL", minimum("2"));
   await operate("miner adjust", seller.address, "--credit=0.5XEL", "--account=reserve");
   await race(on("Pay balance"), "“was first”", opening("/payouts", "Pause"));
   await operate("miner adjust", seller.address, "--debit=0.5XEL", "--account=reserve");
-  await operate("payout resume");
+  await endPause();
   await race(on("Ban the address"), OUTDATED);
   await race(on("Lift ban"), "is not banned");
   await race(on("Require a token"), "has already been done");
@@ -266,7 +268,7 @@ async function payouts() {
   await second.page.keyboard.press("Escape");
   await race(on("Reject"), `It was rejected by ${pool.operator().name}`);
 
-  await operate("payout resume");
+  await endPause();
   await pool.untilStable("the next payout", waiting);
   await operate("payout pause");
   // Shares and blocks arrive between these previews and their confirmations.

@@ -164,6 +164,7 @@ test("the panel selects its coin after the login, before it reads anything else"
     [`${admin}/status`]: {
       open_payouts: [payout(7, false), payout(8, true)],
       payouts_paused_reason: null,
+      pauses: [],
     },
     [`POST ${admin}/payouts/approve`]: problem(409, "refused", "payout 8 is not open"),
   });

@@ -12,7 +12,7 @@ const SALE = { ...STATUS.open_sales[0], id: 7, key: "rp-key" };
 function show(open_sales: object[], refunded_sales: object[] = []) {
   const budget = { ...STATUS.budget, bought_atomic: "0" };
   return renderPanel(<Payouts />, {
-    "/admin/v1/status": { open_payouts: [], payouts_paused_reason: null },
+    "/admin/v1/status": { open_payouts: [], payouts_paused_reason: null, pauses: [] },
     "/admin/v1/gateways": { ...STATUS, gateways: [], open_sales, refunded_sales, budget },
     "POST /admin/v1/sales/": { change: "gateway_changed", title: "Gateway or payment changed" },
   });

@@ -25,54 +25,39 @@ export function Holds() {
   return (
     <Panel title={messages.holds} actions={hold} flush>
       <List
-        list={useList("/holds", { limit: 10 }, (page) => page.items)}
+        list={useList("/holds", { limit: 10 }, (page) => page.items.flatMap(eachHold))}
         empty={messages.noHolds}
-        keyOf={(row) => row.address}
+        keyOf={(row) => `${row.address} ${row.position}`}
         columns={[
           { name: columns.address, cell: (row) => <MinerLink address={row.address} /> },
-          {
-            name: columns.reason,
-            cell: (row) => (
-              <>
-                {row.reason}
-                <QueuedHolds hold={row} />
-              </>
-            ),
-          },
+          { name: columns.reason, cell: (row) => row.reason },
           { name: columns.by, cell: (row) => row.author },
           { name: columns.when, cell: (row) => <When at_ms={row.since_ms} /> },
-          {
-            name: columns.actions,
-            isNumber: true,
-            cell: (row) => <HoldButton address={row.address} hold={row} />,
-          },
+          { name: columns.actions, isNumber: true, cell: (row) => <UnholdButton hold={row} /> },
         ]}
       />
     </Panel>
   );
 }
 
-type Hold = Schemas["Hold"] | null | undefined;
-
-/** The holds that remain when this one is removed. */
-export function QueuedHolds({ hold }: { hold: Hold }) {
-  return hold?.queued.map(({ author, reason }) => (
-    <span key={author + reason} className="block">
-      {undo.alsoHeld(author, reason)}
-    </span>
-  ));
+/** Lists the holds on one address. */
+export function eachHold({ address, queued, ...first }: Schemas["Hold"]) {
+  return [first, ...queued].map((hold, position) => ({ ...hold, address, position }));
 }
 
-export function HoldButton({ address, hold }: { address: string; hold: Hold }) {
+export function UnholdButton({ hold }: { hold: ReturnType<typeof eachHold>[number] }) {
+  const { address, id, position } = hold;
   const { role } = useOperator();
-  if (hold && !hold.is_by_support && role === "support")
+  if (!hold.is_by_support && role === "support")
     return <span className="text-sm text-muted">{undo.needsCashier}</span>;
+  // Until an upgrade is finalized, holds have no ID, and only the first can be removed.
+  if (!id && position > 0) return null;
   return (
     <ChangeButton
       path="/holds"
-      {...(hold ? messages.unhold : messages.hold)}
+      {...messages.unhold}
       about={address}
-      body={() => ({ address, is_held: !hold })}
+      body={() => ({ address, is_held: false, hold_id: id })}
     />
   );
 }

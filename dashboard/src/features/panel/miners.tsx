@@ -10,7 +10,7 @@ import { prefixOf } from "@/lib/coin";
 import { useForeignAddress } from "@/lib/foreign-address";
 import { addresses } from "@/lib/messages";
 import { funds } from "@/lib/messages/funds";
-import { columns, miners as messages, settings } from "@/lib/messages/panel";
+import { columns, miners as messages, payouts, settings } from "@/lib/messages/panel";
 import { destinations } from "@/lib/messages/panel-gateways";
 import { topMiners } from "@/lib/messages/panel-miners";
 import { State, Tag } from "@/ui/badge";
@@ -30,7 +30,7 @@ import { ChangeButton, useOperator } from "./change";
 import { Destination } from "./destination";
 import { AdjustButton } from "./funds";
 import { ApprovedSales } from "./gateways";
-import { HoldButton, QueuedHolds } from "./holds";
+import { eachHold, UnholdButton } from "./holds";
 import { Histories, Summary } from "./miner-view";
 import { Back, DetailItem, MinerLink, Options, useUrlState } from "./parts";
 import { List } from "./table";
@@ -184,7 +184,12 @@ function Terms({ address, preferences, hold, luck, ...miner }: Read<"/miners/{ad
   const actions = (
     <>
       <PreferencesButton address={address} preferences={preferences} />
-      <HoldButton address={address} hold={hold} />
+      <ChangeButton
+        path="/holds"
+        {...payouts.hold}
+        about={address}
+        body={() => ({ address, is_held: true })}
+      />
       <ChangeButton
         path="/miners/pay"
         label={messages.pay}
@@ -197,15 +202,15 @@ function Terms({ address, preferences, hold, luck, ...miner }: Read<"/miners/{ad
   );
   return (
     <Panel title={messages.terms} actions={actions}>
-      {hold && (
-        <p className="mb-2 flex flex-wrap gap-x-3">
+      {(hold ? eachHold(hold) : []).map((each) => (
+        <div key={each.position} className="mb-2 flex flex-wrap items-center gap-x-3">
           <State tone="warn">{messages.held}</State>
           <span className="min-w-0">
-            {hold.author}, <When at_ms={hold.since_ms} />: {hold.reason}
-            <QueuedHolds hold={hold} />
+            {each.author}, <When at_ms={each.since_ms} />: {each.reason}
           </span>
-        </p>
-      )}
+          <UnholdButton hold={each} />
+        </div>
+      ))}
       {miner.funds && (
         <p className="mb-2 [overflow-wrap:anywhere]">{unbroken(miner.funds.next_payout.text)}</p>
       )}

@@ -21,6 +21,7 @@ function show(debit_atomic = "100000000", more = {}) {
   const status = {
     open_payouts: [payout],
     payouts_paused_reason: null,
+    pauses: [],
   };
   const responses = {
     "/admin/v1/status": () => status,
@@ -78,4 +79,24 @@ test("an approver first reads who moved how much from whom", async () => {
   const [, first, second] = screen.getAllByRole("row");
   expect(first?.textContent).toMatch(/xet:own.*0.25 XEL moved by an operator/);
   expect(second?.textContent).not.toContain("moved");
+});
+
+test("each pause has a button that ends only that one", async () => {
+  const pauses = [
+    { id: 7, kind: "audit", author: "node 1", reason: "a theft", since_ms: 0 },
+    { id: 9, kind: "operator", author: "ann", reason: "nightly", since_ms: 0 },
+  ];
+  const responses = {
+    "/admin/v1/status": { open_payouts: [], payouts_paused_reason: "a theft; nightly", pauses },
+    "/admin/v1/gateways": 404,
+    "/admin/v1/payouts": { items: [] },
+    "POST /admin/v1/payouts/resume": problem(409, "refused", "not now"),
+  };
+  const operator = { may_post: ["/admin/v1/payouts/resume"] };
+  const { posted } = renderPanel(<Payouts />, responses, { operator });
+  await screen.findByText(/The audit/);
+  fireEvent.click(screen.getAllByText("End pause")[1] as HTMLElement);
+  await submit("done");
+  await screen.findByRole("alert");
+  expect(posted("/payouts/resume")).toEqual([{ pause_id: 9, reason: "done" }]);
 });

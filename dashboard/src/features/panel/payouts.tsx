@@ -63,27 +63,41 @@ export function Payouts() {
 }
 
 function Pause({ status }: { status: Status }) {
-  const reason = status.payouts_paused_reason;
+  const isPaused = status.payouts_paused_reason !== null;
   return (
-    <div className="panel flex items-center justify-between gap-4 px-5 py-3.5 max-sm:px-4">
-      <div className="min-w-0">
-        <State tone={reason === null ? "good" : "warn"}>
-          {reason === null ? messages.running : messages.paused}
-        </State>
-        <p className="text-sm text-muted first-letter:uppercase">
-          {unbroken(reason ?? inWords(status.payout_step ?? ""))}
-        </p>
-      </div>
-      {reason === null ? (
-        <ChangeButton path="/payouts/pause" {...messages.pause} isPublic body={() => ({})} />
-      ) : (
+    <div className="panel grid gap-3 px-5 py-3.5 max-sm:px-4">
+      <div className="flex items-center justify-between gap-4">
+        <div className="min-w-0">
+          <State tone={isPaused ? "warn" : "good"}>
+            {isPaused ? messages.paused : messages.running}
+          </State>
+          <p className="text-sm text-muted first-letter:uppercase">
+            {isPaused ? messages.untilAllEnd : unbroken(inWords(status.payout_step ?? ""))}
+          </p>
+        </div>
         <ChangeButton
-          path="/payouts/resume"
-          {...messages.resume}
-          kind="primary"
+          path="/payouts/pause"
+          {...(isPaused ? messages.addPause : messages.pause)}
+          isPublic
           body={() => ({})}
         />
-      )}
+      </div>
+      {status.pauses.map(({ id, kind, author, since_ms, reason }) => (
+        <div key={id ?? 0} className="flex items-center justify-between gap-4">
+          <div className="min-w-0">
+            <p className="first-letter:uppercase">{unbroken(reason)}</p>
+            <p className="text-sm text-muted">
+              {kind === "operator" ? author : messages.pausedBy[kind]} <When at_ms={since_ms} />
+            </p>
+          </div>
+          <ChangeButton
+            path="/payouts/resume"
+            {...(status.pauses.length > 1 ? messages.endPause : messages.resume)}
+            kind="primary"
+            body={() => ({ pause_id: id })}
+          />
+        </div>
+      ))}
     </div>
   );
 }

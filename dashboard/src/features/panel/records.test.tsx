@@ -10,7 +10,7 @@ import { Branding } from "./branding";
 import { Payouts } from "./payouts";
 import { NextPayout } from "./simulation";
 
-const RUNNING = { open_payouts: [], payouts_paused_reason: null };
+const RUNNING = { open_payouts: [], payouts_paused_reason: null, pauses: [] };
 
 const rowWith = async (text: string) =>
   (await screen.findByText(text)).closest("tr")?.textContent ?? "";

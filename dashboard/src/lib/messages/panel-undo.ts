@@ -5,7 +5,6 @@ import { coin } from "@/coins/current";
 export const undo = {
   stopped: (amount: string) => `Stopped ${amount} that was waiting to be paid.`,
   tooLate: (amount: string) => `Too late for ${amount}, which has already been signed or sent.`,
-  alsoHeld: (author: string, reason: string) => `Also held by ${author}: ${reason}`,
   needsCashier: "Only a cashier or an owner can remove this hold",
 } as const;
 

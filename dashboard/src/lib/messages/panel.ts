@@ -87,6 +87,10 @@ export const payouts = {
     title: "Pause payouts",
   },
   resume: { label: "Resume", title: "Resume payouts" },
+  addPause: { label: "Add a pause" },
+  endPause: { label: "End pause" },
+  untilAllEnd: "They resume when every pause has ended.",
+  pausedBy: { audit: "The audit", restore: "A restore", wallet_move: "A wallet move" },
   states: {
     reserved: "Reserved",
     signed: "Signed",
