@@ -21,8 +21,7 @@ use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};
 /// Add, list and lift bans
 ///
 /// When most shares of a worker are invalid, the node that receives them bans the worker
-/// temporarily on all nodes. An abusive IP address is blocked only by the node that detects it. Each
-/// coin has its own bans.
+/// temporarily on all nodes. Each coin has its own bans.
 ///
 /// These commands connect to the running node that the configuration file describes, through the
 /// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
@@ -38,8 +37,7 @@ pub(crate) enum BanCommand {
     /// Lift the ban on a worker, an address, an IP address or a network
     ///
     /// A cluster-wide ban is lifted on every node immediately, and the author and reason are
-    /// recorded in the ledger. To lift an automatic block of an IP address, run the command on the
-    /// node that blocks it.
+    /// recorded in the ledger.
     Lift(LiftArgs),
 }
 
@@ -146,7 +144,7 @@ async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
         ip: None,
     };
     let lifts = match parse_target_ip(&args.address) {
-        Some(ip) => lifts_for_ip(&all, &args.address, ip, &request)?,
+        Some(ip) => vec![lift_for_ip(&all, &args.address, ip, &request)?],
         None => lifts_for_miner(&all, args, &request),
     };
     if lifts.is_empty() {
@@ -162,42 +160,26 @@ async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
 /// A lift request and a description of its target.
 type Lift = (LiftRequest, String);
 
-/// Builds the requests that lift the cluster-wide ban on exactly this IP address or network, and
-/// this node's local block.
-fn lifts_for_ip(
+/// Builds the request that lifts the ban on exactly this IP address or network.
+fn lift_for_ip(
     all: &Bans,
     input: &str,
     ip: IpAddr,
     template: &LiftRequest,
-) -> anyhow::Result<Vec<Lift>> {
+) -> anyhow::Result<Lift> {
     let network = input.parse::<IpNetwork>().map_err(anyhow::Error::msg)?;
     let is_banned = |network: &IpNetwork| {
         let text = Some(network.to_string());
         all.broad.iter().any(|ban| ban.network == text)
     };
-    let is_blocked = all
-        .of_this_node
-        .iter()
-        .filter_map(|ban| ban.ip)
-        .any(|blocked| IpNetwork::containing(blocked).last() == Some(network));
-    let mut lifts = Vec::new();
-    if is_banned(&network) {
-        let mut request = template.clone();
-        request.network = Some(network.to_string());
-        lifts.push((request, format!("{network} on all nodes")));
-    }
-    if is_blocked {
-        let mut request = template.clone();
-        request.ip = Some(ip);
-        lifts.push((request, format!("{ip} on this node")));
-    }
-    if lifts.is_empty() {
+    if !is_banned(&network) {
         match IpNetwork::containing(ip).find(is_banned) {
             Some(other) => bail!("{input} has no ban of its own, but {other} is banned"),
-            None => bail!("{input} is not banned on this node"),
+            None => bail!("{input} is not banned"),
         }
     }
-    Ok(lifts)
+    let request = LiftRequest { network: Some(network.to_string()), ..template.clone() };
+    Ok((request, format!("{network} on all nodes")))
 }
 
 /// Builds the requests that lift the ban on one worker or, if none is specified, the bans on the
@@ -279,6 +261,7 @@ fn ban_listing(response: &Bans, now_ms: u64) -> String {
     let _ = writeln!(text, "{} on node {node} only", pluralize(local_bans.len(), "ban"));
     for ban in local_bans {
         let name = |name: &Option<String>| sanitize(name.as_deref().unwrap_or("?"));
+        // Only a node of 0.11.0 blocks IP addresses.
         let target = match ban.ip {
             Some(ip) => ip.to_string(),
             None => format!("{} of {}", name(&ban.worker), name(&ban.miner)),
@@ -317,8 +300,7 @@ mod tests {
 
     #[test]
     fn lifting_ip_does_not_lift_ban_on_enclosing_network() {
-        let local = json!([{"kind": "ip", "ip": "2001:db8::", "reason": "r", "until_ms": 1}]);
-        let mut all = bans(&json!([]), &local);
+        let mut all = bans(&json!([]), &json!([]));
         for network in ["2001:db8::/64", "203.0.113.0/24"] {
             let ban = json!({"network": network, "reason": "r", "since_ms": 0, "until_ms": 1,
                 "author": "otto"});
@@ -326,10 +308,10 @@ mod tests {
         }
         let template: LiftRequest = serde_json::from_value(json!({"reason": "r"})).unwrap();
         let lift =
-            |input: &str| lifts_for_ip(&all, input, parse_target_ip(input).unwrap(), &template);
-        assert_eq!(lift("[2001:db8::1]:51000").unwrap().len(), 2);
+            |input: &str| lift_for_ip(&all, input, parse_target_ip(input).unwrap(), &template);
+        assert_eq!(lift("[2001:db8::1]:51000").unwrap().1, "2001:db8::/64 on all nodes");
         let network = lift("203.0.113.0/24").unwrap();
-        assert_eq!(network[0].1, "203.0.113.0/24 on all nodes");
+        assert_eq!(network.1, "203.0.113.0/24 on all nodes");
         let error = lift("203.0.113.7").unwrap_err().to_string();
         assert!(error.ends_with("203.0.113.0/24 is banned"), "{error}");
         assert!(ban_listing(&all, 0).contains("  203.0.113.0/24: 1 second left, r (by otto)"));

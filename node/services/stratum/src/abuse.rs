@@ -6,11 +6,11 @@
 //! 2. Verifying the shares of productive connections first (`standing`).
 //! 3. Making room for productive workers on a full node (`eviction`).
 //! 4. Bans of workers that submit invalid shares (`reputation`, `bans`, `ban_proposer`).
-//! 5. Blocking an IP address on this node (`blocked_addresses`).
+//!
+//! None of them blocks an IP address, because strangers can share one.
 
 pub(crate) mod ban_proposer;
 pub(crate) mod bans;
-pub(crate) mod blocked_addresses;
 pub(crate) mod connection_limits;
 pub(crate) mod eviction;
 pub(crate) mod ledger_bans;

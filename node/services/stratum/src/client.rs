@@ -13,7 +13,6 @@ use raftpool_ledger::terms::PaymentTerms;
 use tokio::sync::{Notify, mpsc};
 use tokio::time::Instant;
 
-use crate::abuse::blocked_addresses::Presence;
 use crate::abuse::eviction::Ticket;
 use crate::abuse::reputation::Reputation;
 use crate::abuse::standing::ShareBalance;
@@ -95,8 +94,8 @@ pub struct Client {
     /// The worker's reputation. Always set if `account` is.
     pub(crate) reputation: OnceLock<Arc<Reputation>>,
     pub(crate) balance: ShareBalance,
-    /// Whether the connection counts as a good miner of its IP address.
-    pub(crate) presence: Presence,
+    /// Work of the accepted shares, in hashes.
+    pub(crate) work: AtomicU64,
     /// Whether the ledger knows the worker. Reports about unknown workers are withheld, so that an
     /// attacker cannot fill the ledger with names (guarantee P9).
     pub(crate) is_known: AtomicBool,
@@ -193,7 +192,7 @@ impl Client {
             credentials: OnceLock::new(),
             reputation: OnceLock::new(),
             balance: ShareBalance::default(),
-            presence: Presence::default(),
+            work: AtomicU64::new(0),
             is_known: AtomicBool::new(false),
             job_difficulty: AtomicU64::new(0),
             reported_difficulty: AtomicU64::new(0),

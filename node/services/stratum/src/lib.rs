@@ -39,18 +39,17 @@
 //!
 //! # Abuse protection
 //!
-//! Protection escalates in four steps, ordered by their cost to honest miners:
+//! Protection escalates in three steps, ordered by their cost to honest miners:
 //!
 //! 1. Verifying proven connections first, and suspects within a budget (`abuse::standing`).
 //! 2. Reserving the last connection slots for known workers (`abuse::eviction`).
 //! 3. Banning workers by their ratio of invalid shares (`abuse::reputation`, `abuse::bans`).
-//! 4. Blocking an IP address on one node (`abuse::blocked_addresses`).
 //!
 //! Worker names are public, so a known name alone earns only a connection slot; a connection is
 //! proven once it has a valid share. Until a worker's first accepted
 //! share, its rejections are kept only in memory (`abuse::new_workers`), because anyone can create
 //! worker names at no cost. Invalid shares sent under the name of a worker that is mining elsewhere
-//! cause a ban of the sender's IP address. `abuse::ledger_bans` matches the operators' bans of
+//! close only the sender's connection. `abuse::ledger_bans` matches the operators' bans of
 //! addresses and networks at login and when the bans change, never per share.
 //!
 //! # Adding a coin
@@ -103,7 +102,7 @@ mod terms;
 mod testing;
 
 pub use abuse::connection_limits::{ConnectionPermit, TOO_MANY_REQUESTS};
-pub use abuse::local_bans::{LocalBan, LocalBanTarget};
+pub use abuse::local_bans::LocalBan;
 pub use abuse::malformed::MalformedLines;
 pub use abuse::new_workers::{SourceRejections, WorkerRejections};
 pub use availability::{Availability, Unavailable};

@@ -164,13 +164,13 @@ pub(crate) struct AbuseMetrics {
     /// Rejected requests other than shares, labeled by reason.
     pub(crate) rejections: ByLabel,
     pub(crate) new_workers: IntGauge,
-    /// Labeled by kind: `worker` or `ip`.
+    /// Labeled by kind: always `worker`.
     pub(crate) bans_issued: ByLabel,
     /// Labeled by kind: `worker` or `ip`.
     pub(crate) bans_lifted: ByLabel,
     /// Labeled by kind: `worker` or `ip`.
     pub(crate) banned_rejections: ByLabel,
-    /// Labeled by kind: `worker` or `ip`.
+    /// Labeled by kind: always `worker`.
     pub(crate) bans: IntGaugeVec,
     /// Labeled by the exhausted resource, or by the rank of the evicted connection.
     pub(crate) shed: ByLabel,

@@ -40,7 +40,7 @@ use tokio_util::task::TaskTracker;
 
 use self::accept::Acceptor;
 use self::handshake::{Duplex, Stream};
-use crate::abuse::local_bans::{LocalBan, LocalBanTarget};
+use crate::abuse::local_bans::LocalBan;
 use crate::abuse::new_workers::{SourceRejections, WorkerRejections};
 use crate::client::{Client, SessionSnapshot};
 use crate::coin::Coin;
@@ -124,8 +124,8 @@ impl StratumServer {
     }
 
     /// Lifts a local ban and returns whether it existed. A ban in the ledger must be lifted there.
-    pub fn lift_local_ban(&self, target: &LocalBanTarget) -> bool {
-        self.shared.bans.lift(target)
+    pub fn lift_local_ban(&self, address: &str, worker: &str) -> bool {
+        self.shared.bans.lift(address, worker)
     }
 
     /// Returns all authorized sessions, in connection order.

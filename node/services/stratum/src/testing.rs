@@ -13,7 +13,6 @@ use raftpool_testkit::TestClock;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::eviction::Ticket;
 use crate::availability::Availability;
@@ -82,8 +81,7 @@ pub(crate) fn metrics() -> Metrics {
 pub(crate) fn limits(change: impl FnOnce(&mut StratumConfig)) -> Arc<ConnectionLimits> {
     let mut config = StratumConfig::new(Vec::new());
     change(&mut config);
-    let blocked_addresses = Arc::new(BlockedAddresses::new(config.section.bans));
-    ConnectionLimits::new(&config, blocked_addresses, Availability::always(), metrics().abuse.shed)
+    ConnectionLimits::new(&config, Availability::always(), metrics().abuse.shed)
 }
 
 /// Returns the info of a loopback connection.

@@ -6,7 +6,7 @@ use raftpool_ledger::Outcome;
 use raftpool_ledger::command::LiftBan;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::testing::ban_worker;
-use raftpool_stratum::{BanConfig, LocalBanTarget, StratumConfig};
+use raftpool_stratum::{BanConfig, StratumConfig};
 use raftpool_testkit::eventually;
 use raftpool_xelis_testkit::*;
 use serde_json::Value;
@@ -86,7 +86,6 @@ async fn bad_shares_ban_only_that_worker_with_reason() {
     assert_rejected(&rejected(&pool, "bad").await, 24, "banned for another");
     assert_eq!(pool.metric("banned_refusals_total", Some("worker")), 1.0);
     assert_eq!(pool.bans("worker"), 1.0);
-    assert_eq!(pool.bans("ip"), 0.0);
 
     assert!(is_accepted(&honest.share(1).await));
     let mut other = pool.miner(&worker("other"), "x").await;
@@ -154,10 +153,9 @@ async fn ban_without_quorum_is_local_and_can_be_lifted() {
     flood(&mut bad).await;
     assert_rejected(&rejected(&pool, "bad").await, 24, "banned");
     let bans = pool.server.local_bans();
-    let target = LocalBanTarget::Worker { address: MINER.into(), worker: "bad".into() };
-    assert!(bans.len() == 1 && bans[0].who == target, "{bans:?}");
-    assert!(pool.server.lift_local_ban(&target));
-    assert!(!pool.server.lift_local_ban(&target));
+    assert!(bans.len() == 1 && bans[0].address == MINER && bans[0].worker == "bad", "{bans:?}");
+    assert!(pool.server.lift_local_ban(MINER, "bad"));
+    assert!(!pool.server.lift_local_ban(MINER, "bad"));
     pool.miner(&worker("bad"), "x").await;
     pool.cluster.open();
 }
@@ -265,45 +263,26 @@ async fn bad_share_ratio_survives_reconnect_and_good_shares_offset_it() {
 }
 
 #[tokio::test]
-async fn ip_is_banned_only_when_bad_workers_outnumber_good() {
-    let pool = Pool::with(with_bans(|bans| bans.workers_per_ip = 2)).await;
-    let mut good = Vec::new();
-    for number in 0..2 {
-        let mut miner = pool.miner(&worker(&format!("good{number}")), "x").await;
-        assert!(is_accepted(&miner.share(1).await));
-        good.push(miner);
+async fn banned_workers_and_garbage_keep_nobody_at_their_ip_address_out() {
+    let pool = Pool::with(with_bans(|_| {})).await;
+    for ip in [[127, 0, 0, 1], PUBLIC_IP] {
+        for number in 0..4 {
+            let user = worker(&format!("bad-{}-{number}", ip[0]));
+            let mut bad = pool.connect_from(ip).logged_in(&user, "x").await;
+            // Duplicates cost no hash, so they need not wait for the suspects' budget.
+            for _ in 0..10 {
+                bad.share(1).await;
+            }
+            bad.assert_closed_with("is banned").await;
+        }
+        for _ in 0..30 {
+            let mut client = pool.connect_from(ip);
+            client.send_bytes(b"\xff\xfe\xfd\n").await;
+            client.last_line().await;
+        }
+        let mut honest = pool.connect_from(ip).logged_in(OTHER_MINER, "x").await;
+        assert!(is_accepted(&honest.share(1).await));
     }
-    for number in 0..2 {
-        let mut bad = pool.miner(&worker(&format!("bad{number}")), TOO_HARD).await;
-        flood(&mut bad).await;
-    }
-    assert_eq!(pool.bans("ip"), 0.0, "as many are good");
-    let mut bad = pool.miner(&worker("bad2"), TOO_HARD).await;
-    flood(&mut bad).await;
-    eventually("the address is refused", || pool.bans("ip") == 1.0).await;
-    let message = pool.connect().await.last_line().await.unwrap();
-    assert!(message.contains("several of its workers"), "{message}");
-    assert_eq!(pool.rejected_connections("banned"), 1.0);
-    // Existing connections stay open.
-    assert!(is_accepted(&good[0].share(2).await));
-    let ip = LocalBanTarget::Ip([127, 0, 0, 1].into());
-    assert!(pool.server.local_bans().iter().any(|ban| ban.who == ip));
-    assert!(pool.server.lift_local_ban(&ip));
-    pool.miner(&worker("good0"), "x").await;
-}
-
-#[tokio::test]
-async fn ip_sending_only_garbage_is_banned() {
-    let pool = Pool::with(with_bans(|bans| bans.malformed_per_ip = 3)).await;
-    for round in 0..3 {
-        let mut client = pool.connect().await;
-        client.send_bytes(b"\xff\xfe\xfd\n").await;
-        client.last_line().await;
-        pool.until_disconnects("binary", f64::from(round + 1)).await;
-    }
-    eventually("the address is refused", || pool.bans("ip") == 1.0).await;
-    let message = pool.connect().await.last_line().await.unwrap();
-    assert!(message.contains("sent malformed data"), "{message}");
 }
 
 #[tokio::test]
@@ -390,7 +369,7 @@ async fn share_that_waits_too_long_is_rejected_and_can_be_resubmitted() {
 #[tokio::test]
 async fn one_ip_cannot_fill_verification_queue() {
     let pool = Pool::configured(|config| config.section.unverified_shares_per_ip_max = 5).await;
-    let mut flooder = pool.miner(MINER, "x").await;
+    let mut flooder = pool.connect_from(PUBLIC_IP).logged_in(MINER, "x").await;
     let job = flooder.job.clone().unwrap();
     let lines = share_lines(&job.id, 0..60);
     flooder.send_bytes(lines.as_bytes()).await;
@@ -418,33 +397,32 @@ async fn one_ip_cannot_fill_verification_queue() {
 
 /// Worker names are public, so bad shares from an impostor must not get the real worker banned.
 #[tokio::test]
-async fn impostor_is_banned_without_affecting_real_worker() {
+async fn impostor_is_disconnected_without_affecting_real_worker() {
     let pool = Pool::with(with_bans(|_| {})).await;
+    let impersonate = async |ip| {
+        let mut impostor = pool.connect_from(ip).logged_in(&worker("rig"), TOO_HARD).await;
+        let job = impostor.job.clone().unwrap();
+        for nonce in 0..50 {
+            // The server may have closed the connection already.
+            let _ = impostor.writer.write_all(share_line(nonce, &job.id, nonce).as_bytes()).await;
+            if impostor.raw_line().await.unwrap().contains("this rig of worker rig fails") {
+                return;
+            }
+        }
+        panic!("the impostor is still connected");
+    };
     let mut owner = pool.miner(&worker("rig"), "d=1").await;
-    for nonce in 1..=20 {
+    for nonce in 1..=3 {
         assert!(is_accepted(&owner.share(nonce).await));
     }
-    let connect_from_other_ip = async || {
-        let stream = attack::connect(pool.address(), [127, 9, 9, 9].into()).await;
-        Client::over(stream.unwrap())
-    };
-    let mut impostor = connect_from_other_ip().await.logged_in(&worker("rig"), TOO_HARD).await;
-    let (response, last) = flood(&mut impostor).await;
-    assert_rejected(&response, 23, "at this IP address is banned");
-    assert!(last.contains("at this IP address is banned"), "{last}");
-
-    assert_eq!(ban_of(&pool, "rig"), None, "no other node hears of it");
+    impersonate(PUBLIC_IP).await;
     assert!(is_accepted(&owner.share(100).await));
+
+    // The worker's recent work came from this IP address too.
+    drop(owner);
+    eventually("the owner has left", || pool.server.connections() == 0).await;
+    impersonate([127, 0, 0, 1]).await;
     let mut again = pool.miner(&worker("rig"), "d=1").await;
     assert!(is_accepted(&again.share(101).await));
-    let mut impostor = connect_from_other_ip().await;
-    impostor.send_login(&worker("rig"), "x").await;
-    impostor.assert_closed_with("at this IP address is banned").await;
-
-    let [local] = &pool.server.local_bans()[..] else {
-        panic!("one ban");
-    };
-    assert!(local.reason.contains("127.9.9.9"), "{}", local.reason);
-    let target = LocalBanTarget::Worker { address: MINER.into(), worker: "rig".into() };
-    assert!(pool.server.lift_local_ban(&target) && pool.server.local_bans().is_empty());
+    assert_eq!(pool.metric("bans_total", None), 0.0);
 }

@@ -61,8 +61,7 @@ async fn repeated_malformed_lines_close_connection() {
 
 #[tokio::test]
 async fn random_bytes_at_most_close_connection() {
-    // Otherwise this much garbage would get the IP address banned.
-    let pool = Pool::configured(|config| config.section.bans.malformed_per_ip = 0).await;
+    let pool = Pool::start().await;
     let seed = 0x5eed_u64;
     println!("seed {seed}");
     let mut random = seed;

@@ -99,10 +99,8 @@ impl Setups {
         }
     }
 
-    /// Sets the listeners. A single offence blocks an address, so a rig whose attempt is not blocked
-    /// can repeat it for any length of time.
+    /// Sets the listeners.
     pub fn configure(&self, config: &mut StratumConfig) {
-        config.section.bans.malformed_per_ip = 1;
         config.certificate = Some(self.certificate.open());
         config.listeners.clear();
         for port in &self.ports {

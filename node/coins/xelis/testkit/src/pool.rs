@@ -28,6 +28,8 @@ use crate::tls::CertificateFiles;
 /// The testnet address of a publicly known key.
 pub const MINER: &str = "xet:sfvczzkh9ma8pm6y0r0krxvrmycvnftevxepshc2x747wjzhd48sq66yh5r";
 pub const OTHER_MINER: &str = "xet:6eadzwf5xdacts6fs4y3csmnsmy4mcxewqt3xyygwfx0hm0tm32sqxdy9zk";
+/// An IP address to which the limits per address apply, unlike to loopback.
+pub const PUBLIC_IP: [u8; 4] = [203, 0, 113, 7];
 pub const POOL: &str = "xet:pg6nn3q3fqqaw0h7p689ul4a0tz9z76kkj6ys2umexs08flsrvmsqg4eea0";
 
 /// How long a scripted miner waits for the server. Shorter than the server's default timeouts, so
@@ -342,6 +344,13 @@ impl Pool {
 
     pub async fn connect(&self) -> Client {
         Client::connect(self.address()).await
+    }
+
+    /// Connects to the first listener without a socket, so that a client can have any IP address.
+    pub fn connect_from(&self, ip: [u8; 4]) -> Client {
+        let (ours, theirs) = tokio::io::duplex(1 << 16);
+        self.server.accept(Box::new(theirs), (ip, 4_444).into());
+        Client::over(ours)
     }
 
     /// Connects a miner and waits for its first job.

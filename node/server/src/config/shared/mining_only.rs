@@ -52,18 +52,7 @@ const INHERITED: [(&str, &[&str]); 13] = [
             "starting_difficulty",
         ],
     ),
-    (
-        "stratum.bans",
-        &[
-            "duration_ms",
-            "invalid_percent",
-            "ip_duration_ms",
-            "malformed_per_ip",
-            "shares_min",
-            "window_ms",
-            "workers_per_ip",
-        ],
-    ),
+    ("stratum.bans", &["duration_ms", "invalid_percent", "shares_min", "window_ms"]),
     (
         "api",
         &[

@@ -12,7 +12,7 @@ use raftpool_proto::node::lookup_request::Subject;
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_proto::node::{LocalBanRow, LookupRequest, LookupResponse, MinerSource, RejectionRow};
-use raftpool_stratum::{LocalBan, LocalBanTarget, StratumServer};
+use raftpool_stratum::{LocalBan, StratumServer};
 
 use super::ClusterAdmin;
 use crate::node::coin::NodeCoin;
@@ -61,6 +61,7 @@ fn add_response(all: &mut Lookup, node_id: u64, response: LookupResponse) {
         })
     };
     all.rejections.extend(rejections.into_iter().take(ROWS_MAX).filter_map(rejection));
+    // Only a node of 0.11.0 blocks IP addresses.
     let ban = |it: LocalBanRow| match it.ip.parse() {
         Ok(ip) => (node_id, NodeBan::of_ip(ip, it.reason, it.until_ms)),
         Err(_) => (node_id, NodeBan::of_worker(it.miner, it.worker, it.reason, it.until_ms)),
@@ -100,16 +101,10 @@ fn look_up(stratum: &StratumServer, subject: Option<&Subject>) -> LookupResponse
     sources.extend(rejected.filter_map(|it| Some((it.miner.clone(), it.ip.parse().ok()?))));
     rejections.truncate(ROWS_MAX);
 
-    // An IPv6 address is blocked together with its /64, which is its narrowest network.
-    let blocks_source = |blocked| {
-        let blocked = IpNetwork::containing(blocked).last();
-        blocked.is_some_and(|blocked| sources.iter().any(|(_, ip)| blocked.contains(*ip)))
-    };
-    let applies = |ban: &LocalBan| match (subject, &ban.who) {
-        (None, _) => true,
-        (Some(Subject::Miner(miner)), LocalBanTarget::Worker { address, .. }) => address == miner,
-        (Some(_), LocalBanTarget::Worker { .. }) => false,
-        (Some(_), LocalBanTarget::Ip(ip)) => is_in_network(*ip) || blocks_source(*ip),
+    let applies = |ban: &LocalBan| match subject {
+        None => true,
+        Some(Subject::Miner(miner)) => ban.address == *miner,
+        Some(Subject::Network(_) | Subject::Text(_)) => false,
     };
     let bans = stratum.local_bans().into_iter().filter(applies).take(ROWS_MAX);
     let bans = bans.map(ban_row).collect();
@@ -160,12 +155,8 @@ fn rejection_rows(
     rows
 }
 
-fn ban_row(LocalBan { who, reason, until_ms }: LocalBan) -> LocalBanRow {
-    let row = LocalBanRow { reason, until_ms, ..LocalBanRow::default() };
-    match who {
-        LocalBanTarget::Worker { address, worker } => LocalBanRow { miner: address, worker, ..row },
-        LocalBanTarget::Ip(ip) => LocalBanRow { ip: ip.to_string(), ..row },
-    }
+fn ban_row(LocalBan { address, worker, reason, until_ms }: LocalBan) -> LocalBanRow {
+    LocalBanRow { miner: address, worker, reason, until_ms, ..LocalBanRow::default() }
 }
 
 #[cfg(test)]

@@ -5,8 +5,6 @@ pub(crate) mod blockers;
 pub(crate) mod impose;
 pub mod types;
 
-use std::net::IpAddr;
-
 use crate::foundation::node::types::NodeBan;
 
 /// Bans known only to this process.
@@ -18,8 +16,4 @@ pub trait LocalBans: Send + Sync + 'static {
 
     /// Lifts a worker ban that could not be stored in the ledger. Returns whether it existed.
     fn lift_worker(&self, miner: &str, worker: &str) -> bool;
-
-    /// Lifts the ban on an IP address, or on the /64 that starts with it. Returns whether it
-    /// existed.
-    fn lift_ip(&self, ip: IpAddr) -> bool;
 }

@@ -1,7 +1,5 @@
 //! Bans over the admin socket.
 
-use std::net::IpAddr;
-
 use anyhow::{Context, ensure};
 use raftpool_api::control::Connections;
 use raftpool_api::node::types::{NodeBan, WorkerSource};
@@ -58,10 +56,9 @@ async fn cluster_wide_and_local_bans_are_listed() -> anyhow::Result<()> {
 
     admin.ban(ALICE, "garage")?;
     admin.ban(BOB, "")?;
-    let ip: IpAddr = "203.0.113.7".parse()?;
-    let reason = "several of its workers were banned".to_owned();
+    let reason = "invalid shares".to_owned();
     *admin.socket.bans.0.lock().ok().context("poisoned")? =
-        vec![NodeBan::of_ip(ip, reason, NOW_MS + 1_000)];
+        vec![NodeBan::of_worker(BOB.into(), "w".into(), reason, NOW_MS + 1_000)];
     let all = admin.list("").await?;
     ensure!(all["in_force"] == json!(2), "{all}");
     let alice = all["bans"].as_array().and_then(|bans| {
@@ -71,7 +68,7 @@ async fn cluster_wide_and_local_bans_are_listed() -> anyhow::Result<()> {
     let alice = alice.context("no ban of Alice")?;
     ensure!(alice["worker"] == json!("garage"), "{alice}");
     ensure!(alice["until_ms"] == json!(NOW_MS + 600_000), "{alice}");
-    ensure!(all["of_this_node"][0]["ip"] == json!("203.0.113.7"), "{all}");
+    ensure!(all["of_this_node"][0]["worker"] == json!("w"), "{all}");
     ensure!(all["next_after_miner"].is_null(), "{all}");
     let first = &all["bans"][0];
     let query = format!(
@@ -121,14 +118,11 @@ async fn ban_is_lifted_once_with_author_and_reason() -> anyhow::Result<()> {
 #[tokio::test]
 async fn local_bans_are_lifted_on_their_node() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
-    let ip: IpAddr = "2001:db8::".parse()?;
     let (reason, until_ms) = ("test".to_owned(), NOW_MS + 1_000);
-    let worker = NodeBan::of_worker(BOB.into(), "w".into(), reason.clone(), until_ms);
-    *admin.socket.bans.0.lock().ok().context("poisoned")? =
-        vec![worker, NodeBan::of_ip(ip, reason, until_ms)];
+    let worker = NodeBan::of_worker(BOB.into(), "w".into(), reason, until_ms);
+    *admin.socket.bans.0.lock().ok().context("poisoned")? = vec![worker];
     let request = json!({"author": "otto", "reason": "a cable", "ip": "2001:db8::"});
     for (request, wanted) in [
-        (&request, 200),
         (&request, 409),
         (&lift_worker(BOB, "w"), 200),
         (&lift_worker(BOB, "w"), 409),

@@ -252,10 +252,6 @@ impl LocalBans for TestBans {
         let who = (Some(miner), Some(worker));
         self.lift(|ban| (ban.miner.as_deref(), ban.worker.as_deref()) == who)
     }
-
-    fn lift_ip(&self, ip: IpAddr) -> bool {
-        self.lift(|ban| ban.ip == Some(ip))
-    }
 }
 
 /// Payout state that is set by a test. Simulations fail until then.

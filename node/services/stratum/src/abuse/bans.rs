@@ -1,10 +1,8 @@
-//! Bans based on the ratio of invalid shares: first the worker, and as a last resort its IP
-//! address.
+//! Bans of workers, based on their ratio of invalid shares.
 //!
-//! Shares are counted per IP address and worker name, because anyone can use any name. If the
-//! ledger shows that someone else mines under that name, the ban applies only to that IP address
-//! and only on this node. Otherwise it applies to the worker. If other rigs at the same IP address
-//! work under that name, only the failing connection is closed.
+//! Shares are counted per IP address and worker name, because anyone can use any name. Strangers
+//! can share an IP address too, so only the failing connection is closed if the ledger shows that
+//! someone else mines under that name, or if other rigs at the same IP address do.
 //!
 //! Each node decides from its own observations. A ban takes effect locally at once, regardless of
 //! the proposal's outcome, so that a miner that wastes verifier time cannot benefit from a lost
@@ -14,7 +12,6 @@
 //! Proposals are sent one at a time from a bounded queue, so that fake workers cannot flood the
 //! log. A ban that does not fit in the queue stays local.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
@@ -27,7 +24,6 @@ use raftpool_ledger::{Clock, text};
 use tokio::sync::mpsc;
 
 use crate::abuse::ban_proposer::BanProposer;
-use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::reputation::{BanInfo, Counts, Reputation, Reputations, Scope};
 use crate::abuse::standing::FailingSources;
 use crate::client::Client;
@@ -46,7 +42,7 @@ const HASHRATE_SECONDS: u128 = 600;
 
 /// Metric labels.
 pub(super) const WORKER: &str = "worker";
-pub(super) const ADDRESS: &str = "ip";
+const ADDRESS: &str = "ip";
 
 /// This node's ban state.
 pub(crate) struct Bans {
@@ -55,7 +51,6 @@ pub(crate) struct Bans {
     cluster: Arc<dyn Cluster>,
     pub(super) metrics: Metrics,
     pub(crate) reputations: Reputations,
-    pub(super) blocked_addresses: Arc<BlockedAddresses>,
     pub(crate) failing_sources: FailingSources,
     connected_workers: Arc<ConnectedWorkers>,
     queue: mpsc::Sender<Arc<Reputation>>,
@@ -66,7 +61,6 @@ impl Bans {
     /// tokio runtime.
     pub(crate) fn new(
         config: BanConfig,
-        blocked_addresses: Arc<BlockedAddresses>,
         connected_workers: Arc<ConnectedWorkers>,
         metrics: Metrics,
         proposer: Proposer,
@@ -74,7 +68,6 @@ impl Bans {
         let (sender, queue) = mpsc::channel(QUEUE_MAX);
         let bans = Arc::new(Self {
             reputations: Reputations::new(Duration::from_millis(config.window_ms)),
-            blocked_addresses,
             failing_sources: FailingSources::default(),
             connected_workers,
             config,
@@ -101,7 +94,7 @@ impl Bans {
         let banned = in_ledger.or(local)?;
         let kind = match banned.scope {
             Scope::Network => ADDRESS,
-            Scope::Worker | Scope::WorkerAtSource | Scope::Address => WORKER,
+            Scope::Worker | Scope::Address => WORKER,
         };
         self.metrics.abuse.banned_rejections.of(kind).inc();
         let message = self.ban_message(reputation, &banned);
@@ -121,7 +114,6 @@ impl Bans {
         // The public API repeats this message, so it must not contain an IP address.
         let subject = match banned.scope {
             Scope::Worker => format!("worker {worker}"),
-            Scope::WorkerAtSource => format!("worker {worker} at this IP address"),
             Scope::Address => "this address".to_owned(),
             Scope::Network => "this IP address".to_owned(),
         };
@@ -137,11 +129,7 @@ impl Bans {
         if let Some(reputation) = client.reputation.get() {
             reputation.note_accepted(difficulty);
         }
-        self.blocked_addresses.mark_good(client.info.remote.ip(), &client.presence);
-    }
-
-    pub(crate) fn record_disconnect(&self, client: &Client) {
-        self.blocked_addresses.mark_disconnected(client.info.remote.ip(), &client.presence);
+        client.work.update(Relaxed, Relaxed, |work| work.saturating_add(difficulty));
     }
 
     /// Counts an invalid share. Returns the ban message if this share triggered a ban.
@@ -160,7 +148,10 @@ impl Bans {
             counts.all(),
             self.config.window_ms / 1_000,
         );
-        if self.has_working_namesake(client, reputation) {
+        let own_work = counts.work.min(client.work.load(Relaxed));
+        if self.has_working_namesake(client, reputation)
+            || self.may_be_impersonated(reputation, own_work)
+        {
             reputation.reset();
             let is_mostly_rejected = client.rejected.load(Relaxed) > client.accepted.load(Relaxed);
             if is_mostly_rejected || !client.is_proven() {
@@ -175,11 +166,7 @@ impl Bans {
             reason: reason.into(),
             since_ms: now_ms,
             until_ms: now_ms.saturating_add(self.config.duration_ms),
-            scope: if self.may_be_impersonated(reputation, counts) {
-                Scope::WorkerAtSource
-            } else {
-                Scope::Worker
-            },
+            scope: Scope::Worker,
             stored_at: None,
         };
         if !reputation.ban(banned.clone()) {
@@ -199,9 +186,9 @@ impl Bans {
     }
 
     /// Returns whether someone else may be using the worker's name: the ledger knows the worker,
-    /// and most of its recent work came from a different source than the invalid shares. Without
-    /// this check, anyone could get any worker banned.
-    fn may_be_impersonated(&self, reputation: &Reputation, counts: Counts) -> bool {
+    /// and the failing connection's `own_work` is the smaller part of its recent work. Without this
+    /// check, anyone could get any worker banned.
+    fn may_be_impersonated(&self, reputation: &Reputation, own_work: u64) -> bool {
         let worker = cluster::read(&*self.cluster, |state| {
             LedgerView::new(state).worker_by_whole_name(&reputation.address, &reputation.worker)
         });
@@ -209,7 +196,7 @@ impl Bans {
             Ok(None) => false,
             Ok(Some(worker)) => {
                 let work = u128::from(worker.hashrate) * HASHRATE_SECONDS;
-                2 * u128::from(counts.work) <= work || counts.work == 0
+                2 * u128::from(own_work) <= work
             }
             Err(error) => {
                 let error = &error as &dyn std::error::Error;
@@ -229,43 +216,20 @@ impl Bans {
     fn on_worker_banned(&self, client: &Client, reputation: &Arc<Reputation>, banned: &BanInfo) {
         let miner = &*reputation.address;
         let worker = reputation.public_name();
-        let is_of_source = banned.scope == Scope::WorkerAtSource;
-        if !is_of_source {
-            for other in self.reputations.of_worker(miner, &reputation.worker) {
-                other.ban(banned.clone());
-            }
+        for other in self.reputations.of_worker(miner, &reputation.worker) {
+            other.ban(banned.clone());
         }
         tracing::warn!(
-            miner, worker, remote = %client.info.remote, is_of_source,
+            miner, worker, remote = %client.info.remote,
             reason = &*banned.reason, until_ms = banned.until_ms, "worker banned"
         );
         self.metrics.abuse.bans_issued.of(WORKER).inc();
-        if !is_of_source && self.queue.try_send(reputation.clone()).is_err() {
+        if self.queue.try_send(reputation.clone()).is_err() {
             tracing::warn!(
                 miner,
                 worker,
                 "too many concurrent bans; this ban applies on this node only"
             );
-        }
-        let ip = client.info.remote.ip();
-        let is_blocked = self.blocked_addresses.worker_banned(ip, miner, &reputation.worker);
-        self.report_ip_block(is_blocked, ip);
-    }
-
-    /// Records that an unauthorized connection closed for `reason`, counting it if it sent
-    /// malformed data.
-    pub(crate) fn record_malformed(&self, ip: IpAddr, reason: DisconnectReason) {
-        if reason.is_garbage() {
-            let is_blocked = self.blocked_addresses.malformed(ip);
-            self.report_ip_block(is_blocked, ip);
-        }
-    }
-
-    fn report_ip_block(&self, is_blocked: bool, ip: IpAddr) {
-        if is_blocked {
-            let reason = self.blocked_addresses.blocked(ip).map(|blocked| blocked.reason);
-            tracing::warn!(%ip, reason, "IP address temporarily blocked");
-            self.metrics.abuse.bans_issued.of(ADDRESS).inc();
         }
     }
 
@@ -273,14 +237,10 @@ impl Bans {
     pub(crate) fn prune(&self) {
         let now_ms = self.clock.now_ms();
         self.reputations.prune(now_ms);
-        self.blocked_addresses.prune();
         self.failing_sources.prune();
         let banned = self.reputations.all();
         let banned = banned.iter().filter(|one| one.banned().is_some()).count();
-        let gauge = &self.metrics.abuse.bans;
-        gauge.with_label_values(&[WORKER]).set(gauge_value(banned));
-        let blocked = self.blocked_addresses.all_blocked().len();
-        gauge.with_label_values(&[ADDRESS]).set(gauge_value(blocked));
+        self.metrics.abuse.bans.with_label_values(&[WORKER]).set(gauge_value(banned));
     }
 }
 

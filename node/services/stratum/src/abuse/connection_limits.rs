@@ -13,11 +13,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use ipnet::IpNet;
 use parking_lot::Mutex;
-use raftpool_ledger::text;
 use raftpool_net::limit::{ConnectionLimiter, Permit, subnet_of};
-use tokio::time::Instant;
 
-use crate::abuse::blocked_addresses::{BlockedAddress, BlockedAddresses};
 use crate::abuse::eviction::{ConnectionsByRank, Rank, Ticket};
 use crate::availability::Availability;
 use crate::config::StratumConfig;
@@ -59,7 +56,6 @@ pub(crate) struct ConnectionLimits {
     rate_of_network: DefaultKeyedRateLimiter<IpNet>,
     requests_of_ip: DefaultKeyedRateLimiter<IpAddr>,
     requests_of_network: DefaultKeyedRateLimiter<IpNet>,
-    blocked_addresses: Arc<BlockedAddresses>,
     /// Whether all new connections are rejected.
     is_drained: AtomicBool,
     availability: Availability,
@@ -85,11 +81,6 @@ pub(crate) enum ConnectionRejection {
     AddressFull,
     NetworkFull,
     TooFast,
-    /// The address is blocked for earlier abuse.
-    Banned {
-        reason: &'static str,
-        left_s: u64,
-    },
 }
 
 impl ConnectionRejection {
@@ -101,18 +92,11 @@ impl ConnectionRejection {
             Self::AddressFull => "too_many_of_address",
             Self::NetworkFull => "too_many_of_network",
             Self::TooFast => "too_fast",
-            Self::Banned { .. } => "banned",
         }
     }
 
     pub(crate) fn message(&self) -> String {
         let message = match self {
-            Self::Banned { reason, left_s } => {
-                let left = text::duration(left_s.saturating_mul(1_000));
-                return format!(
-                    "this IP address is blocked on this node for another {left}: {reason}"
-                );
-            }
             Self::NodeFull => "this node has reached its connection limit, use another node",
             Self::Drained => DRAINED,
             Self::Unavailable(message) => &**message,
@@ -137,7 +121,6 @@ pub struct ConnectionPermit {
 impl ConnectionLimits {
     pub(crate) fn new(
         config: &StratumConfig,
-        blocked_addresses: Arc<BlockedAddresses>,
         availability: Availability,
         shed: ByLabel,
     ) -> Arc<Self> {
@@ -156,7 +139,6 @@ impl ConnectionLimits {
             rate_of_network: limiter(network_rate, per_network, 1),
             requests_of_ip: limiter(rate, per_ip, REQUESTS_PER_CONNECTION),
             requests_of_network: limiter(network_rate, per_network, REQUESTS_PER_CONNECTION),
-            blocked_addresses,
             is_drained: AtomicBool::new(false),
             availability,
             shed,
@@ -178,7 +160,7 @@ impl ConnectionLimits {
     /// # Errors
     ///
     /// Fails if the node is full and no connection can be evicted, if the address or its network
-    /// exceeds a connection or rate limit, or if the address is banned.
+    /// exceeds a connection or rate limit.
     pub(crate) fn admit_from(
         self: &Arc<Self>,
         ip: IpAddr,
@@ -223,13 +205,6 @@ impl ConnectionLimits {
         // Before the rate limits, so that retries during an outage do not count against a miner.
         if let Err(reason) = self.availability.admission() {
             return Err(ConnectionRejection::Unavailable(reason.message()));
-        }
-        if let Some(BlockedAddress { until, reason }) = self.blocked_addresses.blocked(ip) {
-            let left = until.saturating_duration_since(Instant::now());
-            return Err(ConnectionRejection::Banned {
-                reason,
-                left_s: left.as_secs().saturating_add(1),
-            });
         }
         let permits = [
             self.by_ip.admit(ip).ok_or(ConnectionRejection::AddressFull)?,
@@ -293,8 +268,7 @@ impl ConnectionPermit {
     ///
     /// # Errors
     ///
-    /// Fails if the address or its network exceeds a connection or rate limit, or if the address is
-    /// banned.
+    /// Fails if the address or its network exceeds a connection or rate limit.
     pub(crate) fn claim(&mut self, ip: IpAddr) -> Result<(), ConnectionRejection> {
         if self.permits.is_none() {
             // The lock hides the permits of a connection that another thread is about to reject.

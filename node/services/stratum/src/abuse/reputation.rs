@@ -74,8 +74,6 @@ fn period_index(period: u64) -> usize {
 pub(crate) enum Scope {
     /// A worker, from any IP address.
     Worker,
-    /// A worker name, when used from one IP address.
-    WorkerAtSource,
     /// Every worker of a miner's address.
     Address,
     /// Every miner in an IP network.
@@ -387,7 +385,7 @@ mod tests {
         let other = reputations.of("xet:a", "rig", OTHER_IP);
         other.note_bad();
         assert_eq!((owner.counts().bad, other.counts().bad), (0, 1));
-        other.ban(BanInfo { scope: Scope::WorkerAtSource, ..banned() });
+        other.ban(BanInfo { scope: Scope::Network, ..banned() });
         assert!(owner.banned().is_none());
         let third = IpAddr::from([203, 0, 113, 3]);
         assert!(reputations.of("xet:a", "rig", third).banned().is_none());

@@ -59,7 +59,7 @@ pub struct StratumSection {
     pub reserve_for_known_percent: u32,
     /// Maximum number of shares from one IP address that can be queued for verification.
     pub unverified_shares_per_ip_max: usize,
-    /// Automatic bans of workers and IP addresses.
+    /// Automatic bans of workers.
     pub bans: BanConfig,
     /// Share verification mode. Values other than "full" are for load tests only. On mainnet,
     /// "without-hashing" is ignored and "cost-only" is rejected.
@@ -191,8 +191,7 @@ pub enum Verification {
 /// `[stratum.bans]`: thresholds and durations of automatic bans.
 ///
 /// A share is bad if it is malformed, a duplicate or below its difficulty. Stale shares, shares
-/// that the pool could not verify or store, and shares for another node's job are not bad. An IP
-/// address is blocked only if its offences also outnumber its good miners.
+/// that the pool could not verify or store, and shares for another node's job are not bad.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct BanConfig {
@@ -204,28 +203,27 @@ pub struct BanConfig {
     pub invalid_percent: u32,
     /// Duration of a worker ban, which applies on every node.
     pub duration_ms: u64,
-    /// Number of banned workers at which their IP address is blocked. 0 disables this check.
-    pub workers_per_ip: usize,
-    /// Number of connections sending malformed data at which their IP address is blocked. A wrong
-    /// port, protocol or TLS setting does not count. 0 disables this check.
-    pub malformed_per_ip: usize,
-    /// Duration of an IP address block, which applies only on this node.
-    pub ip_duration_ms: u64,
+    // Files of 0.11.0 may have these keys, which are accepted and ignored.
+    #[schemars(skip)]
+    workers_per_ip: u64,
+    #[schemars(skip)]
+    malformed_per_ip: u64,
+    #[schemars(skip)]
+    ip_duration_ms: u64,
 }
 
 impl Default for BanConfig {
     /// Like most pools, bans a worker for ten minutes if half of at least 50 shares within ten
-    /// minutes are bad. Blocks an IP address after three banned workers or twenty connections with
-    /// garbage.
+    /// minutes are bad.
     fn default() -> Self {
         Self {
             window_ms: 600_000,
             shares_min: 50,
             invalid_percent: 50,
             duration_ms: 600_000,
-            workers_per_ip: 3,
-            malformed_per_ip: 20,
-            ip_duration_ms: 600_000,
+            workers_per_ip: 0,
+            malformed_per_ip: 0,
+            ip_duration_ms: 0,
         }
     }
 }
@@ -241,7 +239,6 @@ impl BanConfig {
         let times = [
             ("stratum.bans.window_ms", self.window_ms),
             ("stratum.bans.duration_ms", self.duration_ms),
-            ("stratum.bans.ip_duration_ms", self.ip_duration_ms),
         ];
         for (key, value) in times {
             require(

@@ -120,10 +120,6 @@ impl Acceptor {
         let mut established = match received {
             Ok(established) => established,
             Err(rejected) => {
-                // Blocking a proxy would lock out all of its miners.
-                if !self.port.listener.is_proxy(socket.ip()) {
-                    self.shared.bans.record_malformed(socket.ip(), rejected.reason);
-                }
                 self.shared.count_disconnect(rejected.remote, rejected.reason);
                 return self.port.send_rejection(rejected).await;
             }

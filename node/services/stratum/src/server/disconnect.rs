@@ -110,17 +110,6 @@ impl DisconnectReason {
             _ => return None,
         })
     }
-
-    /// Returns whether the client sent data that counts towards blocking its address.
-    ///
-    /// A misconfigured rig retries for hours, and must not lock out its farm (guarantee P9). Nothing
-    /// that such a rig sends is garbage, so only the limits on connections apply to it.
-    pub(crate) fn is_garbage(self) -> bool {
-        matches!(
-            self,
-            Self::Malformed | Self::Oversized | Self::Binary | Self::Chatty | Self::InvalidTls
-        )
-    }
 }
 
 /// Signals a connection to close. The first request wins.

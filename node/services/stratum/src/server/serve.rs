@@ -20,9 +20,6 @@ impl Shared {
     /// Counts and logs a rejected connection.
     pub(crate) fn count_rejected(&self, remote: SocketAddr, rejection: &ConnectionRejection) {
         self.metrics.connections_rejected.of(rejection.label()).inc();
-        if matches!(rejection, ConnectionRejection::Banned { .. }) {
-            self.metrics.abuse.banned_rejections.of("ip").inc();
-        }
         tracing::debug!(%remote, reason = rejection.label(), "connection rejected");
     }
 }
@@ -72,7 +69,6 @@ impl<C: Coin> Context<C> {
         guard.reason = cell.serve(connection, shared).await;
         if guard.client.account.get().is_none() {
             shared.guard.note_closed(remote, guard.reason);
-            shared.bans.record_malformed(remote.ip(), guard.reason);
         }
     }
 }
@@ -90,7 +86,6 @@ impl Drop for ConnectionGuard {
         let client = &self.client;
         let reason = self.reason;
         shared.clients.lock().remove(&client.id);
-        shared.bans.record_disconnect(client);
         shared.metrics.connections.dec();
         shared.metrics.disconnects.of(reason.label()).inc();
         if reason == DisconnectReason::Panic {

@@ -24,7 +24,6 @@ use super::rejection_limiter::RejectionLimiter;
 use super::{StratumServer, maintenance, tokens};
 use crate::abuse::ban_proposer::BanProposer;
 use crate::abuse::bans::Bans;
-use crate::abuse::blocked_addresses::BlockedAddresses;
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::abuse::new_workers::NewWorkers;
 use crate::availability::Availability;
@@ -186,14 +185,12 @@ fn build<C: Coin>(
     let metrics = Metrics::register(&deps.registry)?;
     let proposer = Proposer { cluster: deps.cluster.clone(), clock: deps.clock.clone(), node_id };
 
-    let blocked = Arc::new(BlockedAddresses::new(config.section.bans));
     let availability = deps.availability.clone();
     let shed = metrics.abuse.shed.clone();
-    let limits = ConnectionLimits::new(config, blocked.clone(), availability.clone(), shed);
+    let limits = ConnectionLimits::new(config, availability.clone(), shed);
     let connected_workers = Arc::<ConnectedWorkers>::default();
     let (bans, ban_proposer) = Bans::new(
         config.section.bans,
-        blocked,
         connected_workers.clone(),
         metrics.clone(),
         proposer.clone(),

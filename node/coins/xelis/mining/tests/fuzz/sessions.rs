@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
-use raftpool_stratum::{BanConfig, Protocol};
+use raftpool_stratum::Protocol;
 use raftpool_testkit::fuzz;
 use raftpool_xelis_chain::MinerWork;
 use raftpool_xelis_mining::GETWORK;
@@ -52,15 +52,8 @@ fn start(runtime: &Runtime) -> Pool {
     config.section.starting_difficulty = 2;
     // Keep one job, with a fixed number and timestamp, for the whole session.
     config.limits.job_refresh_ms = 3_600_000_000;
-    // A line's outcome must not depend on the number of earlier lines or bad shares.
-    config.section.connections_per_ip_max = 1_000_000;
-    config.section.connections_per_network_max = 1_000_000;
-    config.section.bans = BanConfig {
-        invalid_percent: 0,
-        workers_per_ip: 0,
-        malformed_per_ip: 0,
-        ..BanConfig::default()
-    };
+    // A line's outcome must not depend on the number of earlier bad shares.
+    config.section.bans.invalid_percent = 0;
     let pool = runtime.block_on(Pool::with(config));
     let deadline = std::time::Instant::now() + LINE_DEADLINE;
     while !has_job(&pool.server) {

@@ -103,7 +103,7 @@ pub struct Lookup {
     pub sources: BTreeSet<(String, IpAddr)>,
     /// Newest first.
     pub rejections: Vec<NodeRejection>,
-    /// The local bans of these miners and their IP addresses, each with its node's ID.
+    /// The local bans of these miners, each with its node's ID.
     pub bans: Vec<(u64, NodeBan)>,
     /// Nodes that are unreachable or too old to report.
     pub unavailable_node_ids: Vec<u64>,

@@ -77,13 +77,11 @@ pub(crate) async fn lift(
             lift_broad(&admin, &author, parse_network(&network)?, reason).await
         }
         (None, None, None, Some(ip)) => {
-            let is_banned = bans.list().iter().any(|ban| ban.ip == Some(ip));
-            let banned = is_banned.then(|| ip.to_string());
-            let detail = format!("{ip} is not banned on this node");
-            lift_local(&admin, &author, banned, || bans.lift_ip(ip), detail).await
+            let detail = format!("this node blocks no IP addresses; specify {ip} as the network");
+            Err(Problem::new(problem::OVERTAKEN, detail))
         }
         _ => {
-            let detail = "specify one of miner (with or without worker), network and ip";
+            let detail = "specify either miner (with or without worker) or network";
             Err(Problem::new(problem::BAD_BODY, detail))
         }
     }

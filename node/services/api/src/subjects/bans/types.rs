@@ -89,7 +89,7 @@ pub struct ActiveBan {
     pub worker: Option<String>,
     /// The network in CIDR notation, if one is banned on all nodes.
     pub network: Option<String>,
-    /// The IP address, if one node has blocked it.
+    /// The IP address, if a node of 0.11.0 has blocked it.
     pub ip: Option<String>,
     /// The only node on which the ban applies; null if it applies on all.
     pub node_id: Option<u64>,
@@ -135,7 +135,7 @@ pub struct BanImposed {
     pub warning: Option<String>,
 }
 
-/// Request body for `POST /admin/v1/bans/lift`: `miner` with or without `worker`, `network`, or `ip`.
+/// Request body for `POST /admin/v1/bans/lift`: `miner` with or without `worker`, or `network`.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LiftRequest {
@@ -154,7 +154,7 @@ pub struct LiftRequest {
     /// A network that is banned on all nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network: Option<String>,
-    /// An IP address that is banned on the node that receives the request.
+    /// An IP address that a node of 0.11.0 has blocked. Later versions block none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub ip: Option<IpAddr>,

@@ -18,8 +18,6 @@ use crate::gateways::{CAROL, attempt_sale_once, offer_gateways, seller};
 use crate::socket::by_otto;
 use crate::support::{ALICE, BOB, NOW_MS};
 
-const IP: &str = "192.0.2.7";
-
 /// Returns every change with its minimum role, ordered so that all of them can succeed in sequence.
 #[rustfmt::skip]
 fn changes(settings: &Value, deposit_index: u64) -> Vec<(&'static str, &'static str, Value)> {
@@ -219,13 +217,14 @@ async fn socket_does_not_serve_panel_only_endpoints() -> anyhow::Result<()> {
 #[tokio::test]
 async fn node_local_action_needs_role_and_step_up() -> anyhow::Result<()> {
     let fixture = PanelFixture::start().await?;
-    let ban = NodeBan::of_ip(IP.parse()?, "bad shares".into(), 2 * NOW_MS);
+    let ban = NodeBan::of_worker(ALICE.into(), "rig".into(), "bad shares".into(), 2 * NOW_MS);
     fixture.socket.bans.0.lock().expect("no panic").push(ban);
-    let lift = |session, expected| fixture.post(session, "/bans/lift", json!({"ip": IP}), expected);
+    let body = json!({"miner": ALICE, "worker": "rig"});
+    let lift = |session, expected| fixture.post(session, "/bans/lift", body.clone(), expected);
     lift("viewer", "forbidden").await?;
     fixture.pool.clock.advance(STEP_UP_MS + 1);
     lift("owner", "step_up_required").await?;
-    assert_eq!(fixture.read("/bans").await?["of_this_node"][0]["ip"], IP);
+    assert_eq!(fixture.read("/bans").await?["of_this_node"][0]["worker"], "rig");
     fixture.pool.propose(log_in(OWNER_ID, CredentialKind::PanelSession, "fresh"))?;
     lift("fresh", "ok").await?;
     assert_eq!(fixture.socket.bans.list(), []);

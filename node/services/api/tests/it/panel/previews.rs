@@ -200,18 +200,14 @@ async fn a_binding_follows_the_coin_of_its_change() -> Result<()> {
 #[tokio::test]
 async fn a_preview_does_not_lift_a_local_ban() -> Result<()> {
     let fixture = PanelFixture::start().await?;
-    let (ip, until_ms) = ("192.0.2.7", NOW_MS + 60_000);
     let bans = &fixture.socket.bans;
-    *bans.0.lock().expect("no panic") = vec![
-        NodeBan::of_ip(ip.parse()?, "invalid shares".into(), until_ms),
-        NodeBan::of_worker(BOB.into(), "rig".into(), "invalid shares".into(), until_ms),
-    ];
-    for (body, before) in [(json!({"ip": ip}), 2), (json!({"miner": BOB, "worker": "rig"}), 1)] {
-        let dialog = Dialog::open(&fixture, "support", "/bans/lift", body).await?;
-        assert_eq!(bans.list().len(), before);
-        dialog.confirm("ok").await?;
-        assert_eq!(bans.list().len(), before - 1);
-    }
+    let ban = NodeBan::of_worker(BOB.into(), "rig".into(), "invalid shares".into(), 2 * NOW_MS);
+    bans.0.lock().expect("no panic").push(ban);
+    let body = json!({"miner": BOB, "worker": "rig"});
+    let dialog = Dialog::open(&fixture, "support", "/bans/lift", body).await?;
+    assert_eq!(bans.list().len(), 1);
+    dialog.confirm("ok").await?;
+    assert_eq!(bans.list(), []);
     Ok(())
 }
 
