@@ -58,8 +58,8 @@ data:
     [api]
     listen = "0.0.0.0:8000"
     # The network of your cluster's ingress controller pods, whose X-Forwarded-Proto and
-    # X-Forwarded-For headers are trusted. Without this, logins are rejected as unencrypted and all
-    # visitors share one rate limit.
+    # X-Forwarded-For headers are trusted. Without this, logins are rejected as unencrypted and no
+    # visitor has a rate limit.
     proxied_from = ["10.0.0.0/8"]
     [public]
     # The name and port of the Service raftpool-miners, which the site offers to miners.

@@ -59,16 +59,13 @@ async fn the_printed_urls_and_logins_survive_a_killed_node_and_a_restart() -> Re
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_sample_data_gives_an_empty_pool_and_an_unused_rate_limit() -> Result<()> {
+async fn no_sample_data_gives_an_empty_pool() -> Result<()> {
     let root = tempfile::tempdir()?;
-    // Bursts of ten, refilled far more slowly than the screen polls.
-    let limit = [("RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX", "20")];
-    let demo = Demo::start(root.path(), &["--no-sample-data"], &limit)?;
+    let demo = Demo::start(root.path(), &["--no-sample-data"], &[])?;
     demo.wait_for_line("XEL paid").await?;
     let site = demo.address_in("site     http").await?;
     let http = reqwest::Client::builder().no_proxy().build()?;
     let response = http.get(format!("http://{site}/api/v1/pool")).send().await?;
-    ensure_contains(response.headers()["ratelimit"].to_str()?, "r=9;")?;
     let pool: Value = response.json().await?;
     assert_eq!(pool["price"], Value::Null);
     assert_eq!(pool["accounts"]["deposits_atomic"], "0");

@@ -1,6 +1,6 @@
 //! A snapshot of the pool's state, read from a node's public API.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -14,8 +14,6 @@ use raftpool_ledger::coin::{CoinParams, Currency};
 use super::api::Api;
 use super::monero;
 
-/// The API limits requests per IP address, and the visitor's browser already uses 127.0.0.1.
-const SOURCE_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
 /// Short, so that a node that is being killed does not stall the screen.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -36,13 +34,12 @@ pub(super) struct CoinSnapshot {
 
 /// Creates the client for [`Snapshot::read`].
 pub(super) fn http_client() -> anyhow::Result<reqwest::Client> {
-    let builder = raftpool_server::system::local_http_client().local_address(SOURCE_ADDRESS);
+    let builder = raftpool_server::system::local_http_client();
     let client = builder.timeout(REQUEST_TIMEOUT).build();
     client.context("cannot create the HTTP client")
 }
 
 impl Snapshot {
-    /// Sends at most seven requests; the default rate limit allows ten a second.
     pub(super) async fn read(
         http: &reqwest::Client,
         node: SocketAddr,

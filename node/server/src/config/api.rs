@@ -50,8 +50,8 @@ pub struct ApiSection {
     #[schemars(with = "Vec<String>")]
     pub proxied_from: Vec<IpNet>,
     /// Rate limit per IP address (or IPv6 /64), in requests per minute, with a burst of half that
-    /// number. 0 disables the limit. Behind a proxy that is not listed in `proxied_from`, all
-    /// clients share the proxy's address.
+    /// number. 0 disables the limit. Like the other limits per IP address, it does not apply to
+    /// loopback and private addresses, such as that of a proxy that `proxied_from` does not list.
     pub requests_per_minute_per_ip_max: u32,
     /// Maximum number of open event streams.
     pub event_streams_max: usize,

@@ -2,6 +2,8 @@
 //!
 //! Above the limit, every second query gets an empty, truncated response, which is no larger than
 //! the query and makes a legitimate resolver retry over TCP. The others are dropped.
+//!
+//! A private source may be a port forwarder, which stands for all resolvers, and is not limited.
 
 use std::net::IpAddr;
 use std::num::NonZeroU32;
@@ -9,6 +11,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use ipnet::IpNet;
+use raftpool_net::ip::is_private;
 use raftpool_net::limit::subnet_of;
 
 /// Prefix lengths that identify one source.
@@ -43,7 +46,7 @@ impl RateLimit {
     pub(super) fn check(&self, source: IpAddr) -> Decision {
         let is_full = self.rates.len() >= SOURCES_MAX;
         let network = subnet_of(source, SOURCE_BITS_V4, SOURCE_BITS_V6);
-        if !is_full && self.rates.check_key(&network).is_ok() {
+        if is_private(source) || (!is_full && self.rates.check_key(&network).is_ok()) {
             return Decision::Answer;
         }
         match self.limited.fetch_add(1, Ordering::Relaxed) % 2 {
@@ -75,5 +78,11 @@ mod tests {
         assert!(answered.len() as u128 <= refilled, "{answered:?}");
         assert_eq!(limited[..2], [Decision::Truncate, Decision::Drop]);
         assert_eq!(limit.check(IpAddr::from([198, 51, 100, 1])), Decision::Answer);
+    }
+
+    #[test]
+    fn private_source_is_not_limited() {
+        let limit = RateLimit::new(NonZeroU32::MIN);
+        assert!((0..100).all(|_| limit.check(IpAddr::from([172, 17, 0, 1])) == Decision::Answer));
     }
 }

@@ -124,11 +124,6 @@ impl<C: Coin> Context<C> {
         Some(authorizer.authorize_again(user, worker, password, client, account))
     }
 
-    /// Counts an unauthorized request. Returns `false` if its IP address has sent too many.
-    pub fn allows_request(&self, remote: SocketAddr) -> bool {
-        self.shared.limits.allows_request(remote.ip())
-    }
-
     /// Returns the maximum number of requests that a connection may send before it is authorized.
     pub fn requests_before_authorization_max(&self) -> u32 {
         self.shared.requests_before_authorization_max

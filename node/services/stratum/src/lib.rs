@@ -101,7 +101,7 @@ mod terms;
 #[cfg(test)]
 mod testing;
 
-pub use abuse::connection_limits::{ConnectionPermit, TOO_MANY_REQUESTS};
+pub use abuse::connection_limits::ConnectionPermit;
 pub use abuse::local_bans::LocalBan;
 pub use abuse::malformed::MalformedLines;
 pub use abuse::new_workers::{SourceRejections, WorkerRejections};

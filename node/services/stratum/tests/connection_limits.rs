@@ -1,8 +1,8 @@
 //! Which connections a full node evicts, and the reasons it sends them.
 
 use raftpool_stratum::StratumConfig;
-use raftpool_testkit::{DEADLINE, eventually};
-use raftpool_xelis_testkit::attack::{Attack, Attackers, HonestMiner};
+use raftpool_testkit::eventually;
+use raftpool_xelis_testkit::attack::HonestMiner;
 use raftpool_xelis_testkit::*;
 
 /// Returns a configuration that allows ten connections.
@@ -78,14 +78,12 @@ async fn known_worker_without_shares_can_be_evicted() {
     assert_eq!(pool.metric("shed_total", Some("known")), 1.0);
 }
 
-/// Slowloris connections from many IP addresses exceed the connection limit.
+/// Silent connections from many IP addresses exceed the connection limit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn known_workers_reconnect_when_node_is_full_of_unauthorized_clients() {
     const HONEST: u8 = 4;
     let pool = Pool::configured(|config| {
         config.section.connections_max = 60;
-        config.section.connections_per_ip_max = 4;
-        config.section.connects_per_minute_per_ip_max = 30;
         // Ensure that timeouts free no connections.
         config.limits.hello_timeout_ms = 600_000;
     })
@@ -94,23 +92,14 @@ async fn known_workers_reconnect_when_node_is_full_of_unauthorized_clients() {
     for number in 0..HONEST {
         honest.push(HonestMiner::connect(pool.address(), number).await);
     }
-    let attackers = Attackers::start(pool.address(), Attack::SlowLoris, 100, 2);
-    eventually("the node is full", || pool.metric("shed_total", Some("unauthorized")) > 0.0).await;
+    let _silent = Vec::from_iter((0..200).map(|network| pool.connect_from([198, 18, network, 1])));
+    eventually("the node is full", || pool.metric("shed_total", Some("unauthorized")) == 144.0)
+        .await;
     for miner in &mut honest {
         miner.share().await.unwrap();
     }
-    drop(honest);
-    let deadline = tokio::time::Instant::now() + DEADLINE;
     for number in 0..HONEST {
-        loop {
-            assert!(tokio::time::Instant::now() < deadline, "locked out");
-            // The connection may become the oldest one and be evicted during its login.
-            if let Some(mut miner) = HonestMiner::try_connect(pool.address(), number).await {
-                miner.share().await.unwrap();
-                break;
-            }
-        }
+        honest.push(HonestMiner::connect(pool.address(), number).await);
     }
-    assert!(pool.server.connections() <= 60);
-    drop(attackers);
+    assert_eq!(pool.server.connections(), 60);
 }

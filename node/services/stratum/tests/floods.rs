@@ -1,6 +1,5 @@
 //! Guarantee P9: senders without hashrate cost honest miners nothing, whatever names they use.
 
-use std::net::SocketAddr;
 use std::time::Instant;
 
 use futures_util::future::join_all;
@@ -24,11 +23,9 @@ async fn start_pool(change: impl FnOnce(&mut StratumConfig)) -> Pool {
     Pool::over(config, cluster, 2).await
 }
 
-/// Connects without a socket, so that any number of clients can have any IP address.
+/// Connects from a public IP address in a network of its own.
 fn connect_from(pool: &Pool, network: u8) -> Client {
-    let (ours, theirs) = tokio::io::duplex(1 << 16);
-    pool.server.accept(Box::new(theirs), SocketAddr::from(([10, 0, network, 1], 4_444)));
-    Client::over(ours)
+    pool.connect_from([198, 18, network, 1])
 }
 
 async fn send_invalid_shares(client: &mut Client, count: u64) {

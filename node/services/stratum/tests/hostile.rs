@@ -218,13 +218,16 @@ async fn shares_over_in_flight_limit_are_rejected_unverified() {
 #[tokio::test]
 async fn connections_over_per_ip_limit_are_rejected_with_reason() {
     let pool = Pool::configured(|config| config.section.connections_per_ip_max = 2).await;
-    let first = pool.miner(MINER, "x").await;
-    let _second = pool.miner(MINER, "x").await;
-    let mut third = pool.connect().await;
-    third.assert_closed_with("too many connections").await;
+    let miner = async |nonce| {
+        let mut miner = pool.connect_from(PUBLIC_IP).logged_in(MINER, "x").await;
+        assert!(is_accepted(&miner.share(nonce).await));
+        miner
+    };
+    let (first, _second) = (miner(1).await, miner(2).await);
+    pool.connect_from(PUBLIC_IP).assert_closed_with("too many connections").await;
     drop(first);
     eventually("a place is free", || pool.server.connections() == 1).await;
-    assert_alive(&pool).await;
+    miner(3).await;
 }
 
 #[tokio::test]
@@ -245,28 +248,21 @@ async fn too_many_requests_before_authorization_close_connection() {
 }
 
 #[tokio::test]
-async fn unauthorized_requests_are_limited_across_connections() {
+async fn idle_and_talkative_connections_keep_nobody_at_their_ip_address_out() {
     let pool = Pool::configured(|config| {
-        config.section.connections_per_ip_max = 3;
-        config.section.connects_per_minute_per_ip_max = 1;
+        config.section.connections_per_ip_max = 2;
+        config.section.connects_per_minute_per_ip_max = 3;
     })
     .await;
-    // The budget is four requests per allowed connection. This login uses two.
-    let mut honest = pool.miner(MINER, "x").await;
-    let mut talkers = [pool.connect().await, pool.connect().await];
-    for talker in &mut talkers {
-        for _ in 0..5 {
-            talker.send(PING).await;
-            assert_eq!(talker.line().await["method"], "mining.pong");
-        }
+    let mut idle = pool.connect_from(PUBLIC_IP).logged_in(MINER, "x").await;
+    let mut talker = pool.connect_from(PUBLIC_IP);
+    for _ in 0..30 {
+        talker.send(PING).await;
+        assert_eq!(talker.line().await["method"], "mining.pong");
     }
-    talkers[0].send(PING).await;
-    talkers[0].assert_closed_with("try again in a minute").await;
-    for id in 10..30 {
-        honest.send(PING).await;
-        assert!(is_accepted(&honest.share(id).await));
-    }
-    pool.until_disconnects("too_fast", 1.0).await;
+    let mut honest = pool.connect_from(PUBLIC_IP).logged_in(OTHER_MINER, "x").await;
+    assert!(is_accepted(&honest.share(1).await));
+    idle.assert_closed_with("this one has no accepted shares").await;
 }
 
 #[tokio::test]
@@ -276,12 +272,12 @@ async fn reconnect_storm_is_rate_limited_with_reason() {
         config.section.connects_per_minute_per_ip_max = 1;
     })
     .await;
-    let mut honest = pool.miner(MINER, "x").await;
+    let mut honest = pool.connect_from(PUBLIC_IP).logged_in(MINER, "x").await;
     for _ in 0..3 {
-        drop(pool.connect().await);
+        pool.connect_from(PUBLIC_IP).logged_in(MINER, "x").await;
     }
     eventually("they are gone", || pool.server.connections() == 1).await;
-    let message = pool.connect().await.last_line().await.unwrap();
+    let message = pool.connect_from(PUBLIC_IP).last_line().await.unwrap();
     assert!(message.contains("try again in a minute"), "{message}");
     assert_eq!(pool.rejected_connections("too_fast"), 1.0);
     assert!(is_accepted(&honest.share(1).await));

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raftpool_ledger::command::Scheme;
-use raftpool_stratum::{Encryption, Protocol, ServerCertificate};
+use raftpool_stratum::{Encryption, Protocol, ServerCertificate, StratumConfig};
 use raftpool_testkit::{DEADLINE, hide_stalls, with_timeout};
 use raftpool_xelis_mining::{GETWORK, XATUM};
 use raftpool_xelis_testkit::tls::*;
@@ -16,6 +16,10 @@ async fn tls_miner(pool: &Pool, trusted: &CertificateDer<'static>) -> Client {
     let stream = TcpStream::connect(pool.address()).await.unwrap();
     let client = Client::over(handshake(stream, trusted).await.unwrap());
     client.logged_in(MINER, "x").await
+}
+
+fn allow_one_connection(config: &mut StratumConfig) {
+    (config.section.connections_max, config.section.reserve_for_known_percent) = (1, 0);
 }
 
 async fn assert_mines(client: &mut Client) {
@@ -38,16 +42,16 @@ async fn tls_port_serves_tls_and_rejects_plaintext_with_hint() {
 async fn rejected_connection_gets_reason_over_tls() {
     hide_stalls();
     for encryption in [Encryption::Tls, Encryption::Both] {
-        let pool =
-            Pool::with_tls(encryption, |config| config.section.connections_per_ip_max = 1).await;
+        let pool = Pool::with_tls(encryption, allow_one_connection).await;
         let mut honest = tls_miner(&pool, pool.trusted()).await;
+        assert!(is_accepted(&honest.share(0).await));
         let output = read_until_closed(&mut pool.wire(Transport::Tls).await).await;
-        assert!(output.contains("too many connections"), "{encryption:?}: {output}");
+        assert!(output.contains("connection limit"), "{encryption:?}: {output}");
         if encryption == Encryption::Both {
             let mut plain = TcpStream::connect(pool.address()).await.unwrap();
             plain.write_all(b"{").await.unwrap();
             let output = read_until_closed(&mut plain).await;
-            assert!(output.contains("too many connections"), "{output}");
+            assert!(output.contains("connection limit"), "{output}");
         }
         assert_mines(&mut honest).await;
     }
@@ -57,9 +61,9 @@ async fn rejected_connection_gets_reason_over_tls() {
 #[tokio::test]
 async fn connection_storm_on_tls_port_gets_tls_alerts() {
     hide_stalls();
-    let pool =
-        Pool::with_tls(Encryption::Tls, |config| config.section.connections_per_ip_max = 1).await;
+    let pool = Pool::with_tls(Encryption::Tls, allow_one_connection).await;
     let mut honest = tls_miner(&pool, pool.trusted()).await;
+    assert!(is_accepted(&honest.share(0).await));
     // No handshake completes, so those that the server starts keep their slots.
     let storm = (0..100).map(|_| async {
         let mut stream = TcpStream::connect(pool.address()).await.unwrap();

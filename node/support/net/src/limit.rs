@@ -1,4 +1,7 @@
 //! Limits open connections, in total and per group of IP addresses.
+//!
+//! A private address may be that of a port forwarder, of Tor or of a proxy, and then stands for all
+//! of their clients. Only the total limit applies to it (guarantee P9).
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -6,6 +9,8 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 use parking_lot::Mutex;
+
+use crate::ip::is_private;
 
 /// Counts open connections. Clones share the counts.
 #[derive(Clone)]
@@ -41,11 +46,11 @@ impl ConnectionLimiter {
 
     /// Acquires a permit unless a limit is reached.
     pub fn admit(&self, ip: IpAddr) -> Option<Permit> {
-        self.admit_up_to(ip, self.per_group_max)
+        self.admit_up_to(ip, if is_private(ip) { usize::MAX } else { self.per_group_max })
     }
 
-    /// Acquires a permit for a proxy, to which only the total limit applies.
-    pub fn admit_proxy(&self, ip: IpAddr) -> Option<Permit> {
+    /// Acquires a permit to which only the total limit applies.
+    pub fn admit_exempt(&self, ip: IpAddr) -> Option<Permit> {
         self.admit_up_to(ip, usize::MAX)
     }
 
@@ -57,6 +62,11 @@ impl ConnectionLimiter {
     /// Returns the number of permits that the group of `ip` holds.
     pub fn open_of(&self, ip: IpAddr) -> usize {
         self.counts.lock().by_group.get(&(self.group_of)(ip)).copied().unwrap_or(0)
+    }
+
+    /// Returns whether the group of `ip` has reached its limit.
+    pub fn is_full_for(&self, ip: IpAddr) -> bool {
+        !is_private(ip) && self.open_of(ip) >= self.per_group_max
     }
 
     /// Returns whether the total limit is reached.
@@ -118,7 +128,7 @@ mod tests {
     #[test]
     fn total_and_per_ip_limits_apply_until_slots_are_dropped() {
         let connections = ConnectionLimiter::new(3, 2);
-        let (a, b) = (IpAddr::from([127, 0, 0, 1]), IpAddr::from([127, 0, 0, 2]));
+        let (a, b) = (IpAddr::from([192, 0, 2, 1]), IpAddr::from([192, 0, 2, 2]));
         let first = connections.admit(a).unwrap();
         let _second = connections.admit(a).unwrap();
         assert!(connections.admit(a).is_none(), "two of one address");
@@ -129,6 +139,15 @@ mod tests {
         drop(third);
         assert!(!connections.counts.lock().by_group.contains_key(&b), "forgotten when unused");
         assert!(connections.admit(b).is_some());
+    }
+
+    #[test]
+    fn only_the_total_limit_applies_to_a_private_address() {
+        for ip in ["127.0.0.1", "::1", "::ffff:172.17.0.1", "10.0.0.1", "fd00::1"] {
+            let connections = ConnectionLimiter::new(3, 1);
+            let permits = [(); 4].map(|()| connections.admit(ip.parse().unwrap()));
+            assert_eq!(permits.iter().flatten().count(), 3, "{ip}");
+        }
     }
 
     #[test]

@@ -132,8 +132,7 @@ async fn load_report_matches_the_ledger() -> Result<()> {
     check_shares(&pool, &report, &kinds).await
 }
 
-/// Each of the two miners has one share in flight, so a valid share waits for at most one hash. They
-/// have separate IP addresses, or the honest one would wait for the budget of suspects.
+/// Each of the two miners has one share in flight, so a valid share waits for at most one hash.
 #[tokio::test(flavor = "multi_thread")]
 async fn load_report_matches_the_ledger_for_hashed_shares() -> Result<()> {
     let kinds = [ShareKind::Valid, ShareKind::Low];

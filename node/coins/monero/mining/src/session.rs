@@ -7,7 +7,7 @@ use bytes::BytesMut;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{
     Client, DisconnectReason, JobTerms, LineSession, MalformedLines, Next, Protocol, RejectionKind,
-    RequestId, RequestRejection, ShareResponse, SubmittedShare, TOO_MANY_REQUESTS,
+    RequestId, RequestRejection, ShareResponse, SubmittedShare,
 };
 
 use crate::coin::{Context, Monero};
@@ -53,10 +53,6 @@ impl LineSession<Monero> for Session {
                 let message = "too many requests before the login";
                 self.reject_line(RejectionKind::TooMany, message, context, out);
                 return Next::Close(DisconnectReason::Chatty);
-            }
-            if !context.allows_request(self.client.remote()) {
-                self.reject_line(RejectionKind::TooMany, TOO_MANY_REQUESTS, context, out);
-                return Next::Close(DisconnectReason::TooFast);
             }
         }
         match messages::parse(line) {

@@ -92,9 +92,8 @@ async fn block_retries_stop_when_tip_changes() {
 #[tokio::test]
 async fn block_overtakes_a_full_queue_unless_its_miner_has_lied() {
     // With each of these limits, one share is being hashed, three wait, and the fifth is rejected.
-    let limits: [fn(&mut StratumConfig); 3] = [
+    let limits: [fn(&mut StratumConfig); 2] = [
         |config| config.limits.shares_in_flight_per_connection = 4,
-        |config| config.section.unverified_shares_per_ip_max = 3,
         |config| config.limits.verification_queue_max = 3,
     ];
     for (limit, has_lied) in limits.into_iter().flat_map(|limit| [(limit, false), (limit, true)]) {

@@ -106,7 +106,6 @@ impl Pool {
         config.section.share_interval_max_ms = 0;
         // On the tests' small networks, a share may be a whole block.
         config.limits.window_shares_min = 1;
-        config.section.unverified_shares_per_ip_max = 64;
         config.section.grace_heights = 0;
         let mut monero = MoneroDeps {
             daemons: set.clone(),

@@ -236,7 +236,8 @@ async fn timestamp_behind_daemon_is_valid_unless_before_parents() {
 #[tokio::test]
 async fn rejected_login_gets_http_error() {
     let pool = Pool::configured(|config| config.section.connections_per_ip_max = 1).await;
-    let http = pool.serve_http().await;
+    let remote = ConnectInfo(SocketAddr::from((PUBLIC_IP, 4_444)));
+    let http = serve(pool.getwork_routes().layer(Extension(remote))).await;
     let (long, longest) = ("w".repeat(33), "w".repeat(32));
     let wrong_network = "xel:vs3mfyywt0fjys0rgslue7mm4wr23xdgejsjk0ld7f2kxng4d4nqqnkdufz";
     for (path, status, expected) in [
@@ -251,9 +252,11 @@ async fn rejected_login_gets_http_error() {
     let path = format!("/getwork/{MINER}/{longest}");
     let mut first = GetworkClient::connect(http, &path).await.unwrap();
     first.next_job().await;
+    let work = first.job.clone().unwrap().work;
+    assert_eq!(first.submit(&work).await, Ok(()));
     assert_upgrade_rejected(http, &path, 503, "too many").await;
     // Stratum and getwork share the limit.
-    pool.connect().await.assert_closed_with("too many").await;
+    pool.connect_from(PUBLIC_IP).assert_closed_with("too many").await;
     drop(first);
     eventually("the place is free", || pool.server.connections() == 0).await;
     assert!(GetworkClient::connect(http, &path).await.is_ok());

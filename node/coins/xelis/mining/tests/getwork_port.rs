@@ -134,7 +134,6 @@ async fn failed_upgrade_gets_http_error_and_is_closed() {
     hide_stalls();
     let mut config = port(Encryption::Plain);
     config.limits.hello_timeout_ms = 300;
-    config.section.connections_per_ip_max = 1;
     let pool = Pool::with(config).await;
     let upgrade = "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\n\
                    sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n";

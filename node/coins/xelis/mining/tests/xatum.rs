@@ -209,7 +209,8 @@ async fn xatum_only_port_has_short_hello_timeout() {
     hide_stalls();
     let pool = Pool::with_tls(Encryption::Both, |config| {
         config.listeners[0].protocol = XATUM;
-        config.section.connections_per_ip_max = 3;
+        config.section.connections_max = 3;
+        config.section.reserve_for_known_percent = 0;
     })
     .await;
     let mut miner = pool.xatum_miner("w").await;
@@ -223,9 +224,13 @@ async fn xatum_only_port_has_short_hello_timeout() {
     let (work, hash) = miner.job.clone().unwrap().solve(1, true, 0);
     assert_eq!(miner.submit(&work, &hash).await, Ok(()));
 
-    let _more = [pool.xatum_client(Tls).await, pool.xatum_client(Tls).await];
+    let mut more = [pool.xatum_miner("a").await, pool.xatum_miner("b").await];
+    for miner in &mut more {
+        let (work, hash) = miner.job.clone().unwrap().solve(1, true, 0);
+        assert_eq!(miner.submit(&work, &hash).await, Ok(()));
+    }
     let mut one_more = pool.xatum_client(Plain).await;
-    one_more.assert_closed_with("too many connections").await;
+    one_more.assert_closed_with("connection limit").await;
 }
 
 #[tokio::test]

@@ -10,6 +10,7 @@ use governor::clock::{Clock, DefaultClock};
 use governor::middleware::StateInformationMiddleware;
 use governor::state::keyed::DefaultKeyedStateStore;
 use governor::{Quota, RateLimiter};
+use raftpool_net::ip::is_private;
 use raftpool_net::limit::source_of;
 use tokio::time::Instant;
 
@@ -59,6 +60,15 @@ impl IpRateLimiter {
             clock: DefaultClock::default(),
             pruned_at: Mutex::new(Instant::now()),
         })
+    }
+
+    /// Like [`Self::count`], but exempts a private address, which may stand for all visitors.
+    pub(crate) fn count_public(&self, ip: IpAddr) -> (Option<RemainingQuota>, Option<Problem>) {
+        if is_private(ip) {
+            return (None, None);
+        }
+        let (quota, rejection) = self.count(ip);
+        (Some(quota), rejection)
     }
 
     /// Counts a request. Returns the remaining quota, and an error if the limit is exceeded.

@@ -300,8 +300,8 @@ const ERROR_RESPONSES: [ErrorResponse; 8] = [
         name: "TooManyRequests",
         description: "The client's IP address exceeded the rate limit (`too_many_requests`) or has \
                       too many open streams (`too_many_streams`). Retry after `Retry-After` \
-                      seconds. The `RateLimit` and `RateLimit-Policy` headers of every response \
-                      report the remaining quota and the limit.",
+                      seconds. The `RateLimit` and `RateLimit-Policy` headers report the \
+                      remaining quota and the limit, which does not apply to a private address.",
     },
     ErrorResponse {
         status: "503",

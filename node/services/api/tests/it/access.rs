@@ -239,7 +239,7 @@ async fn slow_downloads_do_not_block_summary_or_sign_in() -> anyhow::Result<()> 
 
 #[tokio::test]
 async fn clients_behind_trusted_proxy_have_separate_rate_limits() -> anyhow::Result<()> {
-    for (is_trusted, seen) in [(true, [200, 429, 200]), (false, [200, 429, 429])] {
+    for (is_trusted, seen) in [(true, [200, 429, 200]), (false, [200, 200, 200])] {
         let pool = TestPool::with(|config| {
             config.requests_per_minute_per_ip_max = 2;
             if is_trusted {

@@ -20,7 +20,7 @@ use crate::doubles::TestNodeInfo;
 use crate::metrics::parse;
 use crate::owners::{send, sign, status_and_code};
 use crate::socket::{AdminSocket, admin_coin_deps, admin_deps, by_otto};
-use crate::support::{ALICE, BOB, TestControl, TestIssuer, TestPool};
+use crate::support::{ALICE, BOB, TestControl, TestIssuer, TestPool, trust_loopback};
 
 const XELIS: &str = "/api/v1";
 const MONERO: &str = "/api/v1/coins/monero";
@@ -215,9 +215,10 @@ async fn ownership_proof_is_valid_for_one_coin() -> Result<()> {
 #[tokio::test]
 async fn coin_prefix_does_not_bypass_limits_or_cors() -> Result<()> {
     let pool = TestPool::with_supported_coin(monero_deps(), |config| {
+        trust_loopback(config);
         config.requests_per_minute_per_ip_max = 2;
     });
-    let pool = pool.await?;
+    let pool = pool.await?.with_public_visitor()?;
     add_monero(&pool)?;
     assert_eq!(pool.get("/api/v1/coins").await?.status(), 200);
     for root in [MONERO, "/api/v1/coins/xelis", "/api/v1/coins/doge"] {
@@ -225,9 +226,10 @@ async fn coin_prefix_does_not_bypass_limits_or_cors() -> Result<()> {
     }
 
     let pool = TestPool::with_supported_coin(monero_deps(), |config| {
+        trust_loopback(config);
         config.event_streams_per_ip_max = 1;
     });
-    let pool = pool.await?;
+    let pool = pool.await?.with_public_visitor()?;
     add_monero(&pool)?;
     let stream = pool.get(&format!("{MONERO}/events?topics=blocks")).await?;
     assert_eq!(stream.status(), 200);

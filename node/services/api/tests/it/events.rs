@@ -11,7 +11,7 @@ use raftpool_ledger::testing::move_funds;
 use reqwest::Response;
 use serde_json::{Value, json};
 
-use crate::support::{ALICE, BOB, TestPool};
+use crate::support::{ALICE, BOB, TestPool, trust_loopback};
 
 /// Maximum wait for an event. The server ticks once a second.
 const DEADLINE: Duration = Duration::from_secs(20);
@@ -271,7 +271,11 @@ async fn too_old_or_too_new_event_id_triggers_reset() -> anyhow::Result<()> {
 /// P9: streams are limited per IP address, release their slots, and end with the server.
 #[tokio::test]
 async fn streams_are_limited_per_ip_and_closed_on_shutdown() -> anyhow::Result<()> {
-    let pool = TestPool::with(|config| config.event_streams_per_ip_max = 2).await?;
+    let pool = TestPool::with(|config| {
+        trust_loopback(config);
+        config.event_streams_per_ip_max = 2;
+    });
+    let pool = pool.await?.with_public_visitor()?;
     pool.set_up()?;
     let first = Client::open(&pool, "blocks", None).await?;
     let mut second = Client::open(&pool, "blocks", None).await?;

@@ -4,7 +4,7 @@ use std::io::Read;
 
 use reqwest::Response;
 
-use crate::support::{ALICE, TestPool};
+use crate::support::{ALICE, TestPool, trust_loopback};
 
 fn header<'a>(response: &'a Response, name: &str) -> &'a str {
     let value = response.headers().get(name);
@@ -56,7 +56,11 @@ async fn responses_are_compressed_when_client_accepts_it() -> anyhow::Result<()>
 /// and metrics remain available.
 #[tokio::test]
 async fn rate_limited_address_gets_retry_after() -> anyhow::Result<()> {
-    let pool = TestPool::with(|config| config.requests_per_minute_per_ip_max = 4).await?;
+    let pool = TestPool::with(|config| {
+        trust_loopback(config);
+        config.requests_per_minute_per_ip_max = 4;
+    });
+    let pool = pool.await?.with_public_visitor()?;
     pool.set_up()?;
     for remaining in ["1", "0"] {
         let response = pool.get("/api/v1/blocks").await?;

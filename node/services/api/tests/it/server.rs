@@ -121,13 +121,19 @@ async fn stalled_client_is_disconnected() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn connection_above_limit_is_closed_without_affecting_others() -> anyhow::Result<()> {
-    let pool = TestPool::with(|config| config.connections_per_ip_max = 1).await?;
-    // reqwest keeps its connection open, so this request occupies the only slot.
-    assert_eq!(pool.get("/livez").await?.status(), 200);
-    let response = raw(&pool, b"GET /livez HTTP/1.1\r\nHost: x\r\n\r\n").await?;
-    assert_eq!(response, "");
-    assert_eq!(pool.get("/livez").await?.status(), 200);
+async fn visitors_behind_an_unlisted_proxy_share_no_limit() -> anyhow::Result<()> {
+    let pool = TestPool::with(|config| {
+        config.connections_per_ip_max = 1;
+        config.event_streams_per_ip_max = 1;
+        config.requests_per_minute_per_ip_max = 1;
+    });
+    let pool = pool.await?;
+    pool.set_up()?;
+    let mut streams = Vec::new();
+    for _ in 0..3 {
+        streams.push(pool.get("/api/v1/events?topics=blocks").await?);
+    }
+    assert!(streams.iter().all(|stream| stream.status() == 200), "{streams:?}");
     Ok(())
 }
 

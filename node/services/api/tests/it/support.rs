@@ -86,6 +86,11 @@ pub fn keys() -> Keyring {
     Keyring::parse(&Keyring::line(1, &[7; 32])).expect("one line of a key")
 }
 
+/// Lets a test play a proxy.
+pub fn trust_loopback(config: &mut ApiConfig) {
+    config.proxied_from = vec!["127.0.0.1/32".parse().expect("a network")];
+}
+
 impl TestPool {
     /// Starts an API over an empty ledger.
     pub async fn empty() -> anyhow::Result<Self> {
@@ -206,7 +211,7 @@ impl TestPool {
         let info = Arc::new(TestNodeInfo::default());
         let registry = Registry::new();
         let mut config = ApiConfig::new("127.0.0.1:0".parse()?);
-        // Tests send many requests from a single address, so disable the rate limit.
+        // Tests that play a proxy send many requests for one visitor, so disable the rate limit.
         config.requests_per_minute_per_ip_max = 0;
         // Tests read the metrics and the conditions without a health listener.
         config.serves_diagnostics = true;
@@ -277,6 +282,14 @@ impl TestPool {
         pool.confirm(1)?;
         pool.pay(2, &[(ALICE, 100_000)])?;
         Ok(pool)
+    }
+
+    /// Sends later requests on behalf of a public IP address, to which the limits per address apply.
+    /// The configuration must [trust loopback](trust_loopback).
+    pub fn with_public_visitor(self) -> anyhow::Result<Self> {
+        let mut headers = reqwest::header::HeaderMap::new();
+        headers.insert("x-forwarded-for", "203.0.113.7".parse()?);
+        Ok(Self { http: reqwest::Client::builder().default_headers(headers).build()?, ..self })
     }
 
     pub fn url(&self, path: &str) -> String {

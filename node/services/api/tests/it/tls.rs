@@ -214,11 +214,14 @@ async fn proxied_plain_client_is_not_redirected_and_is_limited_per_ip() -> anyho
         config.connections_per_ip_max = 1;
     };
     let fixture = TlsFixture::begin(limits, 0).await?;
-    let connect_via_proxy = async || {
+    fixture.pool.set_up()?;
+    let connect_via_proxy = async |host: u8, path: &str| {
         let mut stream = TcpStream::connect(fixture.pool.server.local_addr()).await?;
-        let request = format!("GET / HTTP/1.1\r\nHost: {NAME}\r\nAccept: text/html\r\n\r\n");
+        let request = format!("GET {path} HTTP/1.1\r\nHost: {NAME}\r\nAccept: text/html\r\n\r\n");
         // Use a single write, because a rejected connection may be closed before a second one.
-        let all = [PROXY_HEADER, request.as_bytes()].concat();
+        let mut all = [PROXY_HEADER, request.as_bytes()].concat();
+        // The last byte of the source address.
+        all[19] = host;
         stream.write_all(&all).await?;
         let mut response = [0; 12];
         let read = tokio::time::timeout(DEADLINE, stream.read_exact(&mut response)).await?;
@@ -226,22 +229,20 @@ async fn proxied_plain_client_is_not_redirected_and_is_limited_per_ip() -> anyho
     };
     // The load balancer may have terminated TLS, in which case a redirect to HTTPS would loop
     // forever.
-    let (first, response) = connect_via_proxy().await?;
+    let (_, response) = connect_via_proxy(1, "/").await?;
     assert_eq!(response.as_ref(), Some(b"HTTP/1.1 200"));
-    let (_, rejected) = connect_via_proxy().await?;
+    let (first, response) = connect_via_proxy(2, "/api/v1/events?topics=pool").await?;
+    assert_eq!(response.as_ref(), Some(b"HTTP/1.1 200"));
+    let (_, rejected) = connect_via_proxy(2, "/").await?;
     assert_eq!(rejected, None, "a second connection of one visitor");
     drop(first);
     Ok(())
 }
 
 #[tokio::test]
-async fn stalled_connections_count_toward_limit_until_closed() -> anyhow::Result<()> {
+async fn stalled_connections_are_closed() -> anyhow::Result<()> {
     hide_stalls();
-    let limits = |config: &mut ApiConfig| {
-        config.header_timeout_ms = 1_000;
-        config.connections_per_ip_max = 3;
-    };
-    let fixture = TlsFixture::begin(limits, 0).await?;
+    let fixture = TlsFixture::begin(|config| config.header_timeout_ms = 1_000, 0).await?;
     let address = fixture.pool.server.local_addr();
     let mut waiting = Vec::new();
     for begin in [&b""[..], b"\x16", b"G"] {
@@ -249,9 +250,6 @@ async fn stalled_connections_count_toward_limit_until_closed() -> anyhow::Result
         stream.write_all(begin).await?;
         waiting.push(stream);
     }
-    let mut extra = TcpStream::connect(address).await?;
-    let read = tokio::time::timeout(DEADLINE, extra.read(&mut [0; 8])).await?;
-    assert!(matches!(read, Ok(0) | Err(_)), "a fourth is closed at once");
     for mut stream in waiting {
         let mut rest = Vec::new();
         let closed = tokio::time::timeout(DEADLINE, stream.read_to_end(&mut rest)).await;
@@ -284,7 +282,7 @@ async fn http_2_serves_requests_alongside_many_event_streams() -> anyhow::Result
 
 #[tokio::test]
 async fn http_2_streams_count_toward_connection_limit_and_set_host() -> anyhow::Result<()> {
-    let fixture = TlsFixture::begin(|config| config.connections_per_ip_max = 3, 0).await?;
+    let fixture = TlsFixture::begin(|config| config.connections_max = 3, 0).await?;
     fixture.pool.set_up()?;
     let mut http = fixture.connect_http_2().await?;
     let mut streams = Vec::new();

@@ -3,6 +3,9 @@
 //! The limits apply before a miner has sent anything, so only its address is known. After a
 //! failover, a farm behind one address reconnects all at once. The allowed burst therefore equals
 //! the limit on open connections, and only repeated reconnects are throttled.
+//!
+//! Strangers can share an address, so one that has reached its limit makes room like a full node. A
+//! private address may stand for all miners, and only the total limit applies to it.
 
 use std::hash::Hash;
 use std::net::IpAddr;
@@ -13,6 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use ipnet::IpNet;
 use parking_lot::Mutex;
+use raftpool_net::ip::is_private;
 use raftpool_net::limit::{ConnectionLimiter, Permit, subnet_of};
 
 use crate::abuse::eviction::{ConnectionsByRank, Rank, Ticket};
@@ -27,18 +31,15 @@ const NETWORK_BITS_V6: u8 = 64;
 /// Connection rate limit of a network, as a multiple of the limit of one address.
 const NETWORK_RATE_FACTOR: u32 = 4;
 
-/// Unauthorized requests allowed per new connection. A login takes two or three.
-const REQUESTS_PER_CONNECTION: u32 = 4;
-
 /// One in this many permits is reserved for connections that have not authorized yet.
 const UNAUTHORIZED_RESERVE_DIVISOR: usize = 100;
 /// Maximum number of evicted connections that are still closing. Each holds a socket without a
 /// permit.
 const CLOSING_MAX: usize = 1_024;
 
-/// Error message for a client that sends too many unauthorized requests.
-pub const TOO_MANY_REQUESTS: &str =
-    "too many unauthorized requests from this IP address or network, try again in a minute";
+/// Error message for a connection that is evicted in favour of one from its address or network.
+const CROWDED: &str =
+    "too many connections from this IP address or network, and this one has no accepted shares";
 
 /// Error message for the miners of a node that is being drained.
 pub(crate) const DRAINED: &str = "this node is being drained, use another node";
@@ -54,8 +55,6 @@ pub(crate) struct ConnectionLimits {
     by_network: ConnectionLimiter,
     rate_of_ip: DefaultKeyedRateLimiter<IpAddr>,
     rate_of_network: DefaultKeyedRateLimiter<IpNet>,
-    requests_of_ip: DefaultKeyedRateLimiter<IpAddr>,
-    requests_of_network: DefaultKeyedRateLimiter<IpNet>,
     /// Whether all new connections are rejected.
     is_drained: AtomicBool,
     availability: Availability,
@@ -135,10 +134,8 @@ impl ConnectionLimits {
                 .max(1),
             by_ip: ConnectionLimiter::per_group(per_ip, |ip| ip),
             by_network: ConnectionLimiter::per_group(per_network, |ip| network_of(ip).addr()),
-            rate_of_ip: limiter(rate, per_ip, 1),
-            rate_of_network: limiter(network_rate, per_network, 1),
-            requests_of_ip: limiter(rate, per_ip, REQUESTS_PER_CONNECTION),
-            requests_of_network: limiter(network_rate, per_network, REQUESTS_PER_CONNECTION),
+            rate_of_ip: limiter(rate, per_ip),
+            rate_of_network: limiter(network_rate, per_network),
             is_drained: AtomicBool::new(false),
             availability,
             shed,
@@ -167,9 +164,9 @@ impl ConnectionLimits {
     ) -> Result<ConnectionPermit, ConnectionRejection> {
         let mut open = self.open.lock();
         // Check first, so that a rejected connection causes no eviction.
-        let permits = self.acquire_permits(ip)?;
+        let permits = self.acquire_permits(&mut open, ip)?;
         let mut permit = self.acquire_permit(&mut open)?;
-        permit.permits = Some(permits);
+        permit.assign(ip, permits);
         Ok(permit)
     }
 
@@ -185,9 +182,7 @@ impl ConnectionLimits {
                 .connections
                 .evict(self.unauthorized_reserve)
                 .ok_or(ConnectionRejection::NodeFull)?;
-            self.shed.of(rank.label()).inc();
-            let message = rank.eviction_message().to_owned();
-            ticket.disconnect.trigger(DisconnectReason::Shed, message);
+            self.close_evicted(rank, &ticket, rank.eviction_message());
         }
         open.next += 1;
         let ticket = Ticket::new(open.next, self.clone());
@@ -196,7 +191,11 @@ impl ConnectionLimits {
     }
 
     /// Counts a new connection from `ip` against its address and network, if it is allowed.
-    fn acquire_permits(&self, ip: IpAddr) -> Result<[Permit; 2], ConnectionRejection> {
+    fn acquire_permits(
+        &self,
+        open: &mut OpenConnections,
+        ip: IpAddr,
+    ) -> Result<[Permit; 2], ConnectionRejection> {
         // A host that reaches a dual-stack socket over both IPv4 and IPv6 must count as one.
         let ip = ip.to_canonical();
         if self.is_drained.load(Ordering::Relaxed) {
@@ -206,13 +205,42 @@ impl ConnectionLimits {
         if let Err(reason) = self.availability.admission() {
             return Err(ConnectionRejection::Unavailable(reason.message()));
         }
-        let permits = [
-            self.by_ip.admit(ip).ok_or(ConnectionRejection::AddressFull)?,
-            self.by_network.admit(ip).ok_or(ConnectionRejection::NetworkFull)?,
-        ];
-        let is_within_rate = self.rate_of_ip.check_key(&ip).is_ok()
-            && self.rate_of_network.check_key(&network_of(ip)).is_ok();
-        is_within_rate.then_some(permits).ok_or(ConnectionRejection::TooFast)
+        let network = network_of(ip);
+        let is_within_rate = is_private(ip)
+            || (self.rate_of_ip.check_key(&ip).is_ok()
+                && self.rate_of_network.check_key(&network).is_ok());
+        if !is_within_rate {
+            return Err(ConnectionRejection::TooFast);
+        }
+        // Room at the address is room in its network too.
+        if self.by_ip.is_full_for(ip) {
+            self.make_room(open, ip.into(), ConnectionRejection::AddressFull)?;
+        } else if self.by_network.is_full_for(ip) {
+            self.make_room(open, network, ConnectionRejection::NetworkFull)?;
+        }
+        // An evicted connection keeps its permits until it has closed.
+        let permits = self.by_ip.admit_exempt(ip).zip(self.by_network.admit_exempt(ip));
+        permits.map(Into::into).ok_or(ConnectionRejection::NodeFull)
+    }
+
+    /// Evicts a connection from `network`, or fails with `rejection`.
+    fn make_room(
+        &self,
+        open: &mut OpenConnections,
+        network: IpNet,
+        rejection: ConnectionRejection,
+    ) -> Result<(), ConnectionRejection> {
+        if open.connections.closing() >= CLOSING_MAX {
+            return Err(rejection);
+        }
+        let (rank, ticket) = open.connections.evict_from(network).ok_or(rejection)?;
+        self.close_evicted(rank, &ticket, CROWDED);
+        Ok(())
+    }
+
+    fn close_evicted(&self, rank: Rank, ticket: &Ticket, message: &str) {
+        self.shed.of(rank.label()).inc();
+        ticket.disconnect.trigger(DisconnectReason::Shed, message.to_owned());
     }
 
     /// Sets whether all new connections are rejected.
@@ -246,20 +274,10 @@ impl ConnectionLimits {
         self.open.lock().connections.raise(number, rank);
     }
 
-    /// Counts an unauthorized request from `ip` and returns whether it is allowed. Many short
-    /// connections would bypass the per-connection limit alone.
-    pub(crate) fn allows_request(&self, ip: IpAddr) -> bool {
-        let ip = ip.to_canonical();
-        self.requests_of_ip.check_key(&ip).is_ok()
-            && self.requests_of_network.check_key(&network_of(ip)).is_ok()
-    }
-
     /// Removes the state of addresses that have been idle for a long time. Call it periodically.
     pub(crate) fn prune_idle(&self) {
         self.rate_of_ip.retain_recent();
         self.rate_of_network.retain_recent();
-        self.requests_of_ip.retain_recent();
-        self.requests_of_network.retain_recent();
     }
 }
 
@@ -271,11 +289,15 @@ impl ConnectionPermit {
     /// Fails if the address or its network exceeds a connection or rate limit.
     pub(crate) fn claim(&mut self, ip: IpAddr) -> Result<(), ConnectionRejection> {
         if self.permits.is_none() {
-            // The lock hides the permits of a connection that another thread is about to reject.
-            let _open = self.limits.open.lock();
-            self.permits = Some(self.limits.acquire_permits(ip)?);
+            let permits = self.limits.acquire_permits(&mut self.limits.open.lock(), ip)?;
+            self.assign(ip, permits);
         }
         Ok(())
+    }
+
+    fn assign(&mut self, ip: IpAddr, permits: [Permit; 2]) {
+        self.ticket.ip.get_or_init(|| ip.to_canonical());
+        self.permits = Some(permits);
     }
 
     pub(crate) fn ticket(&self) -> &Arc<Ticket> {
@@ -296,16 +318,14 @@ fn network_of(ip: IpAddr) -> IpNet {
     subnet_of(ip, NETWORK_BITS_V4, NETWORK_BITS_V6)
 }
 
-/// Creates a limiter that allows a burst of `open_max` and then `per_minute`, both scaled by
-/// `multiplier`.
-fn limiter<K>(per_minute: u32, open_max: usize, multiplier: u32) -> DefaultKeyedRateLimiter<K>
+/// Creates a limiter that allows a burst of `open_max` and then `per_minute`.
+fn limiter<K>(per_minute: u32, open_max: usize) -> DefaultKeyedRateLimiter<K>
 where
     K: Hash + Eq + Clone,
 {
     let burst = u32::try_from(open_max).unwrap_or(u32::MAX).max(per_minute);
-    let scaled =
-        |count: u32| NonZeroU32::new(count.saturating_mul(multiplier)).unwrap_or(NonZeroU32::MIN);
-    RateLimiter::keyed(Quota::per_minute(scaled(per_minute)).allow_burst(scaled(burst)))
+    let positive = |count| NonZeroU32::new(count).unwrap_or(NonZeroU32::MIN);
+    RateLimiter::keyed(Quota::per_minute(positive(per_minute)).allow_burst(positive(burst)))
 }
 
 #[cfg(test)]

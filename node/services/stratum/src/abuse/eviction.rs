@@ -1,4 +1,4 @@
-//! Chooses which connection to evict when the node is full.
+//! Chooses which connection to evict when the node, an IP address or a network is full.
 //!
 //! A connection's rank rises as it logs in, logs in as a worker that the ledger knows, and gets a
 //! share accepted. When all permits are taken, a new connection evicts the oldest unauthorized one.
@@ -10,7 +10,10 @@
 //! ranks below an accepted share because names are public.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::net::IpAddr;
+use std::sync::{Arc, OnceLock};
+
+use ipnet::IpNet;
 
 use crate::abuse::connection_limits::ConnectionLimits;
 use crate::server::disconnect::DisconnectSignal;
@@ -60,6 +63,8 @@ impl Rank {
 /// A connection's handle for raising its rank and for being evicted.
 pub(crate) struct Ticket {
     pub(crate) number: u64,
+    /// The client's address; unset until a proxy has reported it.
+    pub(super) ip: OnceLock<IpAddr>,
     limits: Arc<ConnectionLimits>,
     /// Signals the connection to close.
     pub(crate) disconnect: DisconnectSignal,
@@ -67,7 +72,12 @@ pub(crate) struct Ticket {
 
 impl Ticket {
     pub(crate) fn new(number: u64, limits: Arc<ConnectionLimits>) -> Arc<Self> {
-        Arc::new(Self { number, limits, disconnect: DisconnectSignal::default() })
+        Arc::new(Self {
+            number,
+            ip: OnceLock::new(),
+            limits,
+            disconnect: DisconnectSignal::default(),
+        })
     }
 
     /// Marks the connection as authorized. Returns `false` if the worker is new and the remaining
@@ -146,5 +156,21 @@ impl ConnectionsByRank {
         });
         self.closing += usize::from(evicted.is_some());
         evicted
+    }
+
+    /// Evicts the oldest connection from `network` that has no accepted share. Its rank does not
+    /// matter, or idle logins under known names would outlast every new rig beside them.
+    pub(crate) fn evict_from(&mut self, network: IpNet) -> Option<(Rank, Arc<Ticket>)> {
+        let is_inside = |ticket: &Ticket| ticket.ip.get().is_some_and(|ip| network.contains(ip));
+        let (number, rank) = [Rank::Unauthorized, Rank::New, Rank::Known]
+            .into_iter()
+            .filter_map(|rank| {
+                let oldest = self.by_rank[rank as usize].values().find(|it| is_inside(it))?;
+                Some((oldest.number, rank))
+            })
+            .min()?;
+        let ticket = self.by_rank[rank as usize].remove(&number)?;
+        self.closing += 1;
+        Some((rank, ticket))
     }
 }

@@ -5,6 +5,8 @@
 //! following ones are suspects too. Suspects are still verified, within a
 //! [budget](crate::share::verifier) that only failures use up. A working rig at the address of a
 //! broken one therefore waits for at most one failure, and its first share clears the address.
+//!
+//! A private address may stand for all miners, so its connections are judged only by their own shares.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -12,6 +14,7 @@ use std::sync::atomic::{AtomicI32, Ordering::Relaxed};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use raftpool_net::ip::is_private;
 use raftpool_net::limit::subnet_of;
 use tokio::time::Instant;
 
@@ -95,7 +98,7 @@ impl FailingSources {
     /// Records a hash that was wasted. A share that is rejected without one, such as a duplicate,
     /// is no reason to delay its sender's others.
     pub(crate) fn note_failed_hash(&self, balance: &ShareBalance, ip: IpAddr) {
-        if balance.add(-INVALID_COST) != 0 {
+        if balance.add(-INVALID_COST) != 0 || is_private(ip) {
             return;
         }
         let until = Instant::now() + MEMORY;
@@ -134,6 +137,15 @@ mod tests {
         sources.note_failed_hash(&broken, FARM);
         let standings = [&broken, &working, &later].map(|it| sources.standing(it, FARM));
         assert_eq!(standings, [Standing::Failing, Standing::Proven, Standing::New]);
+    }
+
+    #[tokio::test]
+    async fn failures_behind_a_forwarder_make_no_other_connection_a_suspect() {
+        let (sources, forwarder) = (FailingSources::default(), IpAddr::from([172, 17, 0, 1]));
+        let [broken, new] = [(); 2].map(|()| ShareBalance::default());
+        sources.note_failed_hash(&broken, forwarder);
+        let standings = [&broken, &new].map(|it| sources.standing(it, forwarder));
+        assert_eq!(standings, [Standing::Failing, Standing::New]);
     }
 
     #[tokio::test]

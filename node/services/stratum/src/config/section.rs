@@ -48,7 +48,8 @@ pub struct StratumSection {
     pub grace_heights: u64,
     /// Maximum number of concurrent connections.
     pub connections_max: usize,
-    /// Maximum number of concurrent connections from one IP address.
+    /// Maximum number of concurrent connections from one IP address. Like the other limits per IP
+    /// address or network, it does not apply to loopback and private addresses.
     pub connections_per_ip_max: usize,
     /// Maximum number of concurrent connections from one network (an IPv4 /24 or IPv6 /64).
     pub connections_per_network_max: usize,
@@ -57,7 +58,8 @@ pub struct StratumSection {
     pub connects_per_minute_per_ip_max: u32,
     /// Percentage of `connections_max` reserved for known workers.
     pub reserve_for_known_percent: u32,
-    /// Maximum number of shares from one IP address that can be queued for verification.
+    /// Maximum number of shares from one IP address that can be queued for verification. Each
+    /// connection can queue one regardless.
     pub unverified_shares_per_ip_max: usize,
     /// Automatic bans of workers.
     pub bans: BanConfig,

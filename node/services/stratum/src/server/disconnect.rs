@@ -26,8 +26,6 @@ pub enum DisconnectReason {
     Binary,
     /// The miner sent too many requests without logging in.
     Chatty,
-    /// The address exceeded its rate limit on requests.
-    TooFast,
     NoHandshake,
     /// An HTTP request arrived on a port for a line protocol.
     Http,
@@ -71,7 +69,6 @@ impl DisconnectReason {
             Self::Oversized => "oversized",
             Self::Binary => "binary",
             Self::Chatty => "chatty",
-            Self::TooFast => "too_fast",
             Self::NoHandshake => "no_handshake",
             Self::Http => "http",
             Self::NoWebSocket => "no_websocket",

@@ -11,6 +11,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::net::IpAddr;
 
+use raftpool_net::ip::is_private;
 use raftpool_net::limit::source_of;
 
 use crate::abuse::decrement;
@@ -119,7 +120,11 @@ impl<T> FairQueue<T> {
             Standing::Failing => &mut self.failing,
         };
         let source_count = tier.by_source.get(&lane.source).copied();
-        if source_count.unwrap_or_default() >= self.limits.per_source_max {
+        // Strangers can share an address, so each connection may queue one item regardless.
+        if source_count.unwrap_or_default() >= self.limits.per_source_max
+            && !is_private(lane.source)
+            && tier.has_items_of(lane)
+        {
             return PushResult::SourceFull(item);
         }
         let mut displaced = None;
@@ -207,6 +212,10 @@ struct Lanes<T> {
 impl<T> Tier<T> {
     fn new() -> Self {
         Self { groups: HashMap::new(), turns: VecDeque::new(), by_source: HashMap::new(), items: 0 }
+    }
+
+    fn has_items_of(&self, lane: Lane) -> bool {
+        self.groups.get(&lane.group()).is_some_and(|it| it.lanes.contains_key(&lane.connection))
     }
 
     fn push(&mut self, lane: Lane, item: T) {
@@ -395,11 +404,25 @@ mod tests {
         for connection in 0..3 {
             assert_eq!(queue.push(new(connection, 1), 1), PushResult::Queued);
         }
-        assert_eq!(queue.push(new(9, 1), 2), PushResult::SourceFull(2));
+        assert_eq!(queue.push(new(2, 1), 2), PushResult::SourceFull(2));
         assert_eq!(queue.push(new(9, 2), 3), PushResult::Queued);
         queue.pop();
-        assert_eq!(queue.push(new(9, 1), 4), PushResult::Queued);
+        assert_eq!(queue.push(new(2, 1), 4), PushResult::Queued);
         assert_eq!(drain(&mut queue), [3, 1, 1, 4]);
+    }
+
+    #[test]
+    fn flood_does_not_reject_the_share_of_another_connection_at_its_address() {
+        for lane in [proven, suspect] {
+            let mut queue = queue(100, 3);
+            let queued = (0..9).filter(|_| queue.push(lane(1), 'f') == PushResult::Queued).count();
+            assert_eq!(queued, 3);
+            assert_eq!(queue.push(lane(2), 'h'), PushResult::Queued);
+            assert_eq!(queue.push(lane(2), 'h'), PushResult::SourceFull('h'));
+        }
+        let mut queue = queue(100, 3);
+        let forwarded = Lane { source: IpAddr::from([127, 0, 0, 1]), ..proven(1) };
+        assert!((0..9).all(|_| queue.push(forwarded, 'f') == PushResult::Queued));
     }
 
     #[test]

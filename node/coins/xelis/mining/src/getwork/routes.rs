@@ -21,7 +21,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use raftpool_stratum::login::{is_difficulty, is_password_separator, read_difficulty};
 use raftpool_stratum::{
-    Client, Grant, RejectionKind, RequestRejection, StratumServer, TOO_MANY_REQUESTS, clean_agent,
+    Client, Grant, RejectionKind, RequestRejection, StratumServer, clean_agent,
 };
 use tokio::time::Instant;
 
@@ -124,10 +124,6 @@ impl GetworkAcceptor {
         upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
     ) -> Response {
         let remote = request.remote;
-        if !self.context.allows_request(remote) {
-            self.context.note_rejected_request(remote, RejectionKind::TooMany, TOO_MANY_REQUESTS);
-            return error_response(StatusCode::SERVICE_UNAVAILABLE, TOO_MANY_REQUESTS);
-        }
         if request.worker.chars().count() > WORKER_CHARS_MAX {
             let message = format!("the worker name is longer than {WORKER_CHARS_MAX} characters");
             return self.malformed(remote, message);

@@ -8,7 +8,7 @@ use bytes::BytesMut;
 use raftpool_ledger::command::RejectReason;
 use raftpool_stratum::{
     Client, DisconnectReason, LinePacing, LineSession, MalformedLines, Next, Protocol,
-    RejectionKind, RequestId, RequestRejection, ShareResponse, SubmittedShare, TOO_MANY_REQUESTS,
+    RejectionKind, RequestId, RequestRejection, ShareResponse, SubmittedShare,
 };
 
 use crate::coin::{Context, Xelis};
@@ -76,10 +76,6 @@ impl LineSession<Xelis> for Session {
                 let message = "too many requests before authorization";
                 self.reject_line(RejectionKind::TooMany, message, context, out);
                 return Next::Close(DisconnectReason::Chatty);
-            }
-            if !context.allows_request(self.client.remote()) {
-                self.reject_line(RejectionKind::TooMany, TOO_MANY_REQUESTS, context, out);
-                return Next::Close(DisconnectReason::TooFast);
             }
         }
         match messages::parse(line) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use raftpool_stratum::{
     Client, DisconnectReason, LinePacing, LineSession, MalformedLines, Next, RejectionKind,
-    RequestRejection, ShareResponse, TOO_MANY_REQUESTS, clean_agent,
+    RequestRejection, ShareResponse, clean_agent,
 };
 
 use super::messages::{self, Handshake, Message};
@@ -113,11 +113,7 @@ impl Session {
 
     /// Handles the first message, which must be a valid handshake. There is no second attempt.
     fn handle_first_message(&mut self, line: &str, context: &Context, out: &mut BytesMut) -> Next {
-        let is_allowed = context.allows_request(self.client.remote());
         let (kind, error, reason) = match messages::parse(line) {
-            _ if !is_allowed => {
-                (RejectionKind::TooMany, TOO_MANY_REQUESTS, DisconnectReason::TooFast)
-            }
             Ok(Message::Handshake(handshake)) => {
                 let Err(rejection) = self.handshake(&handshake, context) else {
                     return Next::Continue;

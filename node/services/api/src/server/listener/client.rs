@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-use raftpool_net::limit::{ConnectionLimiter, Permit};
+use raftpool_net::limit::{ConnectionLimiter, Permit, source_of};
 
 use super::idle::{IdleConnections, Slot};
 use crate::foundation::client_ip::is_in_networks;
@@ -13,7 +13,6 @@ use crate::foundation::client_ip::is_in_networks;
 #[derive(Clone)]
 pub(super) struct Gate {
     connections: ConnectionLimiter,
-    per_ip_max: usize,
     idle: Arc<IdleConnections>,
     /// Networks of proxies, which are exempt from the per-IP limit.
     proxies: Arc<[IpNet]>,
@@ -34,7 +33,7 @@ pub(super) struct Client {
 impl Gate {
     pub(super) fn new(open_max: usize, per_ip_max: usize, proxies: &[IpNet]) -> Self {
         let connections = ConnectionLimiter::new(open_max, per_ip_max);
-        Self { connections, per_ip_max, idle: Arc::default(), proxies: proxies.into() }
+        Self { connections, idle: Arc::default(), proxies: proxies.into() }
     }
 
     /// Admits a new connection unless a limit is reached.
@@ -50,16 +49,17 @@ impl Gate {
     }
 
     fn permit(&self, peer: SocketAddr, is_proxy: bool) -> Option<Permit> {
-        if self.connections.is_full() {
+        if !is_proxy && self.connections.is_full_for(peer.ip()) {
+            // Strangers can share an address, so idle connections must not keep them out.
+            self.idle.evict_of(source_of(peer.ip()));
+        } else if self.connections.is_full() {
             let held = self.connections.open_of(peer.ip());
             // A client with many requests in progress must not evict a miner that is about to send
             // its only one.
-            if is_proxy || held < self.per_ip_max {
-                self.idle.evict(|client| self.connections.open_of(client) >= held);
-            }
+            self.idle.evict(|client| self.connections.open_of(client) >= held);
         }
         if is_proxy {
-            self.connections.admit_proxy(peer.ip())
+            self.connections.admit_exempt(peer.ip())
         } else {
             self.connections.admit(peer.ip())
         }
@@ -106,11 +106,22 @@ mod tests {
         let clients = [1, 2, 2, 2].map(|host| connect(&gate, host).unwrap());
         let _request = clients[1].slot.open.begin();
         assert!(is_open(&clients[1]));
-        assert!(connect(&gate, 2).is_none(), "at its own limit, which evicts nobody");
         let newcomer = connect(&gate, 3).unwrap();
         assert_eq!(clients.each_ref().map(is_open), [true, true, false, true]);
         drop((clients, newcomer));
         assert_eq!(gate.connections.open(), 0);
+    }
+
+    #[test]
+    fn address_at_its_limit_evicts_only_its_own_idle_connection() {
+        let gate = Gate::new(9, 2, &[]);
+        let clients = [1, 2, 2].map(|host| connect(&gate, host).unwrap());
+        let neighbour = connect(&gate, 2).unwrap();
+        assert_eq!(clients.each_ref().map(is_open), [true, false, true]);
+        let _requests = [&clients[2], &neighbour].map(|client| client.slot.open.begin());
+        assert!(is_open(&clients[2]) && is_open(&neighbour));
+        assert!(connect(&gate, 2).is_none(), "all of its connections are busy");
+        assert!(is_open(&clients[0]));
     }
 
     #[test]

@@ -55,6 +55,16 @@ impl IdleConnections {
         }
     }
 
+    /// Evicts the oldest idle connection of `client`.
+    pub(super) fn evict_of(&self, client: IpAddr) {
+        let mut by_client = lock(&self.by_client);
+        if let Some(number) = by_client.get(&client).and_then(|it| it.keys().next().copied())
+            && let Some((_permit, waker)) = remove(&mut by_client, client, number)
+        {
+            waker.wake();
+        }
+    }
+
     fn take(&self, client: IpAddr, number: u64) -> Option<Permit> {
         remove(&mut lock(&self.by_client), client, number).map(|(permit, _)| permit)
     }

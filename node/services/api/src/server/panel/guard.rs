@@ -24,7 +24,7 @@ use crate::foundation::{Problem, problem};
 use crate::server::coin_routing::Unserved;
 use crate::server::public::guard::HEADERS;
 
-/// Maximum requests per minute from one IP address, excluding static assets.
+/// Maximum requests per minute from one public IP address, excluding static assets.
 const REQUESTS_PER_MINUTE_MAX: u32 = 1_200;
 /// Long enough for a password to wait for hashing, or a change for an election.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(40);
@@ -100,7 +100,7 @@ impl Guard {
         let ip = ip.ok_or_else(|| Problem::new(problem::FORBIDDEN, detail))?;
         let is_file = request.uri().path().starts_with("/assets/");
         let rate_limiter = self.rate_limiter.as_ref().filter(|_| !is_file);
-        rate_limiter.and_then(|rate_limiter| rate_limiter.count(ip).1).map_or(Ok(()), Err)
+        rate_limiter.and_then(|rate_limiter| rate_limiter.count_public(ip).1).map_or(Ok(()), Err)
     }
 
     /// Prevents DNS rebinding: an attacker can point a host name at this server, but cannot make

@@ -153,10 +153,7 @@ fn check_rate_limit(guard: &Guard, request: &Request) -> (Option<RemainingQuota>
     let is_limited = path.starts_with("/api/") || compatibility::is_root_endpoint(path);
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
     match (&guard.rates, peer) {
-        (Some(rates), Some(ConnectInfo(peer))) if is_limited => {
-            let (quota, rejection) = rates.count(peer.ip());
-            (Some(quota), rejection)
-        }
+        (Some(rates), Some(ConnectInfo(peer))) if is_limited => rates.count_public(peer.ip()),
         _ => (None, None),
     }
 }

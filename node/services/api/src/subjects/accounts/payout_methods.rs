@@ -4,6 +4,8 @@
 //! so one user cannot select another's account or open its form. The form is closed once complete,
 //! because it sets the bank account behind the ID that the wallet signs.
 
+use std::net::{IpAddr, Ipv6Addr};
+
 use axum::response::Response;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::by_user::Change;
@@ -11,6 +13,7 @@ use raftpool_ledger::command::{Provider, SetDestination};
 use raftpool_ledger::sales::{awaits_signature, provider_title};
 use raftpool_ledger::users::{addresses_in, pending_until_ms};
 use raftpool_ledger::view::LedgerView;
+use raftpool_net::ip::is_private;
 use raftpool_secrets::Purpose;
 
 use super::addresses::canonical;
@@ -91,7 +94,7 @@ pub(crate) async fn start_stripe_onboarding(
 ) -> Result<Response, Problem> {
     caller.require_step_up()?;
     // Each request can create an account at Stripe.
-    caller.count_attempt()?;
+    count_gateway_call(&caller)?;
     let (service, input) = (&caller.service, parse_body(body)?);
     eligible(&caller, &address, Provider::Stripe).await?;
     let country = country(&input.country.unwrap_or_default())?;
@@ -166,9 +169,18 @@ async fn eligible(caller: &Caller, typed: &str, provider: Provider) -> Result<St
     Ok(miner)
 }
 
+/// Limits the calls to a gateway, whose own rate limit the pool's sales need. Behind a private
+/// address, each account counts as an IPv6 network.
+fn count_gateway_call(caller: &Caller) -> Result<(), Problem> {
+    let account = IpAddr::from(Ipv6Addr::from_bits(u128::from(caller.user) << 64));
+    let source = if is_private(caller.ip) { account } else { caller.ip };
+    let attempts = caller.service.attempts.as_ref();
+    attempts.and_then(|attempts| attempts.count(source).1).map_or(Ok(()), Err)
+}
+
 /// Returns a ticket's Stripe account if it can receive transfers.
 async fn onboarded(caller: &Caller, ticket: &str) -> Result<String, Problem> {
-    caller.count_attempt()?;
+    count_gateway_call(caller)?;
     let account = account_of(caller, ticket)?;
     let gateways = &caller.service.accounts.deps.gateways;
     let is_ready = gateways.is_stripe_account_ready(&account).await;

@@ -89,7 +89,7 @@ pub(crate) async fn register_account(
         user_id,
         name: name.clone(),
         sealed_password: service.seal(Purpose::PASSWORD, user_id, &password::decoy()),
-        network_hash: service.network_hash(request.ip),
+        network_hash: service.quota_hash(request.ip, user_id),
         // The browser sends the time zone automatically, so an unknown one is not an error.
         time_zone: input
             .time_zone

@@ -260,7 +260,7 @@ async fn mail_all(request: &AccountRequest, name: String) -> Result<(), Problem>
             user_id,
             contact_id: contact.id,
             is_reset: true,
-            network_hash: service.network_hash(request.ip),
+            network_hash: service.quota_hash(request.ip, user_id),
             ..CountMessage::default()
         });
         let is_mailbox = contact.channel() == Channel::Email && contact.confirmed_at_ms > 0;

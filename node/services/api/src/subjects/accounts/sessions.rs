@@ -135,6 +135,7 @@ async fn open(request: &AccountRequest, input: AccountLogIn) -> Result<Response,
     service.linearize().await?;
     let user = find_login_user(request, &input).await?;
     let factors = Factors { password: input.password, code: input.code, passkey: input.passkey };
+    // The clients behind a private address share one source, or nothing would bound their guesses.
     let source_id = short_id(&service.network_hash(request.ip));
     let (user, proof) = proof::check(request, lane, user, factors, source_id).await?;
     let session = NewSession::new(request, user.id).await?;

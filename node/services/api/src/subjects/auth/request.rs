@@ -73,10 +73,10 @@ impl AccountRequest {
     }
 
     /// Counts an attempt that costs a hash or could guess a secret. Fails if the client's network
-    /// exceeds its rate limit.
+    /// exceeds its rate limit. A private address has none; the account's locks bound its guesses.
     pub(crate) fn count_attempt(&self) -> Result<(), Problem> {
         let attempts = self.service.attempts.as_ref();
-        let rejection = attempts.and_then(|attempts| attempts.count(self.ip).1);
+        let rejection = attempts.and_then(|attempts| attempts.count_public(self.ip).1);
         rejection.map_or(Ok(()), Err)
     }
 

@@ -8,6 +8,7 @@ use raftpool_ledger::command::{CredentialKind, GuessSource};
 use raftpool_ledger::users::normalize_user_name;
 use raftpool_ledger::view::{LedgerView, User};
 use raftpool_ledger::{Clock, Cluster, Rejection, StateError, UserRejection, compose};
+use raftpool_net::ip::is_private;
 use raftpool_net::limit::source_of;
 use raftpool_secrets::{Keyring, Purpose};
 use tokio::sync::Semaphore;
@@ -139,6 +140,16 @@ impl UserService {
         let network = source_of(ip).to_string();
         let hash = self.keys().hash(Purpose::NETWORK, &[network.as_bytes()]);
         hash.to_vec()
+    }
+
+    /// Returns the hash under which the daily quotas per network count a request for `user`. A
+    /// private address may stand for all visitors, so there each account counts as a network.
+    pub(crate) fn quota_hash(&self, ip: IpAddr, user: u64) -> Vec<u8> {
+        if !is_private(ip) {
+            return self.network_hash(ip);
+        }
+        let account = format!("account {user}");
+        self.keys().hash(Purpose::NETWORK, &[account.as_bytes()]).to_vec()
     }
 
     /// Returns the source under which a client's failed guesses are counted.

@@ -39,7 +39,7 @@ pub(super) async fn send_code(
         sealed: service.seal(Purpose::CONTACT, caller.user, recipient.to_plaintext().as_bytes()),
         fingerprint: fingerprint(service, &recipient),
         code_hash: code_hash.to_vec(),
-        network_hash: service.network_hash(caller.ip),
+        network_hash: service.quota_hash(caller.ip, caller.user),
         sms_per_day_max: service.accounts.sender().sms_daily_max(),
     };
     let index = caller.change(Change::AddContact(contact)).await?;

@@ -103,7 +103,7 @@ pub(crate) async fn test_contact(
         user_id: caller.user,
         contact_id: id,
         is_reset: false,
-        network_hash: service.network_hash(caller.ip),
+        network_hash: service.quota_hash(caller.ip, caller.user),
         sms_per_day_max: service.accounts.sender().sms_daily_max(),
     };
     service.propose(Body::CountMessage(count)).await?;

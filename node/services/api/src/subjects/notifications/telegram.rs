@@ -39,7 +39,7 @@ pub(crate) async fn create_telegram_link(
         // No recipient is known yet, so the contact must not collide with any other.
         fingerprint: hash.clone(),
         code_hash: hash,
-        network_hash: service.network_hash(caller.ip),
+        network_hash: service.quota_hash(caller.ip, caller.user),
         sms_per_day_max: service.accounts.sender().sms_daily_max(),
     };
     let index = caller.change(Change::AddContact(contact)).await?;

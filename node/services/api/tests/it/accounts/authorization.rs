@@ -103,6 +103,23 @@ async fn login_attempts_are_throttled_per_network() -> Result<()> {
     other.log_in(NAME, PASSWORD).await?.expect(201).map(drop)
 }
 
+#[tokio::test]
+async fn private_address_has_no_rate_limit_but_its_guesses_lock_the_password() -> Result<()> {
+    let (pool, _) = setup().await?;
+    let stranger = pool.browser();
+    for _ in 0..100 {
+        assert_ne!(stranger.post(&path("session"), json!({})).await?.status, 429);
+    }
+    pool.browser().log_in(NAME, PASSWORD).await?.expect(201)?;
+    // Each guess comes over a new connection, and the clock stands still.
+    let guesses = (0..6).map(|_| async { pool.browser().log_in(NAME, "a wrong guess").await });
+    futures_util::future::try_join_all(guesses).await?;
+    pool.browser().log_in(NAME, PASSWORD).await?.expect(401)?;
+    let proxied = behind_proxy(&pool).await?;
+    let elsewhere = through_proxy(&proxied, "https", "192.0.2.7");
+    elsewhere.log_in(NAME, PASSWORD).await?.expect(201).map(drop)
+}
+
 /// The access that a request requires. Each level includes the previous ones.
 #[derive(Debug, Clone, Copy, PartialEq, PartialOrd)]
 enum AccessLevel {

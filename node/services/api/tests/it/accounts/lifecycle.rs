@@ -67,18 +67,24 @@ async fn rejected_registration_gives_reason_and_writes_nothing() -> Result<()> {
 }
 
 #[tokio::test]
-async fn daily_registration_limit_per_network_spans_all_nodes() -> Result<()> {
+async fn daily_registration_limit_spans_all_nodes_and_exempts_private_addresses() -> Result<()> {
     let pool = TestPool::with_accounts().await?;
+    let node = || pool.add_node(keys(), crate::support::trust_loopback, |cluster| cluster);
+    let (first, second) = (node().await?, node().await?);
+    let register = async |node: &TestPool, ip: &str, name: &str| {
+        let browser = node.browser().with("x-forwarded-proto", "https").with("x-forwarded-for", ip);
+        browser.post(ACCOUNT, json!({"name": name, "password": PASSWORD})).await
+    };
     for number in 0..10 {
-        pool.register(&format!("farm-{number}")).await?;
+        register(&first, "192.0.2.7", &format!("farm-{number}")).await?.expect(201)?;
+        pool.register(&format!("forwarded-{number}")).await?;
     }
-    let other = other_node(&pool).await?;
-    let body = json!({"name": NAME, "password": PASSWORD});
-    let reply = other.browser().post(ACCOUNT, body).await?;
+    pool.register("forwarded-too").await?;
+    let reply = register(&second, "192.0.2.7", NAME).await?;
     assert_eq!(reply.code(), "too_many_requests");
     let wait_s: u64 = reply.headers["retry-after"].to_str()?.parse()?;
     pool.clock.advance(wait_s * 1_000);
-    other.register(NAME).await.map(drop)
+    register(&second, "192.0.2.7", NAME).await?.expect(201).map(drop)
 }
 
 #[tokio::test]

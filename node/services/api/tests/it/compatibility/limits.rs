@@ -6,7 +6,7 @@ use raftpool_ledger::command::{RecordBlock, Scheme, Share};
 use serde_json::json;
 
 use super::{POOL, POOL_V2, column, get};
-use crate::support::{ALICE, NOW_MS, TestPool};
+use crate::support::{ALICE, NOW_MS, TestPool, trust_loopback};
 
 fn record_solo_block(pool: &TestPool, height: u64) -> Result<()> {
     let share = Share {
@@ -87,7 +87,11 @@ async fn invalid_requests_get_json_errors_and_pages_are_still_served() -> Result
 
 #[tokio::test]
 async fn both_apis_share_the_rate_limit_and_cors_setting() -> Result<()> {
-    let pool = TestPool::with(|config| config.requests_per_minute_per_ip_max = 4).await?;
+    let pool = TestPool::with(|config| {
+        trust_loopback(config);
+        config.requests_per_minute_per_ip_max = 4;
+    });
+    let pool = pool.await?.with_public_visitor()?;
     for path in ["/stats", "/api/pools"] {
         let response = pool.get_with(path, &[("origin", "https://list.example")]).await?;
         assert_eq!(response.status(), 200);

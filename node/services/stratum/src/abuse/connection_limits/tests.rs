@@ -10,41 +10,76 @@ fn admit(
     limits.admit_from(ip.parse().unwrap())
 }
 
+/// Admits a connection that cannot be evicted.
+fn working(limits: &Arc<ConnectionLimits>, ip: &str) -> ConnectionPermit {
+    let permit = admit(limits, ip).ok().unwrap();
+    permit.ticket().note_work();
+    permit
+}
+
 #[test]
 fn permits_are_limited_in_total_and_per_address_and_released() {
     let limits = limits(|config| {
         (config.section.connections_max, config.section.connections_per_ip_max) = (3, 2);
     });
-    let first = admit(&limits, "127.0.0.1").ok().unwrap();
-    let _second = admit(&limits, "::ffff:127.0.0.1").ok().unwrap();
-    let rejection = admit(&limits, "127.0.0.1").err();
-    assert_eq!(rejection, Some(ConnectionRejection::AddressFull));
-    let third = admit(&limits, "127.0.0.2").ok().unwrap();
-    for permit in [&first, &_second, &third] {
-        permit.ticket().note_work();
-    }
-    assert_eq!(admit(&limits, "127.0.0.3").err(), Some(ConnectionRejection::NodeFull));
+    let first = working(&limits, "192.0.2.1");
+    let _second = working(&limits, "::ffff:192.0.2.1");
+    assert_eq!(admit(&limits, "192.0.2.1").err(), Some(ConnectionRejection::AddressFull));
+    let _third = working(&limits, "192.0.2.2");
+    assert_eq!(admit(&limits, "192.0.2.3").err(), Some(ConnectionRejection::NodeFull));
     drop(first);
     assert_eq!(limits.open(), 2);
-    assert!(admit(&limits, "127.0.0.1").is_ok());
+    assert!(admit(&limits, "192.0.2.1").is_ok());
 }
 
 #[test]
 fn addresses_of_one_network_share_a_limit() {
     let limits = limits(|config| config.section.connections_per_network_max = 2);
-    let first = admit(&limits, "198.51.100.1").ok().unwrap();
-    let _second = admit(&limits, "198.51.100.2").ok().unwrap();
+    let first = working(&limits, "198.51.100.1");
+    let _second = working(&limits, "198.51.100.2");
     let rejection = admit(&limits, "198.51.100.3").err();
     assert_eq!(rejection, Some(ConnectionRejection::NetworkFull));
     assert!(admit(&limits, "198.51.101.3").is_ok());
     drop(first);
     assert!(admit(&limits, "198.51.100.3").is_ok());
 
-    let _first = admit(&limits, "2001:db8::1").ok().unwrap();
-    let _second = admit(&limits, "2001:db8::2:1").ok().unwrap();
+    let _both = ["2001:db8::1", "2001:db8::2:1"].map(|ip| working(&limits, ip));
     let rejection = admit(&limits, "2001:db8::ffff:ffff:1").err();
     assert_eq!(rejection, Some(ConnectionRejection::NetworkFull));
     assert!(admit(&limits, "2001:db8:0:1::1").is_ok());
+}
+
+#[test]
+fn full_address_or_network_evicts_its_oldest_connection_without_work() {
+    for newcomer in ["192.0.2.1", "192.0.2.2"] {
+        let limits = limits(|config| {
+            config.section.connections_per_ip_max = 3;
+            config.section.connections_per_network_max = 3;
+        });
+        let connect = |ip| admit(&limits, ip).ok().unwrap();
+        let (elsewhere, mining) = (connect("198.51.100.1"), working(&limits, "192.0.2.1"));
+        let (idle, arriving) = (connect("::ffff:192.0.2.1"), connect("192.0.2.1"));
+        assert!(idle.ticket().try_authorize(true));
+        let newcomer = connect(newcomer);
+        let all = [&elsewhere, &mining, &idle, &arriving, &newcomer];
+        assert_eq!(all.map(is_evicted), [false, false, true, false, false]);
+        drop(idle);
+        assert_eq!(limits.open.lock().connections.closing(), 0);
+        assert_eq!((limits.open(), limits.by_network.open()), (4, 4));
+    }
+}
+
+#[test]
+fn private_address_has_no_limit_of_its_own() {
+    let limits = limits(|config| {
+        config.section.connections_per_ip_max = 1;
+        config.section.connections_per_network_max = 1;
+        config.section.connects_per_minute_per_ip_max = 1;
+    });
+    for ip in ["127.0.0.1", "::1", "::ffff:172.17.0.1", "fd00::1"] {
+        let _all = [(); 20].map(|()| working(&limits, ip));
+        assert_eq!(limits.open(), 20);
+    }
 }
 
 #[test]
@@ -63,33 +98,12 @@ fn only_the_reconnecting_address_is_rate_limited() {
 }
 
 #[test]
-fn requests_without_authorization_are_limited_by_address_and_by_network() {
-    let limits = limits(|config| {
-        config.section.connections_per_ip_max = 2;
-        config.section.connections_per_network_max = 5;
-        config.section.connects_per_minute_per_ip_max = 1;
-    });
-    let allowed = |ip: &str| {
-        let ip = ip.parse().unwrap();
-        (0..100).take_while(|_| limits.allows_request(ip)).count()
-    };
-    assert_eq!(allowed("198.51.100.1"), 8);
-    assert_eq!(allowed("198.51.100.2"), 8);
-    assert_eq!(allowed("198.51.100.3"), 4, "the rest of the network");
-    assert_eq!(allowed("198.51.101.3"), 8);
-    assert_eq!(allowed("2001:db8::1"), 8);
-    assert_eq!(allowed("2001:db8::2:1"), 8);
-    assert_eq!(allowed("2001:db8::3:1"), 4, "the rest of the /64");
-    assert_eq!(allowed("2001:db8:0:1::1"), 8);
-}
-
-#[test]
 fn permit_counts_only_for_the_first_address_that_claims_it() {
     let limits = limits(|config| config.section.connections_per_ip_max = 1);
-    let mut permit = admit(&limits, "10.0.0.1").ok().unwrap();
-    assert!(permit.claim([10, 0, 0, 2].into()).is_ok());
-    assert!(admit(&limits, "10.0.0.2").is_ok());
-    assert!(admit(&limits, "10.0.0.1").is_err());
+    let mut permit = working(&limits, "192.0.2.1");
+    assert!(permit.claim([192, 0, 2, 2].into()).is_ok());
+    assert!(admit(&limits, "192.0.2.2").is_ok());
+    assert!(admit(&limits, "192.0.2.1").is_err());
 }
 
 fn is_evicted(permit: &ConnectionPermit) -> bool {
@@ -155,10 +169,10 @@ fn rejected_connection_causes_no_eviction() {
     let limits = limits(|config| {
         (config.section.connections_max, config.section.connections_per_ip_max) = (2, 1);
     });
-    let first = admit(&limits, "127.0.0.1").ok().unwrap();
-    let _second = admit(&limits, "127.0.0.2").ok().unwrap();
-    let rejection = admit(&limits, "127.0.0.2").err();
+    let first = admit(&limits, "192.0.2.1").ok().unwrap();
+    let _second = working(&limits, "192.0.2.2");
+    let rejection = admit(&limits, "192.0.2.2").err();
     assert_eq!(rejection, Some(ConnectionRejection::AddressFull));
     assert!(!is_evicted(&first));
-    assert!(admit(&limits, "127.0.0.3").is_ok() && is_evicted(&first));
+    assert!(admit(&limits, "192.0.2.3").is_ok() && is_evicted(&first));
 }
