@@ -1,4 +1,5 @@
-//! The rule that passwords, sessions and tokens travel only over HTTPS or within one machine.
+//! The rule that passwords, sessions and tokens travel only over HTTPS, through Tor or within one
+//! machine.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -28,6 +29,8 @@ pub(crate) enum Transport {
     Encrypted,
     /// Unencrypted, but local to the machine.
     Loopback,
+    /// Plain HTTP to an onion service, which Tor encrypts as far as the operator's network.
+    Onion,
 }
 
 impl Transport {
@@ -70,9 +73,18 @@ impl Transport {
         if is_encrypted {
             return Some(Self::Encrypted);
         }
+        // A proxy can rewrite `Host`, but `Origin` names the page that the browser has opened.
+        let is_opened_at = |is_match: fn(&str) -> bool| {
+            header_text(headers, "host").is_some_and(is_match)
+                && headers.get(header::ORIGIN).is_none_or(|it| it.to_str().is_ok_and(is_match))
+        };
+        // A browser sends such a request only through Tor. A client that forges it exposes only its
+        // own secrets.
+        if is_opened_at(is_onion) && peer.is_some_and(is_private) {
+            return Some(Self::Onion);
+        }
         // A local proxy also delivers remote clients from the loopback address. A bare nginx
-        // `proxy_pass` adds no header and rewrites `Host`, but it uses HTTP/1.0, which no browser
-        // does.
+        // `proxy_pass` adds no header, but before 1.29.7 it uses HTTP/1.0, which no browser does.
         let is_direct = !is_from_proxy
             && request.version() != Version::HTTP_10
             && !PROXY_HEADERS.iter().any(|name| headers.contains_key(name));
@@ -80,9 +92,7 @@ impl Transport {
         let is_own_host = |peer: IpAddr| {
             peer.is_loopback() || (is_private(peer) && urls().iter().any(|url| is_loopback(url)))
         };
-        let is_local = is_direct
-            && header_text(headers, "host").is_some_and(is_loopback)
-            && peer.is_some_and(is_own_host);
+        let is_local = is_direct && is_opened_at(is_loopback) && peer.is_some_and(is_own_host);
         is_local.then_some(Self::Loopback)
     }
 }
@@ -119,6 +129,19 @@ fn is_loopback(text: &str) -> bool {
     })
 }
 
+/// Returns whether a URL or a `host:port` string names an onion service.
+pub(crate) fn is_onion(text: &str) -> bool {
+    host_of(text).is_some_and(|host| host.rsplit_once('.').is_some_and(|(_, top)| top == "onion"))
+}
+
+/// Returns whether a URL or a `host:port` string may lead to the pool from the internet.
+pub(crate) fn is_public(text: &str) -> bool {
+    host_of(text).is_some_and(|host| match host.trim_matches(['[', ']']).parse() {
+        Ok(ip) => !is_private(ip),
+        Err(_) => host.contains('.') && !is_loopback(text),
+    })
+}
+
 /// Marks a response that streams for as long as the client listens, which exempts it from the
 /// connection's maximum age.
 #[derive(Debug, Clone, Default)]
@@ -140,6 +163,28 @@ mod tests {
     use axum::body::Body;
 
     use super::*;
+
+    #[test]
+    fn origin_must_agree_with_a_loopback_or_onion_host() {
+        let (local, onion) = (Some(Transport::Loopback), Some(Transport::Onion));
+        for (peer, host, origin, expected) in [
+            ("127.0.0.1:1", "127.0.0.1:8000", "http://localhost:5173", local),
+            ("127.0.0.1:1", "127.0.0.1:8000", "http://pool.example", None),
+            ("127.0.0.1:1", "127.0.0.1:8000", "https://pool.example", None),
+            ("127.0.0.1:1", "127.0.0.1:8000", "null", None),
+            ("127.0.0.1:1", "pool.onion", "http://pool.onion", onion),
+            ("172.18.0.2:1", "POOL.onion:8000", "http://pool.onion:8000", onion),
+            ("203.0.113.7:1", "pool.onion", "http://pool.onion", None),
+            ("127.0.0.1:1", "pool.onion", "http://pool.onion.example", None),
+            ("127.0.0.1:1", "pool.onion.example", "http://pool.onion", None),
+        ] {
+            let request = Request::builder().header("host", host).header("origin", origin);
+            let mut request = request.body(Body::empty()).unwrap();
+            request.extensions_mut().insert(ConnectInfo(peer.parse::<SocketAddr>().unwrap()));
+            let found = Transport::detect(&request, &[], Vec::new);
+            assert_eq!(found, expected, "{peer} {host} {origin}");
+        }
+    }
 
     #[test]
     fn private_peer_is_local_only_to_a_pool_published_on_loopback() {

@@ -20,7 +20,8 @@ const LAYERS: &[(&str, &[&str])] = &[
     (
         "subjects",
         &[
-            "auth backups bans branding cluster coins payouts price series tokens workers",
+            "auth",
+            "backups bans branding cluster coins payouts price series tokens workers",
             "gateways groups health network settings",
             "audit finance notifications",
             "blocks",

@@ -55,25 +55,49 @@ async fn pool_shows_a_daemons_position_and_an_alarms_kind() -> anyhow::Result<()
     Ok(())
 }
 
-#[tokio::test]
-async fn private_mining_address_is_offered_only_to_private_visitors() -> anyhow::Result<()> {
+const LAN_URL: &str = "http://10.9.8.6:8000";
+
+/// Returns a cluster whose nodes mine at a private address.
+async fn private_nodes(api_url: &str) -> Arc<TestControl> {
     let mut status = TestControl::default().status().await;
     for public in status.nodes.iter_mut().filter_map(|node| node.public.as_mut()) {
         public.endpoints[0].host = Some("10.9.8.7".into());
+        public.api_url = Some(api_url.into());
     }
-    let control = Arc::new(TestControl { status: Some(status), ..TestControl::default() });
-    let proxies = vec!["127.0.0.1/32".parse()?];
-    let coin = CoinDeps { control, ..monero_deps() };
-    let pool = TestPool::with_supported_coin(coin, |it| it.proxied_from = proxies).await?;
+    Arc::new(TestControl { status: Some(status), ..TestControl::default() })
+}
+
+#[tokio::test]
+async fn private_mining_address_is_not_offered_to_visitors_from_the_internet() -> anyhow::Result<()>
+{
+    let coin = CoinDeps { control: private_nodes(LAN_URL).await, ..monero_deps() };
+    let pool = TestPool::with_supported_coin(coin, crate::support::trust_loopback).await?;
+    let pool = pool.with_public_visitor()?;
     add_monero(&pool)?;
-    for (path, visitor, is_shown) in [
-        ("connect", "192.168.1.2", true),
-        ("connect", "203.0.113.9", false),
-        ("stats", "203.0.113.9", false),
+    for path in ["connect", "stats"] {
+        let text = pool.get(&format!("/api/v1/coins/monero/{path}")).await?.text().await?;
+        assert!(text.contains("5077") && !text.contains("10.9.8.7"), "{path}: {text}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn private_mining_address_is_offered_only_by_a_pool_without_a_public_name()
+-> anyhow::Result<()> {
+    for (api_url, host, has_site_url, is_shown) in [
+        (LAN_URL, "localhost", false, true),
+        (LAN_URL, "localhost", true, false),
+        (LAN_URL, "pool.onion", false, false),
+        ("https://pool.example", "localhost", false, false),
     ] {
-        let path = format!("/api/v1/coins/monero/{path}");
-        let text = pool.get_with(&path, &[("x-forwarded-for", visitor)]).await?.text().await?;
-        assert!(text.contains("5077") && text.contains("10.9.8.7") == is_shown, "{path}: {text}");
+        let control = private_nodes(api_url).await;
+        let pool = TestPool::with_deps(crate::support::NOW_MS, move |deps| {
+            deps.coins[0].control = control;
+            deps.accounts.take_if(|_| !has_site_url);
+        });
+        let pool = pool.await?;
+        let text = pool.get_with("/api/v1/connect", &[("host", host)]).await?.text().await?;
+        assert!(text.contains("5077") && text.contains("10.9.8.7") == is_shown, "{host}: {text}");
     }
     Ok(())
 }

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 
 use super::tls::ApiTls;
 use crate::foundation::client_ip::is_in_networks;
-use crate::foundation::transport::PROXY_HEADERS;
+use crate::foundation::transport::{PROXY_HEADERS, is_onion};
 use crate::site;
 
 /// Marks a request that did not arrive directly over plain HTTP.
@@ -91,8 +91,8 @@ impl HttpsPolicy {
     }
 }
 
-/// Returns whether a host can be expected to have a certificate. IP addresses and local names, such
-/// as those of a tunnel, cannot.
+/// Returns whether a host can be expected to have a certificate. IP addresses, onion services and
+/// local names, such as those of a tunnel, cannot.
 fn is_public_name(host: &str) -> bool {
     let name = match host.rsplit_once(':') {
         Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,
@@ -103,6 +103,7 @@ fn is_public_name(host: &str) -> bool {
     name.bytes().all(is_plain)
         && name.trim_matches('.').contains('.')
         && !name.ends_with(".localhost")
+        && !is_onion(name)
         && name.parse::<IpAddr>().is_err()
 }
 
@@ -113,6 +114,7 @@ mod tests {
     #[test]
     fn only_public_host_names_are_redirected() {
         for (host, is_public) in [
+            ("pool.onion", false),
             ("pool.example", true),
             ("eu-1.pool.example:8000", true),
             ("localhost:8000", false),

@@ -96,7 +96,7 @@ impl AccountRequest {
     /// Returns a `Set-Cookie` value that stores a session for `time_ms`. Zero deletes the cookie.
     pub(crate) fn set_cookie(&self, session: &str, time_ms: u64) -> HeaderValue {
         let secure = match self.transport {
-            Transport::Loopback => "",
+            Transport::Loopback | Transport::Onion => "",
             Transport::Encrypted => "; Secure",
         };
         let (name, seconds) = (self.cookie_name(), time_ms / 1_000);
@@ -124,14 +124,15 @@ impl AccountRequest {
         name.unwrap_or_else(|| self.site().id)
     }
 
-    /// Cookies are not scoped by port, so each listener needs its own name. Loopback names omit
-    /// `__Host-`, because it requires `Secure`, which some browsers reject from `http://localhost`.
+    /// Cookies are not scoped by port, so each listener needs its own name. Names for plain HTTP
+    /// omit `__Host-`, because it requires `Secure`, which some browsers reject even from
+    /// `http://localhost`.
     fn cookie_name(&self) -> &'static str {
         match (self.service.listener, self.transport) {
-            (ListenerKind::Public, Transport::Loopback) => "raftpool",
-            (ListenerKind::Public, _) => "__Host-raftpool",
-            (ListenerKind::Panel, Transport::Loopback) => "raftpool-panel",
-            (ListenerKind::Panel, _) => "__Host-raftpool-panel",
+            (ListenerKind::Public, Transport::Encrypted) => "__Host-raftpool",
+            (ListenerKind::Public, _) => "raftpool",
+            (ListenerKind::Panel, Transport::Encrypted) => "__Host-raftpool-panel",
+            (ListenerKind::Panel, _) => "raftpool-panel",
         }
     }
 
@@ -148,7 +149,7 @@ impl AccountRequest {
         let host = self.header("host").unwrap_or_default();
         match self.transport {
             Transport::Encrypted => format!("https://{host}"),
-            Transport::Loopback => format!("http://{host}"),
+            Transport::Loopback | Transport::Onion => format!("http://{host}"),
         }
     }
 }

@@ -35,8 +35,8 @@ pub fn public_name_problems(cluster: &ClusterStatus) -> Vec<String> {
     problems.into_values().collect()
 }
 
-/// Removes the hosts that are private IP addresses, for a visitor from the internet. A node without a
-/// public name reports its listen address.
+/// Removes the hosts that are private IP addresses, for a visitor who may be on the internet. A node
+/// without a public name reports its listen address.
 pub(crate) fn remove_private_hosts(cluster: &mut ClusterStatus) {
     let nodes = cluster.nodes.iter_mut().filter_map(|node| node.public.as_mut());
     for endpoint in nodes.flat_map(|public| &mut public.endpoints) {

@@ -11,7 +11,9 @@ use raftpool_net::ip::is_private;
 use super::connect_types::Connect;
 use super::known_nodes::KnownNodes;
 use super::miner_addresses::remove_private_hosts;
-use super::types::Nodes;
+use super::types::{ClusterStatus, Nodes};
+use crate::auth::{Accounts, UserService};
+use crate::foundation::transport::{header_text, is_public};
 use crate::foundation::{App, Problem, QueryParams};
 
 pub(crate) async fn nodes(
@@ -30,7 +32,9 @@ pub(crate) async fn connect(
 ) -> Result<Json<Connect>, Problem> {
     let mut status = app.control.status().await;
     let visitor = parts.extensions.get::<ConnectInfo<SocketAddr>>();
-    if !visitor.is_some_and(|visitor| is_private(visitor.ip())) {
+    // Behind an unlisted proxy, every visitor has a private address.
+    let is_private_visitor = visitor.is_some_and(|visitor| is_private(visitor.ip()));
+    if !is_private_visitor || has_public_name(&app, &parts, &status) {
         remove_private_hosts(&mut status);
     }
     let mut connect = Connect::new(&app.about, status);
@@ -38,4 +42,18 @@ pub(crate) async fn connect(
     let name = app.branding_if_readable().await.map(|it| it.name);
     connect.pool_name = name.filter(|name| !name.is_empty()).or(connect.pool_name);
     Ok(Json(connect))
+}
+
+/// Returns whether the configuration or the request has a name for the pool on the internet.
+fn has_public_name(app: &App, parts: &Parts, status: &ClusterStatus) -> bool {
+    let accounts = parts.extensions.get::<UserService>().map(|service| &service.accounts);
+    let nodes = status.nodes.iter().filter_map(|node| node.public.as_ref()).flat_map(|node| {
+        let hosts = node.endpoints.iter().filter_map(|endpoint| endpoint.host.as_deref());
+        hosts.chain(node.api_url.as_deref())
+    });
+    nodes
+        .chain(app.about.main_site_url.as_deref())
+        .chain(accounts.and_then(Accounts::site_url))
+        .chain(header_text(&parts.headers, "host"))
+        .any(is_public)
 }

@@ -37,7 +37,7 @@ impl Sites {
         match (sites.is_empty(), transport) {
             (false, _) => Ok(Self(sites)),
             (true, Transport::Loopback) => Ok(Self(vec![LOCAL_SITE.to_owned()])),
-            (true, Transport::Encrypted) => Err(Problem::new(
+            (true, Transport::Encrypted | Transport::Onion) => Err(Problem::new(
                 problem::SITE_URL_REQUIRED,
                 "a signed message must name the pool's site; its operator must set accounts.url or \
                  public.main_site_url, because a proxy or a wildcard certificate provides no name",

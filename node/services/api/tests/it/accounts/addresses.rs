@@ -69,8 +69,11 @@ async fn challenge_is_single_use_and_bound_to_account_and_purpose() -> Result<()
 
 #[tokio::test]
 async fn challenge_names_accounts_site_when_requested_from_it() -> Result<()> {
-    let (_pool, browser) = setup().await?;
-    let page = browser.with("origin", "https://pool.example");
+    let (pool, _) = setup().await?;
+    let node = pool.add_node(keys(), crate::support::trust_loopback, |cluster| cluster).await?;
+    let page =
+        node.browser().with("x-forwarded-proto", "https").with("origin", "https://pool.example");
+    page.log_in(NAME, PASSWORD).await?.expect(201)?;
     let signed = page.sign("own", NAME, ALICE).await?;
     let text = signed["text"].as_str().context("a text")?;
     assert!(text.starts_with("Sign in at pool.example to "), "{text}");
@@ -81,10 +84,13 @@ async fn challenge_names_accounts_site_when_requested_from_it() -> Result<()> {
 async fn challenge_with_longest_name_and_site_fits_wallet_limit() -> Result<()> {
     let site = format!("{}.example", "s".repeat(56));
     let origin = format!("https://{site}");
-    let name = |config: &mut raftpool_api::ApiConfig| config.cors_origins = vec![origin.clone()];
+    let name = |config: &mut raftpool_api::ApiConfig| {
+        crate::support::trust_loopback(config);
+        config.cors_origins = vec![origin.clone()];
+    };
     let pool = TestPool::with_accounts().await?.add_node(keys(), name, |cluster| cluster).await?;
     for purpose in ["own", "reset"] {
-        let browser = pool.browser().with("origin", &origin);
+        let browser = pool.browser().with("x-forwarded-proto", "https").with("origin", &origin);
         let signed = browser.sign(purpose, &"n".repeat(32), ALICE).await?;
         let text = signed["text"].as_str().context("a text")?;
         assert!(text.contains(&site) && text.len() <= 255, "{text}");

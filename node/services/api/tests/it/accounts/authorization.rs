@@ -27,16 +27,17 @@ async fn cross_site_requests_cannot_change_or_read_an_account() -> Result<()> {
     let proposed = pool.cluster.proposal_count();
     let (tokens, body) = (path("tokens"), json!({"label": "script"}));
     let from = |site, origin: &str| browser.with("sec-fetch-site", site).with("origin", origin);
-    for (site, origin) in [
-        ("cross-site", "https://other.example"),
-        ("same-site", "http://127.0.0.1"),
-        ("", "http://127.0.0.1"),
-        ("", "null"),
-        ("", ""),
+    for (site, origin, code) in [
+        ("cross-site", "https://other.example", "tls_required"),
+        ("cross-site", "http://localhost", "cross_site"),
+        ("same-site", "http://127.0.0.1", "cross_site"),
+        ("", "http://127.0.0.1", "cross_site"),
+        ("", "null", "tls_required"),
+        ("", "", "cross_site"),
     ] {
         let page = from(site, origin);
-        assert_eq!(page.post(&tokens, body.clone()).await?.code(), "cross_site", "{site} {origin}");
-        assert_eq!(page.log_in(NAME, PASSWORD).await?.code(), "cross_site");
+        assert_eq!(page.post(&tokens, body.clone()).await?.code(), code, "{site} {origin}");
+        assert_eq!(page.log_in(NAME, PASSWORD).await?.code(), code);
         let read = page.get(ACCOUNT).await?;
         assert!(!read.headers.contains_key("access-control-allow-origin"));
         assert_eq!(read.headers["cache-control"], "no-store");
@@ -52,6 +53,9 @@ async fn credentials_require_tls_or_loopback() -> Result<()> {
     let proxied = behind_proxy(&pool).await?;
     for insecure in [
         pool.browser().with("host", "pool.example"),
+        // A bare `proxy_pass` of nginx 1.29.7 or newer.
+        pool.browser().with("origin", "http://pool.example"),
+        pool.browser().with("origin", "https://pool.example"),
         through_proxy(&pool, "https", "192.0.2.7"),
         through_proxy(&proxied, "http", "192.0.2.7"),
         through_proxy(&proxied, "", "127.0.0.2"),
@@ -73,6 +77,26 @@ async fn credentials_require_tls_or_loopback() -> Result<()> {
     let planted = cookie.strip_prefix("__Host-").context("the prefix")?;
     let victim = through_proxy(&proxied, "https", "192.0.2.8").with("cookie", planted);
     victim.get(ACCOUNT).await?.expect(401).map(drop)
+}
+
+#[tokio::test]
+async fn onion_site_logs_in_and_signs_over_plain_http() -> Result<()> {
+    let site = format!("{}.onion", "a".repeat(56));
+    let origin = format!("http://{site}");
+    let (pool, _) = setup().await?;
+    let name = |config: &mut ApiConfig| config.cors_origins = vec!["*".into(), origin.clone()];
+    let node = pool.add_node(keys(), name, |cluster| cluster).await?;
+    let browser = node.browser().with("host", &site).with("origin", &origin);
+    let reply = browser.with("sec-fetch-site", "").log_in(NAME, PASSWORD).await?;
+    let cookie = reply.headers["set-cookie"].to_str()?;
+    assert!(cookie.starts_with("raftpool=") && !cookie.contains("; Secure"), "{cookie}");
+    browser.get(ACCOUNT).await?.expect(200)?;
+    let signed = browser.sign("own", NAME, ALICE).await?;
+    let text = signed["text"].as_str().context("a text")?;
+    assert!(text.starts_with(&format!("Sign in at {site} to ")), "{text}");
+    let foreign = browser.with("sec-fetch-site", "").with("origin", "http://other.onion");
+    assert_eq!(foreign.log_in(NAME, PASSWORD).await?.code(), "cross_site");
+    Ok(())
 }
 
 #[tokio::test]

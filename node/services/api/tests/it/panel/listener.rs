@@ -107,17 +107,17 @@ async fn cross_site_post_changes_nothing() -> anyhow::Result<()> {
             .json(&json!({"reason": "a try"}))
     };
     let public_pages = fixture.pool.url("");
-    for (name, value) in [
-        ("sec-fetch-site", "cross-site"),
-        ("sec-fetch-site", "same-site"),
-        ("origin", "https://other.example"),
-        ("origin", public_pages.as_str()),
-        ("origin", "null"),
-        ("accept", "*/*"),
+    for (name, value, expected) in [
+        ("sec-fetch-site", "cross-site", "cross_site"),
+        ("sec-fetch-site", "same-site", "cross_site"),
+        ("origin", "https://other.example", "tls_required"),
+        ("origin", public_pages.as_str(), "cross_site"),
+        ("origin", "null", "tls_required"),
+        ("accept", "*/*", "cross_site"),
     ] {
         let response = pause().header(name, value).send().await?;
         assert!(!response.headers().contains_key("access-control-allow-origin"));
-        assert_eq!(response.json::<Value>().await?["code"], "cross_site", "{value}");
+        assert_eq!(response.json::<Value>().await?["code"], expected, "{value}");
     }
     assert_eq!(fixture.read("/status").await?["payouts_paused_reason"], Value::Null);
     let own = format!("http://{}", fixture.panel.local_addr());
