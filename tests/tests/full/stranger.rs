@@ -4,6 +4,7 @@
 //! `canary`.
 
 mod bucket;
+pub(super) mod shared_address;
 mod visitor;
 
 use std::net::{Ipv4Addr, SocketAddr};

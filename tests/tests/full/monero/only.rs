@@ -12,10 +12,13 @@ use serde_json::{Value, json};
 
 use super::three_voters::{Pool, until_ready};
 use crate::ci::monero::privacy;
+use crate::full::stranger::shared_address::send_garbage;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn cluster_without_xelis_mines_and_pays() -> Result<()> {
     with_pool(async |pool, root| {
+        // The stranger and the miner have the same IP address.
+        send_garbage(pool.nodes[1].wait_for_stratum().await?).await?;
         pool.mine_and_pay().await?;
         privacy::check_routes(&pool.nodes[1], "/api/v1", pool.payee.address()).await?;
         check_commands(pool, root).await
