@@ -97,8 +97,6 @@ async function start(options) {
   const env = {
     ...fixture.mailbox.env,
     RAFTPOOL__ACCOUNTS__URL: fixture.balancer.url,
-    // All test visitors share one IP address, and open about one page per second.
-    RAFTPOOL__API__REQUESTS_PER_MINUTE_PER_IP_MAX: "12000",
     // A node that the browser starves of processor time must not look like a lost leader. A killed
     // leader is still replaced at once, because its port refuses connections.
     RAFTPOOL__CLUSTER__ELECTION_TIMEOUT_MS: "2000",
