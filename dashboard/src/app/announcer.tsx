@@ -12,7 +12,7 @@ export function Announcer() {
     messages = connection.blockFound(formatCount(update.block.height));
   }
   // A pool that hides its miners publishes no amount.
-  if (update?.kind === "payout" && update.payout.transfer_atomic !== "0") {
+  if (update?.kind === "payout" && update.payout.transfer_atomic !== null) {
     const { status, transfer_atomic, payees } = update.payout;
     if (status === "confirmed") {
       messages = connection.payoutSent(formatShortAmount(transfer_atomic), payees);

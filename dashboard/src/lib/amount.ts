@@ -102,3 +102,13 @@ function decimalSeparator(locale: string): string {
   const parts = new Intl.NumberFormat(locale).formatToParts(1.5);
   return parts.find((part) => part.type === "decimal")?.value ?? ".";
 }
+
+/** Adds amounts; null if the pool withholds any of them. */
+export function sumAtomic(amounts: (string | null)[]): bigint | null {
+  let sum = 0n;
+  for (const atomic of amounts) {
+    if (atomic === null) return null;
+    sum += BigInt(atomic);
+  }
+  return sum;
+}

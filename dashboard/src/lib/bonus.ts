@@ -24,8 +24,3 @@ export function describeBonus(terms: Terms): string {
   ];
   return sentences.filter(Boolean).join(" ");
 }
-
-/** The number of addresses that qualified; null if the pool hides its miners. */
-export function winnersOf(bonus: { addresses: number; paid_atomic: string }): number | null {
-  return bonus.addresses === 0 && bonus.paid_atomic !== "0" ? null : bonus.addresses;
-}

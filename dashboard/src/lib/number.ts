@@ -59,8 +59,8 @@ export function formatCount(value: string | number | null | undefined, locale = 
 }
 
 /** Formats every digit of an integer that may exceed float precision. */
-export function formatExactly(text: string, locale = LOCALE): string {
-  return new Intl.NumberFormat(locale).format(BigInt(text));
+export function formatExactly(text: string | null, locale = LOCALE): string {
+  return text === null ? "–" : new Intl.NumberFormat(locale).format(BigInt(text));
 }
 
 /** A fee after its rebate, which is finer than hundredths of a percent. */

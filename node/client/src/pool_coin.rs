@@ -53,6 +53,11 @@ impl PoolCoin {
         format!("{number} {}", self.currency.symbol())
     }
 
+    /// Like [`Self::amount`], for a field that the public API may withhold.
+    pub fn optional_amount(&self, atomic: Option<Decimal>) -> String {
+        atomic.map_or_else(|| "a hidden amount".to_owned(), |atomic| self.amount(atomic))
+    }
+
     /// Formats an amount that may be negative.
     pub fn signed_amount(&self, atomic: i128) -> String {
         let sign = if atomic < 0 { "-" } else { "" };

@@ -7,7 +7,7 @@ import {
   type PastBonus,
 } from "@/api/incentives";
 import { formatShortAmount } from "@/lib/amount";
-import { describeBonus, winnersOf } from "@/lib/bonus";
+import { describeBonus } from "@/lib/bonus";
 import { coin } from "@/lib/coin";
 import { bonus as messages } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatCount, formatScaled } from "@/lib/number";
@@ -25,7 +25,7 @@ const route = getRouteApi("/bonus");
 
 const COLUMNS: ColumnOf<PastBonus>[] = [
   { name: messages.period, cell: (bonus) => <PeriodLink bonus={bonus} /> },
-  { name: messages.addresses, isNumber: true, cell: (bonus) => formatCount(winnersOf(bonus)) },
+  { name: messages.addresses, isNumber: true, cell: (bonus) => formatCount(bonus.addresses) },
   { name: messages.pot, isNumber: true, cell: (bonus) => <Amount atomic={bonus.pot_atomic} /> },
   { name: messages.paid, isNumber: true, cell: (bonus) => <Amount atomic={bonus.paid_atomic} /> },
 ];

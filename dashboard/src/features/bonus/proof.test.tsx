@@ -33,7 +33,7 @@ test.each([
 });
 
 test("a bonus of hidden miners is not said to have had no winner", async () => {
-  show({ bonus: { ...PAST, addresses: 0, shared_work: "0" } });
+  show({ bonus: { ...PAST, addresses: null, shared_work: null } });
   await screen.findByText(bonus.noneListed);
   expect(screen.getByText(bonus.addresses).nextSibling?.textContent).toBe("–");
 });

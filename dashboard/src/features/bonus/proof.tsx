@@ -2,7 +2,7 @@ import { useInfiniteQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { bonusProofQuery, type PastBonus } from "@/api/incentives";
 import { formatAmount } from "@/lib/amount";
-import { describeBonus, winnersOf } from "@/lib/bonus";
+import { describeBonus } from "@/lib/bonus";
 import { bonus as messages, tiers } from "@/lib/messages/incentives";
 import { formatBasisPoints, formatCount, formatExactly } from "@/lib/number";
 import { formatDays } from "@/lib/time";
@@ -66,8 +66,8 @@ function Totals(bonus: PastBonus) {
   const rows = {
     [messages.poolWork]: hashes(bonus.pool_work),
     [messages.markWork(formatBasisPoints(rules.mark_bps))]: hashes(bonus.mark_work),
-    [messages.sharedWork]: winnersOf(bonus) === null ? "–" : hashes(bonus.shared_work),
-    [messages.addresses]: formatCount(winnersOf(bonus)),
+    [messages.sharedWork]: bonus.shared_work === null ? "–" : hashes(bonus.shared_work),
+    [messages.addresses]: formatCount(bonus.addresses),
     [messages.pot]: <Amount atomic={pot_atomic} />,
     [messages.paid]: <Amount atomic={paid_atomic} />,
     [messages.rest]: <Amount atomic={BigInt(pot_atomic) - BigInt(paid_atomic)} />,
@@ -94,5 +94,5 @@ const isTooSmall = ({ pot_atomic, rules }: PastBonus) =>
 
 function whyNoParts(bonus: PastBonus): string {
   if (isTooSmall(bonus)) return messages.tooSmall(formatAmount(bonus.rules.pot_min_atomic));
-  return winnersOf(bonus) === 0 ? messages.nobody : messages.noneListed;
+  return bonus.addresses === 0 ? messages.nobody : messages.noneListed;
 }

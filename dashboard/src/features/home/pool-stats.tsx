@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { networkQuery } from "@/api/queries";
 import type { Network, Pool } from "@/api/types";
-import { formatShortAmount } from "@/lib/amount";
+import { formatShortAmount, sumAtomic } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { dailyEarnings } from "@/lib/earnings";
 import { currentPrice } from "@/lib/fiat";
@@ -22,7 +22,7 @@ export function PoolStats({ pool }: { pool: Pool | undefined }) {
   const whole = toNumber(network?.hashrate);
   const earned = pool?.accounts.miners_atomic;
   const paid =
-    earned ?? (pool && BigInt(pool.accounts.paid_atomic) + BigInt(pool.accounts.sold_atomic));
+    earned ?? (pool && sumAtomic([pool.accounts.paid_atomic, pool.accounts.sold_atomic]));
   return (
     <StatSheet
       stats={[

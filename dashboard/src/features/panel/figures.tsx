@@ -1,7 +1,7 @@
 // One coin's figures: blocks and the next payout, miners, income and wallet.
 
 import { type Read, type Schemas, useRead } from "@/api/panel";
-import { formatShortAmount } from "@/lib/amount";
+import { formatShortAmount, sumAtomic } from "@/lib/amount";
 import { type Coin, coin } from "@/lib/coin";
 import { formatPrice } from "@/lib/fiat";
 import { overview as messages } from "@/lib/messages/panel-overview";
@@ -101,7 +101,7 @@ function nextPayout(payouts: Schemas["PayoutState"], isDelayed: boolean, now_ms:
 
 /** Of the open payouts, or else of the miners who are due. */
 function payoutSum({ open_payouts: open, queue }: Schemas["PayoutState"], of: Coin) {
-  const sending = open.reduce((all, payout) => all + BigInt(payout.transfer_atomic), 0n);
+  const sending = sumAtomic(open.map((payout) => payout.transfer_atomic));
   const atomic = open.length > 0 ? sending : queue.amount_atomic;
   const miners = open.length > 0 ? sum(open.map((payout) => payout.payees)) : queue.miners;
   if (miners === 0) return undefined;

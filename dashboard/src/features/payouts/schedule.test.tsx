@@ -44,10 +44,10 @@ test("the paid total includes payments in a currency", () => {
 });
 
 test("a pool that hides its miners shows their earnings and counts, and no amount of zero", () => {
-  const accounts = { paid_atomic: "0", sold_atomic: "0", miners_atomic: "12500000000" };
+  const accounts = { paid_atomic: null, sold_atomic: null, miners_atomic: "12500000000" };
   const payouts = {
-    open_payouts: [{ transfer_atomic: "0", payees: 2 }],
-    queue: { amount_atomic: "0", miners: 3 },
+    open_payouts: [{ transfer_atomic: null, payees: 2 }],
+    queue: { amount_atomic: null, miners: 3 },
   };
   const pool = { accounts, payouts } as Pool;
   expect(render(<Totals pool={pool} />).container.textContent).toMatch(/^Miners have earned 125/);

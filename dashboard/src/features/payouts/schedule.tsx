@@ -1,5 +1,5 @@
 import type { Pool } from "@/api/types";
-import { formatAmount, formatShortAmount } from "@/lib/amount";
+import { formatAmount, formatShortAmount, sumAtomic } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 import { payouts } from "@/lib/messages";
 import { formatDuration } from "@/lib/time";
@@ -17,10 +17,9 @@ export function Schedule({ pool, isDelayed }: { pool: Pool | undefined; isDelaye
   const due = isDue ? now : <When at_ms={next} />;
   const isStopped = isDelayed || Boolean(pool?.payouts.paused_reason);
   const open = pool?.payouts.open_payouts ?? [];
-  const sending = open.reduce((sum, payout) => sum + BigInt(payout.transfer_atomic), 0n);
+  const sending = sumAtomic(open.map((payout) => payout.transfer_atomic));
   const payees = open.reduce((sum, payout) => sum + payout.payees, 0);
   const queue = pool?.payouts.queue;
-  const hidesAmounts = Boolean(pool?.accounts.miners_atomic);
   return (
     <StatSheet
       stats={[
@@ -37,11 +36,11 @@ export function Schedule({ pool, isDelayed }: { pool: Pool | undefined; isDelaye
         { label: schedule.next, value: pool && (isStopped ? "–" : due) },
         open.length === 0
           ? { label: schedule.open, value: pool && schedule.none }
-          : hidesAmounts
+          : sending === null
             ? { label: schedule.open, value: schedule.queueNote(payees) }
             : { label: schedule.open, value: formatShortAmount(sending), unit: coin.symbol },
-        hidesAmounts
-          ? { label: schedule.queue, value: schedule.queueNote(queue?.miners ?? 0), note: "" }
+        queue?.amount_atomic === null
+          ? { label: schedule.queue, value: schedule.queueNote(queue.miners), note: "" }
           : {
               label: schedule.queue,
               value: queue && formatShortAmount(queue.amount_atomic),
@@ -56,7 +55,7 @@ export function Schedule({ pool, isDelayed }: { pool: Pool | undefined; isDelaye
 /** What the pool has paid to miners, in coins or in a currency, and what it still owes them. */
 export function Totals({ pool }: { pool: Pool | undefined }) {
   const accounts = pool?.accounts;
-  const paid = accounts && BigInt(accounts.paid_atomic) + BigInt(accounts.sold_atomic);
+  const paid = accounts && sumAtomic([accounts.paid_atomic, accounts.sold_atomic]);
   return (
     <span className="block max-sm:min-h-[3lh]">
       {accounts?.miners_atomic

@@ -47,14 +47,13 @@ export function PayoutsTable({
                 {formatCount(payout.payees)}
               </td>
               <td data-detail data-align="right">
-                {payout.fee_atomic === null ? "–" : <Amount atomic={payout.fee_atomic} />}
+                <Amount atomic={payout.fee_atomic} />
               </td>
               <td data-detail data-align="right">
                 {formatCount(confirmationsOf(payout, top))}
               </td>
               <td data-align="right">
-                {/* A pool that hides its miners publishes zero. */}
-                {payout.transfer_atomic === "0" ? "–" : <Amount atomic={payout.transfer_atomic} />}
+                <Amount atomic={payout.transfer_atomic} />
               </td>
               <td>
                 <PayoutState payout={payout} />

@@ -2,7 +2,14 @@ import { formatAmount, formatShortAmount } from "@/lib/amount";
 import { coin } from "@/lib/coin";
 
 /** An amount with its symbol: exact to the atomic unit, unless it is a `short` estimate. */
-export function Amount({ atomic, short = false }: { atomic: string | bigint; short?: boolean }) {
+export function Amount({
+  atomic,
+  short = false,
+}: {
+  atomic: string | bigint | null;
+  short?: boolean;
+}) {
+  if (atomic === null) return "–";
   const exact = formatAmount(atomic, { isPadded: true });
   return (
     <span className="whitespace-nowrap" title={short ? exact : undefined}>

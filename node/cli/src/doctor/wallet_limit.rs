@@ -65,7 +65,7 @@ async fn funds_of_node(client: &AdminClient, coin: &CoinConfig) -> Option<Funds>
         reserve_atomic: reserve.map_or(0, |reserve| reserve.held_atomic.0),
         threshold_atomic: settings.payout_threshold_atomic,
         ledger_limit_atomic: settings.payout_daily_limit_atomic,
-        payouts: confirmed.map(|it| (it.reserved_at_ms, it.debit_atomic.0)).collect(),
+        payouts: confirmed.filter_map(|it| Some((it.reserved_at_ms, it.debit_atomic?.0))).collect(),
         is_complete: payouts.len() < PAYOUTS_MAX,
     })
 }

@@ -131,16 +131,12 @@ fn block_line(block: &Block, currency: Currency) -> String {
 
 fn payout_line(payout: &PayoutSummary, currency: Currency) -> String {
     let (id, payees) = (payout.id, pluralize(payout.payees, "miner"));
-    let amount = currency.amount(payout.transfer_atomic.0);
     match payout.status {
         OpenEnum::Known(PayoutStage::Signed) => format!("payout {id} is being sent"),
-        // A pool that hides its miners publishes no amount.
-        OpenEnum::Known(PayoutStage::Confirmed) if payout.transfer_atomic.0 == 0 => {
-            format!("payout {id} to {payees} confirmed")
-        }
-        OpenEnum::Known(PayoutStage::Confirmed) => {
-            format!("payout {id} confirmed: {amount} to {payees}")
-        }
+        OpenEnum::Known(PayoutStage::Confirmed) => match payout.transfer_atomic {
+            Some(sent) => format!("payout {id} confirmed: {} to {payees}", currency.amount(sent.0)),
+            None => format!("payout {id} to {payees} confirmed"),
+        },
         OpenEnum::Known(PayoutStage::Released) => {
             let reason = payout.release_reason.as_deref().unwrap_or_default();
             format!("payout {id} cancelled: {reason}")

@@ -167,7 +167,7 @@ fn stats(coin: &CoinSnapshot) -> String {
     let (pool, currency) = (&coin.pool.pool, coin.currency);
     let (total_atomic, label) = match pool.accounts.miners_atomic {
         Some(earned) => (earned.0, "earned"),
-        None => (pool.accounts.paid_atomic.0, "paid"),
+        None => (pool.accounts.paid_atomic.unwrap_or_default().0, "paid"),
     };
     let hundredth_atomic = u128::from(currency.one_atomic() / 100).max(1);
     let total = currency.amount(total_atomic - total_atomic % hundredth_atomic);

@@ -55,7 +55,7 @@ pub(super) async fn release(args: &DecideArgs, option: &CoinOption) -> anyhow::R
     println!(
         "cancelled payout {} and returned {} to the balances of {}",
         open.id,
-        coin.amount(open.debit_atomic),
+        coin.optional_amount(open.debit_atomic),
         pluralize(open.payees, "payee"),
     );
     if status.payouts_paused_reason.is_none() {

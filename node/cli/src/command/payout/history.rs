@@ -58,7 +58,7 @@ fn history(response: &History, now_ms: u64, coin: &PoolCoin) -> String {
             "{}, {}, {}, reserved {}",
             super::headline(summary, coin),
             pluralize(summary.payees, "payee"),
-            coin.amount(summary.transfer_atomic),
+            coin.optional_amount(summary.transfer_atomic),
             ago(summary.reserved_at_ms, now_ms),
         );
         lines += &details(payout, coin);

@@ -131,7 +131,7 @@ fn describe_payout(payout: &PayoutSummary, now_ms: u64, coin: &PoolCoin) -> Stri
         "{}, {}, {}, reserved {}",
         super::headline(payout, coin),
         pluralize(payout.payees, "payee"),
-        coin.amount(payout.debit_atomic),
+        coin.optional_amount(payout.debit_atomic),
         ago(payout.reserved_at_ms, now_ms),
     )
 }

@@ -84,7 +84,7 @@ pub(super) struct ShareFigures {
 pub(super) struct LedgerFigures {
     pub(super) hashrate: u64,
     pub(super) last_block_found_at_ms: Option<u64>,
-    pub(super) liabilities_atomic: Decimal,
+    pub(super) liabilities_atomic: Option<Decimal>,
     pub(super) payouts: PayoutState,
 }
 

@@ -146,8 +146,9 @@ fn wallet(coin: &CoinReport, now_ms: u64) -> String {
             ago(at_ms, now_ms)
         )
     });
-    if let (None, Some(ledger)) = (audit, &coin.ledger) {
-        text += &format!("; the pool owes {}", amount(coin, ledger.liabilities_atomic));
+    let liabilities = coin.ledger.as_ref().and_then(|ledger| ledger.liabilities_atomic);
+    if let (None, Some(liabilities)) = (audit, liabilities) {
+        text += &format!("; the pool owes {}", amount(coin, liabilities));
     }
     if coin.has_wallet_check_failed {
         text += "; THE LAST CHECK FAILED";
@@ -193,10 +194,11 @@ fn next_payout(coin: &CoinReport, payouts: &PayoutState, now_ms: u64) -> String 
     let (atomic, miners) = if open.is_empty() {
         (queue.amount_atomic, queue.miners)
     } else {
-        let total = open.iter().map(|payout| payout.transfer_atomic.0).sum();
-        (Decimal(total), open.iter().map(|payout| payout.payees).sum())
+        let total: Option<u128> = open.iter().map(|it| Some(it.transfer_atomic?.0)).sum();
+        (total.map(Decimal), open.iter().map(|payout| payout.payees).sum())
     };
-    let due = format!("{} to {}", amount(coin, atomic), pluralize(miners, "miner"));
+    let sum = atomic.map(|atomic| format!("{} to ", amount(coin, atomic)));
+    let due = format!("{}{}", sum.unwrap_or_default(), pluralize(miners, "miner"));
     let wait_ms = payouts.next_earliest_at_ms.unwrap_or(0).saturating_sub(now_ms);
     let when = if payouts.paused_reason.is_some() {
         "paused".to_owned()

@@ -19,6 +19,9 @@ use crate::support::{ALICE, BOB, TestPool, decimal};
 
 const CAROL: &str = "xet:carol";
 
+/// Ends the responses of one path of an endpoint.
+const PATH_END: char = '\0';
+
 /// Public endpoints that are not in the OpenAPI document.
 const OTHER_PATHS: [&str; 17] = [
     "/",
@@ -181,6 +184,7 @@ async fn public_responses(pool: &TestPool) -> Result<BTreeMap<String, String>> {
                 let (is_success, pages) = pages(pool, &path, operation).await?;
                 has_data |= is_success;
                 text += &pages;
+                text.push(PATH_END);
             }
         }
         let needs_login = !operation["security"].is_null();
@@ -336,6 +340,80 @@ async fn public_amounts_do_not_depend_on_what_a_hidden_miner_is_paid() -> Result
     Ok(())
 }
 
+/// Returns the amounts in consecutive JSON documents, by their position. Other text is skipped.
+fn amounts_by_path(mut text: &str) -> BTreeMap<String, Value> {
+    fn collect(path: String, value: Value, found: &mut BTreeMap<String, Value>) {
+        match value {
+            Value::Object(fields) => {
+                for (name, field) in fields {
+                    collect(format!("{path}/{name}"), field, found);
+                }
+            }
+            Value::Array(items) => {
+                for (position, item) in items.into_iter().enumerate() {
+                    collect(format!("{path}/{position}"), item, found);
+                }
+            }
+            _ if amounts_in(&path).is_empty() => {}
+            amount => drop(found.insert(path, amount)),
+        }
+    }
+    let mut documents = Vec::new();
+    while let Some(start) = text.find('{') {
+        let mut stream = serde_json::Deserializer::from_str(&text[start..]).into_iter::<Value>();
+        let document = stream.next().and_then(Result::ok);
+        text = &text[start + if document.is_some() { stream.byte_offset() } else { 1 }..];
+        documents.extend(document.filter(|it| !amounts_in(&it.to_string()).is_empty()));
+    }
+    let mut found = BTreeMap::new();
+    collect(String::new(), documents.into(), &mut found);
+    found
+}
+
+#[tokio::test]
+async fn amount_of_a_hidden_pool_is_true_or_null_in_every_response() -> Result<()> {
+    let mut responses = Vec::new();
+    for is_hidden in [false, true] {
+        let pool = pool_with_alice_everywhere().await?;
+        // Either pool changes its settings, so that both have the same log indexes.
+        let mut settings =
+            LedgerView::new(&pool.cluster.state()).settings()?.context("settings")?;
+        settings.miners_hidden = is_hidden;
+        settings.payout_interval_ms += 1;
+        pool.propose(change_settings(settings))?;
+        pool.propose(set_paused(false, "resolved"))?;
+        pool.pay(4, &[(ALICE, 123_457), (BOB, 100_000)])?;
+        responses.push(public_responses(&pool).await?);
+    }
+    let mut withholding = BTreeSet::new();
+    for (endpoint, text) in &responses[1] {
+        for (text, truth) in text.split(PATH_END).zip(responses[0][endpoint].split(PATH_END)) {
+            let truth = amounts_by_path(truth);
+            for (path, shown) in amounts_by_path(text) {
+                // Only a hidden pool has `accounts.miners_atomic`.
+                let Some(expected) = truth.get(&path).filter(|it| !it.is_null()) else { continue };
+                if shown.is_null() {
+                    withholding.insert(endpoint.as_str());
+                } else {
+                    assert_eq!(&shown, expected, "{endpoint} {path}");
+                }
+            }
+        }
+    }
+    for endpoint in [
+        "/api/pools",
+        "/api/pools/xel1",
+        "/api/v1/events",
+        "/api/v1/miners/{address}/payouts",
+        "/api/v1/payouts",
+        "/api/v1/payouts/{id}",
+        "/api/v1/pool",
+    ] {
+        assert!(withholding.contains(endpoint), "{endpoint} is not in {withholding:?}");
+    }
+    Ok(())
+}
+
 #[tokio::test]
 async fn public_accounts_of_a_hidden_pool_still_add_up() -> Result<()> {
     let pool = TestPool::filled().await?;
@@ -347,13 +425,14 @@ async fn public_accounts_of_a_hidden_pool_still_add_up() -> Result<()> {
     // Two blocks have paid the pool, and one payout has cost a network fee of 800.
     assert_eq!(sum(&["income"])?, 2_000_001);
     assert_eq!(sum(&["miners", "pool_fees", "rounding"])?, 2_000_001 - 800);
-    assert_eq!(sum(&["balances", "in_flight", "paid", "liabilities"])?, 0);
     let own = pool.json(&format!("/api/v1/miners/{ALICE}/payouts")).await?;
     assert_eq!(own["items"][1]["transfer_atomic"], "399000");
     for query in ["payout=1", "account=in_flight"] {
         let entries = pool.json(&format!("/api/v1/journal?{query}")).await?;
         assert_eq!(entries["items"][0]["amounts"], json!({}), "{query}");
     }
+    let of_block = pool.json("/api/v1/journal?block=1").await?["items"].to_string();
+    assert!(of_block.contains("\"income\"") && !of_block.contains("\"mature\""), "{of_block}");
     Ok(())
 }
 
@@ -364,7 +443,7 @@ async fn pool_that_hides_its_miners_does_not_count_the_winners_of_a_bonus() -> R
     let listed = pool.json("/api/v1/bonuses").await?["items"][0].take();
     let proof = pool.json(&format!("/api/v1/bonuses/{SUNDAY}")).await?["bonus"].take();
     for bonus in [listed, proof] {
-        assert_eq!((&bonus["addresses"], &bonus["shared_work"]), (&json!(0), &json!("0")));
+        assert_eq!((&bonus["addresses"], &bonus["shared_work"]), (&Value::Null, &Value::Null));
     }
     let own = pool.json(&format!("/api/v1/miners/{ALICE}/bonuses")).await?;
     assert!(decimal(&own["items"][0]["bonus"]["shared_work"])? > 0, "{own}");

@@ -11,7 +11,7 @@ use super::types::{
     ReferralCodeStatus,
 };
 use crate::foundation::dto::page::Numbered;
-use crate::foundation::dto::{Decimal, Page, PageBack};
+use crate::foundation::dto::{Page, PageBack};
 use crate::foundation::{
     ApiResult, App, NewestFirst, OfBonus, OfMiner, OfReferralCode, PathParams, QueryParams, Rows,
     query_params,
@@ -97,7 +97,7 @@ pub(crate) async fn bonus(
 fn public_bonus(bonus: Bonus, are_miners_hidden: bool) -> PastBonus {
     let bonus = PastBonus::from(bonus);
     if are_miners_hidden {
-        PastBonus { shared_work: Decimal(0), addresses: 0, ..bonus }
+        PastBonus { shared_work: None, addresses: None, ..bonus }
     } else {
         bonus
     }

@@ -307,8 +307,8 @@ impl From<Bonus> for PastBonus {
             last_day: bonus.period.last_day,
             pool_work: bonus.pool_work.into(),
             mark_work: bonus.mark_work.into(),
-            shared_work: bonus.shared_work.into(),
-            addresses: bonus.addresses,
+            shared_work: Some(bonus.shared_work.into()),
+            addresses: Some(bonus.addresses),
             pot_atomic: bonus.bonus_pool_atomic.into(),
             paid_atomic: bonus.paid_atomic.into(),
         }

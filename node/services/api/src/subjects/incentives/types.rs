@@ -107,11 +107,11 @@ pub struct PastBonus {
     pub pool_work: Decimal,
     /// Work required to qualify: `ceil(pool_work * mark_bps / 10000)`.
     pub mark_work: Decimal,
-    /// Total work of the qualifying addresses. If all miners are hidden, it is "0" except in those
+    /// Total work of the qualifying addresses. If all miners are hidden, it is null except in those
     /// addresses' own bonuses.
-    pub shared_work: Decimal,
-    /// Number of qualifying addresses; 0 wherever `shared_work` is hidden.
-    pub addresses: u64,
+    pub shared_work: Option<Decimal>,
+    /// Number of qualifying addresses; null wherever `shared_work` is.
+    pub addresses: Option<u64>,
     /// Size of the bonus pool.
     pub pot_atomic: Decimal,
     /// Amount paid out; zero if the bonus pool was below its minimum. The remainder stayed in the

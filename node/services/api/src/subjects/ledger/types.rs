@@ -39,7 +39,7 @@ pub struct Entry {
     /// The credited day, or the last day of the bonus period; null for other entry types.
     pub day: Option<u64>,
     /// Signed change of each ledger account, in atomic units. The changes sum to zero. If all miners
-    /// are hidden, only a block's entries have any, and `mature` includes the miners' debt.
+    /// are hidden, only a block's entries have any, and they omit `mature` and `debt`.
     #[schema(value_type = AccountAmounts)]
     pub amounts: BTreeMap<String, String>,
 }
@@ -180,11 +180,8 @@ pub(crate) fn hide_miners_amounts(entry: &mut view::JournalEntry) {
     if entry.block_number.is_none() {
         entry.amounts.clear();
     }
-    // The debt that a reversed reward leaves would give the miner's balance.
-    if let Some(debt) = entry.amounts.remove(&Account::Debt) {
-        let mature = entry.amounts.entry(Account::Mature).or_default();
-        *mature = mature.saturating_add(debt);
-    }
+    // The debt that a reversed reward leaves would give the miner's balance, and so would the rest.
+    entry.amounts.retain(|account, _| !matches!(account, Account::Debt | Account::Mature));
 }
 
 impl StatementLine {

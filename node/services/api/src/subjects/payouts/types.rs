@@ -11,8 +11,8 @@ use crate::foundation::dto::{Decimal, Hash};
 const RELEASED: &str = "the pool cancelled the payout before it was sent";
 const ABANDONED: &str = "the pool stopped waiting for the payout's transaction";
 
-/// Summary of a payout. If all miners are hidden, its public totals are "0", and its transaction and
-/// block appear only in its recipients' payouts.
+/// Summary of a payout. If all miners are hidden, its public totals are null, and its transaction
+/// and block appear only in its recipients' payouts.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct PayoutSummary {
     /// Payout ID, in order of reservation, starting at 1. Used as the pagination cursor.
@@ -25,9 +25,9 @@ pub struct PayoutSummary {
     /// Number of recipients.
     pub payees: u64,
     /// Total debited from balances: the transfers plus the network fee budget.
-    pub debit_atomic: Decimal,
+    pub debit_atomic: Option<Decimal>,
     /// Total sent to the recipients.
-    pub transfer_atomic: Decimal,
+    pub transfer_atomic: Option<Decimal>,
     /// Time at which the payout was reserved.
     pub reserved_at_ms: u64,
     /// Hash of the executed transaction; null unless confirmed.
@@ -126,8 +126,8 @@ impl From<&PayoutOutline> for PayoutSummary {
             status: PayoutStage::from(&payout.status).into(),
             nonce: payout.nonce,
             payees: payout.total.payees,
-            debit_atomic: payout.total.debit_atomic.into(),
-            transfer_atomic: payout.total.transfer_atomic.into(),
+            debit_atomic: Some(payout.total.debit_atomic.into()),
+            transfer_atomic: Some(payout.total.transfer_atomic.into()),
             reserved_at_ms: payout.reserved_at_ms,
             tx_hash: None,
             fee_atomic: None,
@@ -172,8 +172,8 @@ impl PayoutSummary {
 
     /// Removes what a pool that hides its miners keeps even from the payout's recipients.
     pub(crate) fn hide_totals(&mut self) {
-        self.debit_atomic = Decimal(0);
-        self.transfer_atomic = Decimal(0);
+        self.debit_atomic = None;
+        self.transfer_atomic = None;
     }
 }
 

@@ -45,7 +45,7 @@ pub(crate) async fn show(
                 hashrate: pool.hashrate,
                 active,
                 series: Series::of_pool(view, query)?,
-                liabilities_atomic: pool.accounts.liabilities_atomic,
+                liabilities_atomic: view.accounts()?.owed_atomic().into(),
                 price: view.current_price(now_ms)?.map(Into::into),
                 last_block_found_at_ms: pool.last_block_found_at_ms,
                 recent_blocks,

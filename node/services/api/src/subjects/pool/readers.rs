@@ -4,8 +4,8 @@ use raftpool_ledger::StateError;
 use raftpool_ledger::view::LedgerView;
 
 use super::types::{PayoutQueue, PayoutState, Pool, PoolSettings, Window};
+use crate::foundation::dto::Hash;
 use crate::foundation::dto::number::{blocks_of_work, ratio, time_ms};
-use crate::foundation::dto::{Decimal, Hash};
 use crate::foundation::privacy::redact;
 use crate::payouts::types::PayoutSummary;
 use crate::workers::types::{Hashrates, last_day};
@@ -23,7 +23,7 @@ impl Pool {
         if view.are_miners_hidden()? {
             pool.accounts.hide_payments();
             let payouts = &mut pool.payouts;
-            payouts.queue.amount_atomic = Decimal(0);
+            payouts.queue.amount_atomic = None;
             for open in payouts.open.iter_mut().chain(&mut payouts.open_payouts) {
                 open.hide_totals();
             }
@@ -89,6 +89,10 @@ impl PayoutQueue {
     pub(crate) fn read(view: &LedgerView<'_>) -> Result<Self, StateError> {
         let due = view.due_payouts(QUEUE_MAX)?;
         let amount: u128 = due.iter().map(|(_, balance)| u128::from(*balance)).sum();
-        Ok(Self { index: view.index()?, miners: due.len() as u64, amount_atomic: amount.into() })
+        Ok(Self {
+            index: view.index()?,
+            miners: due.len() as u64,
+            amount_atomic: Some(amount.into()),
+        })
     }
 }

@@ -135,7 +135,7 @@ pub struct Totals {
 /// Balances of the ledger accounts. The external sources (`income_atomic`, `expected_atomic`,
 /// `deposits_atomic`, `reconciled_atomic`, `debt_atomic` and `exchanged_atomic`) sum to the same
 /// amount as all other accounts. `pool_fees_by_scheme_atomic` and `liabilities_atomic` are derived
-/// values, not accounts.
+/// values, not accounts. If all miners are hidden, the accounts that payments change are null.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct Accounts {
     /// Total income from settled blocks.
@@ -145,15 +145,15 @@ pub struct Accounts {
     /// Total deposited into the wallet by the operator.
     pub deposits_atomic: Decimal,
     /// Amount by which payouts discovered after a ledger restore exceeded the restored balances.
-    pub reconciled_atomic: Decimal,
+    pub reconciled_atomic: Option<Decimal>,
     /// Amount that miners received in excess of their earnings and have not repaid yet.
-    pub debt_atomic: Decimal,
+    pub debt_atomic: Option<Decimal>,
     /// Miner balances available for payout.
-    pub balances_atomic: Decimal,
+    pub balances_atomic: Option<Decimal>,
     /// Amount in a payout that is not final yet.
-    pub in_flight_atomic: Decimal,
+    pub in_flight_atomic: Option<Decimal>,
     /// Total paid to miners.
-    pub paid_atomic: Decimal,
+    pub paid_atomic: Option<Decimal>,
     /// Network fees of payouts, paid by miners.
     pub network_fees_atomic: Decimal,
     /// Network fees of payouts, paid by the pool.
@@ -173,15 +173,15 @@ pub struct Accounts {
     /// The bonus pool for the next bonus.
     pub bonus_atomic: Decimal,
     /// Amount in sales that are not final yet.
-    pub selling_atomic: Decimal,
+    pub selling_atomic: Option<Decimal>,
     /// Total that miners have sold to the pool through payment gateways.
-    pub sold_atomic: Decimal,
+    pub sold_atomic: Option<Decimal>,
     /// Total that the pool has paid for in a fiat currency; the source of `bought_atomic`.
-    pub exchanged_atomic: Decimal,
+    pub exchanged_atomic: Option<Decimal>,
     /// Funds that left the wallet without paying a miner.
     pub losses_atomic: Decimal,
     /// Coins that the pool has bought and not withdrawn.
-    pub bought_atomic: Decimal,
+    pub bought_atomic: Option<Decimal>,
     /// Rounding remainders.
     pub rounding_atomic: Decimal,
     /// Pool fees allocated to donations.
@@ -190,17 +190,17 @@ pub struct Accounts {
     pub pool_fees_by_scheme_atomic: BTreeMap<String, Decimal>,
     /// Total owed to miners: the sum of `balances_atomic`, `in_flight_atomic`, `selling_atomic` and
     /// `undistributed_atomic`.
-    pub liabilities_atomic: Decimal,
+    pub liabilities_atomic: Option<Decimal>,
     /// Null unless all miners are hidden. It is then the net sum of the accounts that payments change
     /// (`balances`, `in_flight`, `paid`, `selling`, `sold` and `bought`, less `debt`, `reconciled` and
-    /// `exchanged`), and each of those is "0", as is `liabilities_atomic`.
+    /// `exchanged`), and each of those is null, as is `liabilities_atomic`.
     pub miners_atomic: Option<Decimal>,
 }
 
 impl Accounts {
     /// Replaces the accounts that payments change with their sum.
     pub(crate) fn hide_payments(&mut self) {
-        let take = |amount: &mut Decimal| std::mem::take(amount).0;
+        let take = |amount: &mut Option<Decimal>| amount.take().unwrap_or_default().0;
         let held = [
             &mut self.balances_atomic,
             &mut self.in_flight_atomic,
@@ -214,7 +214,7 @@ impl Accounts {
             [&mut self.debt_atomic, &mut self.reconciled_atomic, &mut self.exchanged_atomic];
         let sources_atomic: u128 = sources.into_iter().map(take).sum();
         self.miners_atomic = Some(held_atomic.saturating_sub(sources_atomic).into());
-        self.liabilities_atomic = Decimal(0);
+        self.liabilities_atomic = None;
     }
 }
 
@@ -256,8 +256,8 @@ pub struct PayoutQueue {
     pub index: u64,
     /// Number of miners, capped at 10,000.
     pub miners: u64,
-    /// Sum of their balances; "0" for the public if all miners are hidden.
-    pub amount_atomic: Decimal,
+    /// Sum of their balances; null for the public if all miners are hidden.
+    pub amount_atomic: Option<Decimal>,
 }
 
 /// Response of `GET /admin/v1/overview`: the main figures of one coin.
@@ -341,11 +341,11 @@ impl From<view::Accounts> for Accounts {
             income_atomic: accounts.income_atomic.into(),
             expected_atomic: accounts.expected_atomic.into(),
             deposits_atomic: accounts.deposits_atomic.into(),
-            reconciled_atomic: accounts.reconciled_atomic.into(),
-            debt_atomic: accounts.debt_atomic.into(),
-            balances_atomic: accounts.balances_atomic.into(),
-            in_flight_atomic: accounts.in_flight_atomic.into(),
-            paid_atomic: accounts.paid_atomic.into(),
+            reconciled_atomic: Some(accounts.reconciled_atomic.into()),
+            debt_atomic: Some(accounts.debt_atomic.into()),
+            balances_atomic: Some(accounts.balances_atomic.into()),
+            in_flight_atomic: Some(accounts.in_flight_atomic.into()),
+            paid_atomic: Some(accounts.paid_atomic.into()),
             network_fees_atomic: accounts.network_fees_atomic.into(),
             network_fees_pool_atomic: accounts.network_fees_pool_atomic.into(),
             immature_atomic: accounts.immature_atomic.into(),
@@ -355,17 +355,17 @@ impl From<view::Accounts> for Accounts {
             fee_budget_atomic: accounts.fee_budget_atomic.into(),
             incentives_atomic: accounts.incentives_atomic.into(),
             bonus_atomic: accounts.bonus_atomic.into(),
-            selling_atomic: accounts.selling_atomic.into(),
-            sold_atomic: accounts.sold_atomic.into(),
-            exchanged_atomic: accounts.exchanged_atomic.into(),
+            selling_atomic: Some(accounts.selling_atomic.into()),
+            sold_atomic: Some(accounts.sold_atomic.into()),
+            exchanged_atomic: Some(accounts.exchanged_atomic.into()),
             losses_atomic: accounts.losses_atomic.into(),
-            bought_atomic: accounts.bought_atomic.into(),
+            bought_atomic: Some(accounts.bought_atomic.into()),
             rounding_atomic: accounts.rounding_atomic.into(),
             donations_atomic: accounts.donations_atomic.into(),
             pool_fees_by_scheme_atomic: by_scheme
                 .map(|(scheme, fees)| (scheme.into(), fees.into()))
                 .collect(),
-            liabilities_atomic: accounts.owed_atomic().into(),
+            liabilities_atomic: Some(accounts.owed_atomic().into()),
             miners_atomic: None,
         }
     }

@@ -128,7 +128,7 @@ async fn describe(state: &CoinState, pool_id: String) -> Result<At<Value>, Probl
             },
             "networkStats": network_stats(overview),
             "topMiners": top_miners(view, overview.miner_stats, 0, PAGE_SIZE_DEFAULT, now_ms)?,
-            "totalPaid": coins(overview.currency, pool.accounts.miners_atomic.unwrap_or(pool.accounts.paid_atomic).0),
+            "totalPaid": pool.accounts.paid_atomic.map(|it| coins(overview.currency, it.0)),
             "totalBlocks": pool.totals.blocks,
             "totalConfirmedBlocks": pool.totals.blocks_settled,
             "totalPendingBlocks": pool.totals.blocks_maturing,
