@@ -235,7 +235,7 @@ fn rewind_applies_to_every_coin() {
     assert_eq!(ledger.view().time_ms().unwrap(), time_ms);
     let times = both(&ledger, |view| {
         let last_share_ms = view.miners(None, 1)?[0].last_share_ms;
-        Ok([last_share_ms, view.reports(1)?[0].raised_at_ms])
+        Ok([last_share_ms, view.reports(1)?.expose()[0].raised_at_ms])
     });
     assert_eq!(times, [[time_ms; 2]; 2]);
 }

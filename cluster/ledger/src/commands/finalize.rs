@@ -80,6 +80,9 @@ pub(crate) fn raise(draft: &mut Draft<'_>, version: u32, reason: &str) -> Result
     if starts(Rule::PasswordNames) {
         draft.in_each_coin(crate::mining::password_names::hide_existing)?;
     }
+    if starts(Rule::NamesWithSecrets) {
+        draft.in_each_coin(crate::mining::password_names::hide_suffixed)?;
+    }
     if starts(Rule::SecondFactorByDefault) {
         draft.in_each_coin(second_factor::keep_optional)?;
     }

@@ -1,15 +1,15 @@
-//! Hides the worker names that Monero rigs give as their passwords (guarantee P20).
+//! Hides the worker names that may contain a rig's password (guarantee P20).
 //!
-//! Records stay under the whole name, so a worker keeps its identity. Every query returns a
-//! *shortened name* in its place, such as `***4~1`, and finds the worker only by that, so a reader
-//! is safe unless it calls one of the methods with `whole` in their name. The number counts an
-//! address's hidden names. Unlike a hash, it cannot be used to test a guess.
+//! Records stay under the whole name, so a worker keeps its identity. A query takes and returns a
+//! *shortened name* in its place, such as `***4~1`, unless its signature has [`Whole`]. The number
+//! counts an address's hidden names. Unlike a hash, it cannot be used to test a guess.
 
 pub(crate) mod verify;
 mod view;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 
 use raftpool_proto::command::NameSource;
 use raftpool_proto::ledger as row;
@@ -29,11 +29,38 @@ const NUMBER_SIGN: char = '~';
 /// The last character would be too large a part of a shorter name.
 const ENDING_CHARS_MIN: usize = 4;
 
-/// The whole name of a worker whose name is hidden.
-#[derive(Clone, PartialEq, Eq)]
-pub struct HiddenName(pub(crate) String);
+/// Length of the hash after the last hyphen of a name that lost characters at login.
+pub const SUFFIX_CHARS: usize = 6;
+/// The characters of that hash, without those that are easily confused.
+pub const SUFFIX_ALPHABET: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";
 
-impl fmt::Debug for HiddenName {
+/// A value with whole worker names, which may be passwords. It cannot be displayed, serialized or
+/// used in place of a public name.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Whole<T>(T);
+
+/// The name under which a worker is recorded. A public name is a plain string.
+pub type WholeName = Whole<Arc<str>>;
+
+impl<T> Whole<T> {
+    /// Wraps a value from a login or a record. A name from a request must not be wrapped, because a
+    /// lookup would then confirm a guess.
+    pub fn new(value: T) -> Self {
+        Self(value)
+    }
+
+    /// Returns the value for a key, a command, a comparison with a login, or the address's owner.
+    pub fn expose(&self) -> &T {
+        &self.0
+    }
+
+    /// Like [`Self::expose`], by value.
+    pub fn into_exposed(self) -> T {
+        self.0
+    }
+}
+
+impl<T> fmt::Debug for Whole<T> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(MASK)
     }
@@ -74,20 +101,21 @@ pub(crate) fn record_source(
         NameSource::Login => worker.name_number == 0,
         NameSource::Password => true,
     };
-    if is_settled
-        || source == NameSource::Unspecified
-        || !may_be_password(name)
-        || !draft.view().is_monero()?
-    {
+    let is_unspecified = source == NameSource::Unspecified;
+    if is_settled || (is_unspecified && worker.name_number == 0) || !may_be_password(name) {
         return Ok(());
     }
-    worker.set_name_source(source);
-    if source == NameSource::Password && worker.name_number == 0 {
-        let last = draft.view().page_rev(key::numbered_names(address), 1, |key, _| {
-            key::number_at_end(key).ok_or_else(|| damaged("numbered name"))
-        })?;
-        let number = last.first().map_or(1, |last| last.saturating_add(1));
-        assign_number(draft, address, name, worker, number);
+    if !draft.view().is_monero()? {
+        // No login of this coin can give a name with a secret.
+        if worker.name_number > 0 {
+            worker.set_name_source(NameSource::Login);
+        }
+    } else if !is_unspecified {
+        worker.set_name_source(source);
+        if source == NameSource::Password && worker.name_number == 0 {
+            let number = last_number(draft, address)?.saturating_add(1);
+            assign_number(draft, address, name, worker, number);
+        }
     }
     Ok(())
 }
@@ -95,9 +123,23 @@ pub(crate) fn record_source(
 /// Hides the names of a coin's existing workers until a share gives their source, because earlier
 /// versions did not record it.
 pub(crate) fn hide_existing(draft: &mut Draft<'_>) -> Result<(), CommandError> {
-    if !draft.view().is_monero()? {
-        return Ok(());
-    }
+    if draft.view().is_monero()? { hide(draft, may_be_password) } else { Ok(()) }
+}
+
+/// Hides the existing names that lost characters until a share uses them again, because earlier
+/// versions made such a name of a login like `ADDRESS.RIG/SECRET`.
+pub(crate) fn hide_suffixed(draft: &mut Draft<'_>) -> Result<(), CommandError> {
+    hide(draft, has_hash_suffix)
+}
+
+/// Returns whether a name ends like one that lost characters at login, such as a slash.
+pub fn has_hash_suffix(name: &str) -> bool {
+    name.rsplit_once('-').is_some_and(|(_, suffix)| {
+        suffix.len() == SUFFIX_CHARS && suffix.bytes().all(|byte| SUFFIX_ALPHABET.contains(&byte))
+    })
+}
+
+fn hide(draft: &mut Draft<'_>, may_be_secret: fn(&str) -> bool) -> Result<(), CommandError> {
     let mut by_address: BTreeMap<String, Vec<(String, row::Worker)>> = BTreeMap::new();
     for range in [key::all_workers_after(None), key::all_retired_workers()] {
         for found in keys(draft.state(), range, usize::MAX)? {
@@ -105,8 +147,9 @@ pub(crate) fn hide_existing(draft: &mut Draft<'_>) -> Result<(), CommandError> {
             let address = text(address.ok_or_else(|| damaged("worker key"))?)?;
             let name = text(key::worker_name(found.as_bytes(), &address))?;
             // One corrupt record must not stop the upgrade.
-            if let Some(worker) = load_readable(draft.state(), &found)?
-                && may_be_password(&name)
+            if may_be_secret(&name)
+                && let Some(worker) = load_readable(draft.state(), &found)?
+                && worker.name_source() != NameSource::Password
             {
                 by_address.entry(address).or_default().push((name, worker));
             }
@@ -115,8 +158,13 @@ pub(crate) fn hide_existing(draft: &mut Draft<'_>) -> Result<(), CommandError> {
     for (address, mut workers) in by_address {
         // Numbers in the order of the names would tell how a name begins.
         workers.sort_by_key(|(_, worker)| (worker.last_share_ms, worker.shares));
-        for ((name, mut worker), number) in workers.into_iter().zip(1..) {
-            assign_number(draft, &address, &name, &mut worker, number);
+        let mut number = last_number(draft, &address)?;
+        for (name, mut worker) in workers {
+            worker.set_name_source(NameSource::Unspecified);
+            if worker.name_number == 0 {
+                number = number.saturating_add(1);
+                assign_number(draft, &address, &name, &mut worker, number);
+            }
             draft.put(miners::key_of(&address, &name, &worker), &worker);
         }
     }
@@ -139,6 +187,13 @@ fn number_in(name: &str) -> Option<u64> {
 
 fn may_be_password(name: &str) -> bool {
     !name.is_empty() && name != DEFAULT_WORKER
+}
+
+fn last_number(draft: &Draft<'_>, address: &str) -> Result<u64, StateError> {
+    let last = draft.view().page_rev(key::numbered_names(address), 1, |key, _| {
+        key::number_at_end(key).ok_or_else(|| damaged("numbered name"))
+    })?;
+    Ok(last.into_iter().next().unwrap_or(0))
 }
 
 fn assign_number(

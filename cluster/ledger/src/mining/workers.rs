@@ -6,7 +6,7 @@ use raftpool_proto::command::Scheme;
 use raftpool_proto::ledger as row;
 
 use crate::mining::meter;
-use crate::mining::password_names::{HiddenName, shortened_name};
+use crate::mining::password_names::{Whole, WholeName, shortened_name};
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::{damaged, decode_u128, keys, text};
@@ -18,7 +18,7 @@ pub struct Worker {
     /// per miner.
     pub name: String,
     /// `None` unless the name is shortened.
-    pub hidden_name: Option<HiddenName>,
+    pub hidden_name: Option<WholeName>,
     /// Scheme of the newest share; `None` if it predates `Rule::WorkerSchemes`.
     pub scheme: Option<Scheme>,
     /// The scheme that PPLNS replaced for that share, because the reserve was exhausted.
@@ -44,8 +44,15 @@ pub struct Worker {
 
 impl Worker {
     /// Returns the name that the rig gave, which only the address's owner may see.
-    pub fn whole_name(&self) -> &str {
-        self.hidden_name.as_ref().map_or(&self.name, |hidden| &hidden.0)
+    pub fn whole_name(&self) -> WholeName {
+        Whole::new(self.recorded_name().into())
+    }
+
+    pub(crate) fn recorded_name(&self) -> &str {
+        match &self.hidden_name {
+            Some(hidden) => hidden.expose(),
+            None => &self.name,
+        }
     }
 }
 
@@ -57,9 +64,10 @@ impl LedgerView<'_> {
         known.map(|(whole_name, known)| read_worker(whole_name, known, now_ms)).transpose()
     }
 
-    /// Like [`Self::worker`], for a name from a login or a record, never from a visitor.
-    pub fn worker_by_whole_name(&self, address: &str, worker: &str) -> Result<Option<Worker>> {
+    /// Like [`Self::worker`], for a name from a login or a record.
+    pub fn worker_by_whole_name(&self, address: &str, name: &WholeName) -> Result<Option<Worker>> {
         let now_ms = self.time_ms()?;
+        let worker: &str = name.expose();
         let known = self.worker_row(address, worker)?;
         known.map(|known| read_worker(worker.to_owned(), known, now_ms)).transpose()
     }
@@ -93,7 +101,7 @@ impl LedgerView<'_> {
         let mut workers = Vec::new();
         for mark in keys(self.state, key::retirements_since(address, since_ms), limit)? {
             let name = text(key::retired_name(mark.as_bytes(), address))?;
-            let worker = self.worker_by_whole_name(address, &name)?;
+            let worker = self.worker_by_whole_name(address, &Whole::new(name.into()))?;
             workers.push(worker.ok_or_else(|| damaged("retired worker"))?);
         }
         workers.sort_by(|a, b| a.name.cmp(&b.name));
@@ -103,7 +111,7 @@ impl LedgerView<'_> {
 
 fn read_worker(whole_name: String, mut worker: row::Worker, now_ms: u64) -> Result<Worker> {
     let (name, hidden_name) = match shortened_name(&whole_name, &worker) {
-        Some(shortened) => (shortened, Some(HiddenName(whole_name))),
+        Some(shortened) => (shortened, Some(Whole::new(whole_name.into()))),
         None => (whole_name, None),
     };
     let meter = worker.meter.take().unwrap_or_default();

@@ -74,7 +74,7 @@ pub(crate) fn subscribed_operators(
     let mut subscribed = Vec::new();
     if kind == NotificationKind::BlockFound && draft.has_rule(Rule::PoolBlockNotifications)? {
         for operator in draft.view().operators()? {
-            let settings = draft.view().notification_settings(operator.id)?;
+            let settings = draft.view().stored_notification_settings(operator.id)?;
             if switch(&settings, kind, "", None, None).is_on {
                 subscribed.push(operator);
             }

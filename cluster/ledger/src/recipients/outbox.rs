@@ -68,7 +68,7 @@ pub(crate) fn report_removals(
     {
         return Ok(());
     }
-    let after = draft.view().notification_settings(user.id)?;
+    let after = draft.view().stored_notification_settings(user.id)?;
     let is_gone = |contact: &&Contact| all_contacts(&after).all(|kept| kept.id != contact.id);
     send_last(draft, user, before.iter().filter(is_gone), SecurityEvent::ContactRemoved)
 }
@@ -108,7 +108,7 @@ pub(crate) fn report_securing(
         return Ok(());
     }
     let (listed, rest) = effects.split_at(effects.len().min(EFFECTS_MAX));
-    let settings = draft.view().notification_settings(user.id)?;
+    let settings = draft.view().stored_notification_settings(user.id)?;
     for contact in all_contacts(&settings).filter(|each| is_reachable(each)) {
         let Some(id) = allocate_id(draft, NOTIFICATIONS_MAX)? else {
             return count_dropped(draft);

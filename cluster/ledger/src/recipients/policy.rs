@@ -75,7 +75,7 @@ impl Subject {
             Change::ChangeContact(requested)
                 if !requested.is_on && draft.has_rule(Rule::SensitiveChanges)? =>
             {
-                let contacts = draft.view().notification_settings(user.id)?.contacts;
+                let contacts = draft.view().stored_notification_settings(user.id)?.contacts;
                 let contact = contacts.iter().find(|it| it.id == requested.contact_id);
                 let is_on = contact.is_some_and(|it| it.state() == ContactState::On);
                 return Ok(is_on.then_some(Self::Contacts));
@@ -157,7 +157,7 @@ pub fn check_wallet(user: &User, miner: &str, now_ms: u64) -> Result<(), UserRej
 /// There is no contact to notify yet, so a delay would only leave a new user without a recovery
 /// method. A second session ends the setup, because it may belong to an intruder.
 fn is_being_set_up(draft: &Draft<'_>, user: &User) -> Result<bool, CommandError> {
-    let settings = draft.view().notification_settings(user.id)?;
+    let settings = draft.view().stored_notification_settings(user.id)?;
     let mut contacts = settings.contacts.iter().chain(&settings.former_contacts);
     Ok(draft.time_ms.saturating_sub(user.registered_at_ms) < SETUP_MS
         && user.sessions_opened < 2

@@ -132,7 +132,7 @@ fn notifications_and_reports_of_different_coins_are_never_merged() {
         let coins = of_kind.map(|it| (it.coin, it.facts[0].coin, it.facts.len()));
         assert_eq!(Vec::from_iter(coins), [(2, 2, 1), (0, 0, 1)], "{kind:?}");
     }
-    let reports = |ledger: &TestLedger| both(ledger, |view| Ok(view.reports(1)?.len()));
+    let reports = |ledger: &TestLedger| both(ledger, |view| Ok(view.reports(1)?.expose().len()));
     assert_eq!(reports(&ledger), [1, 1]);
     ledger.coin = FIRST;
     ledger.apply_ok(raise(vec![finding(NotificationKind::WorkerBack, "w")]));

@@ -188,7 +188,7 @@ fn bans_are_listed_and_lifted_by_the_shortened_name() {
         is_password_name: true,
     }));
     let listed = [SHORT.to_owned(), format!("***d~{}", ledger.index)];
-    let enforced = read(&ledger, |view| view.bans_with_whole_names(None, 9, 0));
+    let enforced = read(&ledger, |view| view.bans_with_whole_names(0)).into_exposed();
     assert_eq!(Vec::from_iter(enforced.iter().map(|ban| &ban.worker)), [SECRET, "never-accepted"]);
     let first = read(&ledger, |view| view.bans(None, 1, 0)).remove(0).worker;
     let second = read(&ledger, |view| view.bans(Some(("y", &first)), 1, 0)).remove(0).worker;
@@ -251,4 +251,67 @@ fn longer_ban_keeps_a_name_as_hidden_or_public_as_it_was() {
     ledger.apply_ok(ban_worker("y", "rig1", "invalid shares", until_ms + 1));
     let bans = read(&ledger, |view| view.bans(None, 9, until_ms));
     assert_eq!(Vec::from_iter(bans.iter().map(|ban| &ban.worker)), [&hidden, "rig1"]);
+}
+
+#[test]
+fn removing_a_rule_confirms_no_guess() {
+    let version = Rule::NamesWithSecrets.version();
+    for (version, left) in [(version - 1, 0), (version, 1)] {
+        let mut ledger = ledger_at(version);
+        mine(&mut ledger, SECRET, NameSource::Password);
+        let workers = |ledger: &TestLedger| {
+            let rules = ledger.view().notification_settings(1).unwrap().rules;
+            Vec::from_iter(rules.into_iter().filter_map(|rule| rule.worker))
+        };
+        ledger.apply_ok(set_rules(vec![mute(SHORT)], Vec::new()));
+        assert_eq!(workers(&ledger), [SHORT]);
+        ledger.apply_ok(set_rules(Vec::new(), vec![mute("wrong"), mute(SECRET)]));
+        assert_eq!(workers(&ledger).len(), left);
+        ledger.apply_ok(set_rules(Vec::new(), vec![mute(SHORT)]));
+        assert!(workers(&ledger).is_empty());
+    }
+}
+
+#[test]
+fn bans_confirm_no_guess_by_lookup_order_or_cursor() {
+    let mut ledger = ledger_at(COMMAND_VERSION);
+    mine(&mut ledger, SECRET, NameSource::Password);
+    for worker in ["Tq", SECRET, "Ts"] {
+        ledger.apply_ok(ban_worker("y", worker, "invalid shares", ledger.now_ms + 60_000));
+    }
+    assert!(read(&ledger, |view| view.ban("y", SECRET, 0)).is_none());
+    let listed = |after| {
+        let bans = read(&ledger, |view| view.bans(after, 9, 0));
+        Vec::from_iter(bans.into_iter().map(|ban| ban.worker))
+    };
+    assert_eq!(listed(None), [SHORT, "Tq", "Ts"]);
+    assert_eq!(listed(Some(("y", "Tr"))), ["Ts"]);
+}
+
+#[test]
+fn finalization_hides_names_that_lost_a_slash_in_both_coins_until_they_are_used_again() {
+    let (with_secret, harmless) = ("rig7Hunter2024-mezdvb", "rig5-k3f9ac");
+    let version = Rule::NamesWithSecrets.version();
+    for (coin, source) in [(FIRST, NameSource::Unspecified), (SECOND, NameSource::Login)] {
+        let mut ledger = ledger_at(version - 1);
+        ledger.coin = coin;
+        for name in [with_secret, harmless, "rig1"] {
+            mine(&mut ledger, name, source);
+        }
+        ledger.apply_ok(record_block([1; 32], 1, share(with_secret, source)));
+        let shown = |ledger: &TestLedger| {
+            let state = CoinState::new(&ledger.state, coin);
+            let view = LedgerView::new(&state);
+            assert_eq!(view.worker("y", with_secret).unwrap(), None);
+            assert_eq!(view.blocks(None, 1).unwrap()[0].worker, "***b~2");
+            let workers = view.workers("y", None, 9).unwrap();
+            Vec::from_iter(workers.into_iter().map(|it| it.name).filter(|name| name != "default"))
+        };
+        ledger.coin = FIRST;
+        ledger.apply_ok(finalize_at(version, 1));
+        ledger.coin = coin;
+        assert_eq!(shown(&ledger), ["***b~2", "***c~1", "rig1"]);
+        mine(&mut ledger, harmless, source);
+        assert_eq!(shown(&ledger), ["***b~2", "rig1", harmless]);
+    }
 }

@@ -126,7 +126,7 @@ fn offline_and_online_events_are_notified_once_across_leaders() {
             assert_eq!(send(&mut ledger, Delivery::Sent), expected);
         }
         assert_eq!(ledger.notifications()[0].more, 490);
-        assert_eq!(ledger.view().reports(1).unwrap().len(), reports);
+        assert_eq!(ledger.view().reports(1).unwrap().expose().len(), reports);
     }
     for deposed in [
         Body::RaiseNotifications(RaiseNotifications::default()),

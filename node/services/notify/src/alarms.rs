@@ -178,7 +178,7 @@ fn operators(view: &LedgerView<'_>, now_ms: u64) -> view::Result<Vec<Operator>> 
     let mut operators = Vec::new();
     for contacts in view.alarm_recipients()?.chunk_by(|a, b| a.0 == b.0) {
         let (user_id, since) = (contacts[0].0, contacts.iter().map(|(_, it)| it.confirmed_at_ms));
-        let reports = view.reports(user_id)?;
+        let reports = view.reports(user_id)?.into_exposed();
         operators.push(Operator {
             user_id,
             contact_since_ms: since.max().unwrap_or(0),

@@ -131,7 +131,7 @@ pub(crate) fn prepare(
     if notification.kind() == NotificationKind::Alarm {
         for coin in view.coins()? {
             let reports = view.in_coin(coin.params.id, |view| view.reports(claimed.user_id))?;
-            to.open_alarms.extend(reports.iter().filter_map(Alarm::from_report));
+            to.open_alarms.extend(reports.expose().iter().filter_map(Alarm::from_report));
         }
     }
     Ok(Ok((notification, to)))

@@ -124,7 +124,7 @@ impl CoinWatcher {
                 after = Some(user.id);
                 let reading = self
                     .service
-                    .read(move |view, _| account::examine(view, &user, &settings, poll));
+                    .read(move |view, _| account::examine(view, &user, settings.expose(), poll));
                 let (found, workers) = reading.await?;
                 counts.add(workers);
                 findings.extend(found);

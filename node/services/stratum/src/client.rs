@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_ledger::command::{NameSource, RejectReason, Scheme};
+use raftpool_ledger::password_names::WholeName;
 use raftpool_ledger::terms::PaymentTerms;
 use tokio::sync::{Notify, mpsc};
 use tokio::time::Instant;
@@ -42,8 +43,8 @@ pub struct ShareResponse {
 pub(crate) struct Account {
     /// Canonical address text.
     pub(crate) address: Arc<str>,
-    /// The whole name, which may be a password. Logs and messages use [`Self::public_name`].
-    pub(crate) worker: Arc<str>,
+    /// Logs and messages use [`Self::public_name`].
+    pub(crate) worker: WholeName,
     pub(crate) name_source: NameSource,
     /// The scheme that the login names, or `Unspecified`.
     pub(crate) scheme: Scheme,
@@ -53,7 +54,7 @@ pub(crate) struct Account {
 
 impl Account {
     pub(crate) fn public_name(&self) -> String {
-        public_name(&self.worker, self.name_source).into_owned()
+        public_name(self.worker.expose(), self.name_source).into_owned()
     }
 }
 

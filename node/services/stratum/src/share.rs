@@ -75,7 +75,7 @@ impl Share {
             referral_code.filter(|_| self.client.accepted.load(Ordering::Relaxed) == 0);
         Some(ShareCommand {
             miner: account.address.to_string(),
-            worker: account.worker.to_string(),
+            worker: account.worker.expose().to_string(),
             name_source: account.name_source.into(),
             scheme: self.payment.scheme.into(),
             rates: self.payment.rates,

@@ -182,6 +182,24 @@ async fn token_for_legacy_worker_name_stays_valid() {
 }
 
 #[tokio::test]
+async fn token_for_a_name_with_a_secret_stays_valid_and_does_not_reveal_it() {
+    let pool = Pool::start().await;
+    let token = Body::CreateToken(CreateToken {
+        miner: MINER.into(),
+        token_hash: token_hash(GARAGE).to_vec(),
+        worker: "rig7Hunter2024-mezdvb".into(),
+        ..CreateToken::default()
+    });
+    command(&pool, token);
+    command(&pool, require_token(MINER, true));
+    assert_login_rejected(&pool, &worker("rig7"), GARAGE, "only for worker \"***b\"").await;
+    let mut client = pool.miner(&worker("rig7/Hunter2024"), GARAGE).await;
+    assert!(is_accepted(&client.share(5).await));
+    let recorded = pool.read(|view| view.workers(MINER, None, 9));
+    assert_eq!(Vec::from_iter(recorded.into_iter().map(|worker| worker.name)), ["rig7"]);
+}
+
+#[tokio::test]
 async fn getwork_accepts_token_in_query_or_header() {
     let pool = pool_requiring_token().await;
     let http = pool.serve_http().await;

@@ -1,15 +1,14 @@
 //! Queries for bans.
 
 use std::net::IpAddr;
-use std::ops::ControlFlow;
 
 use raftpool_proto::ledger::Ban;
 
 use super::{BanTarget, IpNetwork};
-use crate::storage::key;
+use crate::mining::password_names::{Whole, WholeName};
+use crate::storage::key::{self, Range};
 use crate::storage::reader::{LedgerView, Result};
-use crate::storage::record::{count, each};
-use crate::storage::state::Direction;
+use crate::storage::record::count;
 
 /// A ban of every worker of an address, or of every miner in a network.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -80,41 +79,63 @@ impl LedgerView<'_> {
         self.page(key::broad_bans(), usize::MAX, |_, ban| read_broad_ban(ban))
     }
 
-    /// Returns a worker's own active ban, ignoring broad bans. It names the worker as `worker` does.
+    /// Returns the active ban of the worker with a public name, ignoring broad bans.
     pub fn worker_ban(&self, address: &str, worker: &str, now_ms: u64) -> Result<Option<Ban>> {
-        let time_ms = self.time_ms()?.max(now_ms);
-        let ban = self.load(key::ban(address, &self.whole_name(address, worker)?))?;
-        let ban = ban.filter(|ban| ban.until_ms > time_ms);
-        Ok(ban.map(|ban| Ban { worker: worker.to_owned(), ..ban }))
+        let name = WholeName::new(self.whole_name(address, worker)?.into());
+        let ban = self.worker_ban_by_whole_name(address, &name, now_ms)?;
+        Ok(ban.filter(|ban| ban.worker == worker))
     }
 
-    /// Returns active worker bans after the worker `after`, in key order, which groups them by
-    /// miner.
-    pub fn bans(&self, after: Option<(&str, &str)>, limit: usize, now_ms: u64) -> Result<Vec<Ban>> {
-        let name = after.map(|(address, name)| self.whole_name(address, name)).transpose()?;
-        let after = after.map(|(address, _)| address).zip(name.as_deref());
-        let bans = self.bans_with_whole_names(after, limit, now_ms)?;
-        bans.into_iter().map(|ban| self.shorten_ban(ban)).collect()
-    }
-
-    /// Like [`Self::bans`], for comparison with logins.
-    pub fn bans_with_whole_names(
+    /// Like [`Self::worker_ban`], for a name from a login. The ban has the public name.
+    pub fn worker_ban_by_whole_name(
         &self,
-        after: Option<(&str, &str)>,
-        limit: usize,
+        address: &str,
+        name: &WholeName,
         now_ms: u64,
-    ) -> Result<Vec<Ban>> {
+    ) -> Result<Option<Ban>> {
         let time_ms = self.time_ms()?.max(now_ms);
-        let mut bans = Vec::new();
-        each(self.state, key::bans_after(after), Direction::Ascending, |_, ban| {
-            if bans.len() >= limit {
-                return Ok(ControlFlow::Break(()));
-            }
-            if ban.until_ms > time_ms {
-                bans.push(ban);
-            }
-            Ok(ControlFlow::Continue(()))
-        })?;
+        let ban = self.load(key::ban(address, name.expose()))?;
+        ban.filter(|ban| ban.until_ms > time_ms).map(|ban| self.shorten_ban(ban)).transpose()
+    }
+
+    /// Returns active worker bans after the worker `after`, grouped by miner and ordered by public
+    /// name.
+    pub fn bans(&self, after: Option<(&str, &str)>, limit: usize, now_ms: u64) -> Result<Vec<Ban>> {
+        let start = after.map(|(address, _)| (address, ""));
+        let mut bans = self.public_bans(key::bans_after(start), now_ms)?;
+        if let Some((address, name)) = after {
+            bans.retain(|ban| ban.miner != address || ban.worker.as_str() > name);
+        }
+        bans.truncate(limit);
+        Ok(bans)
+    }
+
+    /// Returns the active bans of an address's workers, ordered by public name.
+    pub fn worker_bans(&self, address: &str, now_ms: u64) -> Result<Vec<Ban>> {
+        self.public_bans(key::bans_of(address), now_ms)
+    }
+
+    /// Returns all active worker bans, for comparison with logins.
+    pub fn bans_with_whole_names(&self, now_ms: u64) -> Result<Whole<Vec<Ban>>> {
+        self.active_bans(key::bans_after(None), now_ms).map(Whole::new)
+    }
+
+    fn public_bans(&self, range: Range<Ban>, now_ms: u64) -> Result<Vec<Ban>> {
+        let stored = self.active_bans(range, now_ms)?;
+        let mut bans: Vec<Ban> =
+            stored.into_iter().map(|ban| self.shorten_ban(ban)).collect::<Result<_>>()?;
+        // A position in the order of the keys would let a reader spell out a hidden name.
+        for of_miner in bans.chunk_by_mut(|a, b| a.miner == b.miner) {
+            of_miner.sort_unstable_by(|a, b| a.worker.cmp(&b.worker));
+        }
+        Ok(bans)
+    }
+
+    /// The table has at most [`super::BANS_MAX`] rows.
+    fn active_bans(&self, range: Range<Ban>, now_ms: u64) -> Result<Vec<Ban>> {
+        let time_ms = self.time_ms()?.max(now_ms);
+        let mut bans = self.page(range, usize::MAX, |_, ban| Ok(ban))?;
+        bans.retain(|ban| ban.until_ms > time_ms);
         Ok(bans)
     }
 

@@ -4,6 +4,7 @@ use raftpool_proto::command::Scheme;
 use raftpool_proto::ledger as row;
 use row::block::End;
 
+use crate::mining::password_names::has_hash_suffix;
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::{damaged, decode_u128, hash};
@@ -132,11 +133,8 @@ impl LedgerView<'_> {
 
     /// The caller passes `is_monero`, so that a page reads the coin only once.
     fn read_block(&self, mut block: row::Block, is_monero: bool) -> Result<Block> {
-        if is_monero
-            && !block.worker.is_empty()
-            && let Some(name) = self.public_name(&block.miner, &block.worker)?
-        {
-            block.worker = name;
+        if (is_monero && !block.worker.is_empty()) || has_hash_suffix(&block.worker) {
+            self.shorten_name(&block.miner, &mut block.worker)?;
         }
         from_row(block)
     }

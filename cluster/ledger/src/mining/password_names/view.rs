@@ -2,14 +2,18 @@
 
 use raftpool_proto::ledger as row;
 
-use super::{MASK, number_in, shortened, shortened_name};
+use super::{MASK, WholeName, number_in, shortened, shortened_name};
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::{keys, load_readable};
 
 impl LedgerView<'_> {
     /// Returns the name that anyone may see, or `None` if the worker has no record.
-    pub fn public_name(&self, address: &str, whole_name: &str) -> Result<Option<String>> {
+    pub fn public_name(&self, address: &str, name: &WholeName) -> Result<Option<String>> {
+        self.recorded_public_name(address, name.expose())
+    }
+
+    fn recorded_public_name(&self, address: &str, whole_name: &str) -> Result<Option<String>> {
         for key in [key::worker(address, whole_name), key::retired_worker(address, whole_name)] {
             // Blocks name their workers, and a corrupt worker must not keep one from settling.
             if let Some(worker) = load_readable(self.state, &key)? {
@@ -23,10 +27,8 @@ impl LedgerView<'_> {
     }
 
     /// Replaces a whole name from a record with the public one.
-    pub fn shorten_name(&self, address: &str, name: &mut String) -> Result<()> {
-        if self.is_monero()?
-            && let Some(public) = self.public_name(address, name)?
-        {
+    pub(crate) fn shorten_name(&self, address: &str, name: &mut String) -> Result<()> {
+        if let Some(public) = self.recorded_public_name(address, name)? {
             *name = public;
         }
         Ok(())
@@ -34,17 +36,16 @@ impl LedgerView<'_> {
 
     /// Replaces the whole name in a ban, whose worker may have no record.
     pub(crate) fn shorten_ban(&self, mut ban: row::Ban) -> Result<row::Ban> {
-        if self.is_monero()? {
-            match self.public_name(&ban.miner, &ban.worker)? {
-                Some(public) => ban.worker = public,
-                None if ban.name_number > 0 => ban.worker = shortened(&ban.worker, ban.name_number),
-                None => {}
-            }
+        match self.recorded_public_name(&ban.miner, &ban.worker)? {
+            Some(public) => ban.worker = public,
+            None if ban.name_number > 0 => ban.worker = shortened(&ban.worker, ban.name_number),
+            None => {}
         }
         Ok(ban)
     }
 
-    /// Returns the whole name that a shortened one stands for. Any other name is unchanged.
+    /// Returns the whole name that a shortened one stands for. Any other name is unchanged, even a
+    /// hidden one, so a name that a visitor or a follower gives needs [`Self::find_worker`].
     pub(crate) fn whole_name(&self, address: &str, name: &str) -> Result<String> {
         let Some(number) = number_in(name) else {
             return Ok(name.to_owned());
@@ -74,6 +75,6 @@ impl LedgerView<'_> {
 
     /// Returns whether some worker of an address has ever had a shortened name.
     pub fn has_numbered_names(&self, address: &str) -> Result<bool> {
-        Ok(self.is_monero()? && !keys(self.state, key::numbered_names(address), 1)?.is_empty())
+        Ok(!keys(self.state, key::numbered_names(address), 1)?.is_empty())
     }
 }

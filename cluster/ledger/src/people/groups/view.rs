@@ -83,7 +83,7 @@ impl LedgerView<'_> {
         miner: &str,
         workers: Vec<Worker>,
     ) -> Result<Vec<UserWorker>> {
-        let names = || workers.iter().map(Worker::whole_name);
+        let names = || workers.iter().map(Worker::recorded_name);
         let (Some(first), Some(last)) = (names().min(), names().max()) else {
             return Ok(Vec::new());
         };
@@ -96,9 +96,9 @@ impl LedgerView<'_> {
         let cleared_ms = followed(user, miner).map_or(0, |address| address.cleared_before_ms);
         let is_owner = owns(user, miner);
         let apply_choice = |worker: Worker| {
-            let choice = choices.remove(worker.whole_name()).unwrap_or_default();
+            let choice = choices.remove(worker.recorded_name()).unwrap_or_default();
             // Otherwise a follower could spell out a hidden name with prefixes.
-            let name = if is_owner { worker.whole_name() } else { &worker.name };
+            let name = if is_owner { worker.recorded_name() } else { &worker.name };
             let group_id = choice.group_id.or_else(|| group_of(&groups, miner, name));
             UserWorker {
                 group_id: group_id.filter(|id| *id > 0),

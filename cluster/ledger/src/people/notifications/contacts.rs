@@ -274,7 +274,7 @@ pub(crate) fn count_message(
     check_hash("network_hash", &command.network_hash)?;
     let user = store::find(draft, command.user_id)?;
     store::check_active(&user)?;
-    let mut settings = draft.view().notification_settings(user.id)?;
+    let mut settings = draft.view().stored_notification_settings(user.id)?;
     if command.is_reset {
         settings.contacts.append(&mut settings.former_contacts);
     }

@@ -135,7 +135,7 @@ fn drop_reason(
         if !user.is_some_and(|user| is_guaranteed || may_receive(&user, notification.kind())) {
             return Ok(Some("the account is suspended or has lost its role"));
         }
-        let settings = draft.view().notification_settings(notification.user_id)?;
+        let settings = draft.view().stored_notification_settings(notification.user_id)?;
         let is_ours = |contact: &&Contact| contact.id == notification.contact_id;
         let is_wanted = if notification.kind() == NotificationKind::Security
             && draft.has_rule(Rule::SecurityNotifications)?

@@ -4,6 +4,7 @@ use raftpool_proto::command::{NotificationEvent, NotificationKind};
 use raftpool_proto::ledger as row;
 
 use crate::accounting::draft::Draft;
+use crate::mining::password_names::WholeName;
 use crate::recipients::events::subscribed_operators;
 use crate::recipients::outbox::{change_totals, notify_user};
 use crate::recipients::user_records::following::{follows_in, owns};
@@ -51,7 +52,8 @@ fn notify_recipients(
     for user in followers.iter().filter(is_recipient) {
         let mut event = event.clone();
         if let Some(worker) = &event.worker {
-            let worker = Vec::from_iter(draft.view().worker_by_whole_name(miner, worker)?);
+            let name = WholeName::new(worker.as_str().into());
+            let worker = Vec::from_iter(draft.view().worker_by_whole_name(miner, &name)?);
             let user_worker = draft.view().with_user_choices(user, miner, worker)?.pop();
             event.group_id =
                 user_worker.and_then(|user_worker| user_worker.group_id).unwrap_or_default();

@@ -96,7 +96,7 @@ fn begin(
     let extra = event.as_ref().map_or(Ok(0), |event| extra_records(draft, event.kind()))?;
     let view = draft.view();
     if view.outbox()?.reports >= REPORTS_MAX + extra
-        || view.notification_settings(user_id)?.reports >= REPORTS_PER_USER_MAX + extra
+        || view.stored_notification_settings(user_id)?.reports >= REPORTS_PER_USER_MAX + extra
     {
         count_dropped(draft)?;
         return Ok(false);

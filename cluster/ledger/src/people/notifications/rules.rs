@@ -45,8 +45,13 @@ pub(crate) fn set(
     let groups = draft.view().groups(user.id)?;
     let is_same =
         |a: &NotificationRule, b: &NotificationRule| a.kind == b.kind && scope(a) == scope(b);
-    let removed = command.remove.iter().map(|rule| with_whole_name(draft, user, rule));
-    let removed = removed.collect::<Result<Vec<_>, _>>()?;
+    let mut removed = Vec::new();
+    for rule in &command.remove {
+        // Otherwise a rule's disappearance would confirm a guess at a hidden name.
+        if !draft.has_rule(Rule::NamesWithSecrets)? || has_public_name(draft, user, rule)? {
+            removed.push(with_whole_name(draft, user, rule)?);
+        }
+    }
     change_settings(draft, user.id, |draft, settings| {
         let rules = &mut settings.rules;
         rules.retain(|known| {
@@ -89,6 +94,19 @@ pub(crate) fn set_quiet_hours(
         }
     }
     Ok(())
+}
+
+/// Returns whether the rule's worker, if it has one, exists under that public name.
+fn has_public_name(
+    draft: &Draft<'_>,
+    user: &User,
+    rule: &NotificationRule,
+) -> Result<bool, CommandError> {
+    let Some(name) = &rule.worker else {
+        return Ok(true);
+    };
+    let coin = coin_of(draft, user, &rule.miner);
+    Ok(draft.view().in_coin(coin, |view| view.find_worker(&rule.miner, name))?.is_some())
 }
 
 /// A worker's public name can change, and its rule must last.

@@ -141,7 +141,7 @@ fn parts(draft: &Draft<'_>, user: &User, changed: &BTreeSet<(u32, &str)>) -> Vie
         };
         parts.push(Part::named(kind, &credential.label, &credential.hash));
     }
-    for contact in view.notification_settings(user.id)?.contacts {
+    for contact in view.stored_notification_settings(user.id)?.contacts {
         if contact.state() != ContactState::Unconfirmed {
             let is_recent = pending_until_ms(contact.pending, now_ms).is_some();
             parts.push(Part { is_recent, ..Part::numbered(Kind::Channel, contact.id) });

@@ -114,7 +114,7 @@ pub(crate) fn delete(draft: &mut Draft<'_>, user: &User) -> Result<(), CommandEr
 /// Deletes a user at their own request and sends a final message to their contacts.
 pub(super) fn delete_own_account(draft: &mut Draft<'_>, user: &User) -> Result<(), CommandError> {
     check_not_operator(draft, user)?;
-    let settings = draft.view().notification_settings(user.id)?;
+    let settings = draft.view().stored_notification_settings(user.id)?;
     delete(draft, user)?;
     if draft.has_rule(Rule::SecurityNotifications)? {
         outbox::report_deletion(draft, user, &settings)

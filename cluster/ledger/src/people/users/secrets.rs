@@ -51,7 +51,7 @@ pub(crate) fn reset_password(
     match &command.by {
         None => return Err(invalid("by", "is missing").into()),
         Some(By::ContactId(id)) => {
-            check_mailbox(&draft.view().notification_settings(user.id)?, *id, now_ms)?;
+            check_mailbox(&draft.view().stored_notification_settings(user.id)?, *id, now_ms)?;
         }
         Some(By::Address(proof)) => {
             addresses::use_proof(draft, proof)?;
@@ -84,7 +84,7 @@ pub(crate) fn set_password(
 ) -> Result<(), CommandError> {
     replace_password(user, sealed)?;
     end_sessions(user, session);
-    let contacts = draft.view().notification_settings(user.id)?.contacts;
+    let contacts = draft.view().stored_notification_settings(user.id)?.contacts;
     // A user who suspects an intruder usually changes the password first.
     if securing::cancel_pending(draft, user, session)? {
         report_removals(draft, user, &contacts)?;

@@ -63,7 +63,7 @@ pub(super) fn secure(
     command: &SecureAndRemove,
     factors: RecentFactors,
 ) -> Result<(), CommandError> {
-    let contacts = draft.view().notification_settings(user.id)?.contacts;
+    let contacts = draft.view().stored_notification_settings(user.id)?.contacts;
     let effects = observe(draft, user, |draft, user| lock_out(draft, user, command, factors))?;
     replace_password(user, &command.sealed_password)?;
     outbox::report_removals(draft, user, &contacts)?;
@@ -101,7 +101,7 @@ impl LedgerView<'_> {
         preview(self, user_id, now_ms, |draft, user| {
             let effects =
                 observe(draft, user, |draft, user| lock_out(draft, user, command, factors))?;
-            let settings = draft.view().notification_settings(user_id)?;
+            let settings = draft.view().stored_notification_settings(user_id)?;
             Ok(SecuredAccount {
                 effects,
                 has_second_factor: has_second_factor(user),

@@ -9,6 +9,8 @@ use raftpool_proto::ledger::{
 
 use super::settings::{drop_expired, is_on};
 use super::{RETENTION_MS, is_waiting, may_receive, subscribed_contacts};
+use crate::mining::password_names::Whole;
+use crate::recipients::user_records::following::followed;
 use crate::storage::coin::CoinId;
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result};
@@ -16,8 +18,27 @@ use crate::storage::record::{damaged, each};
 use crate::storage::state::Direction;
 
 impl LedgerView<'_> {
-    /// Returns a user's contacts, rules and quiet hours.
+    /// Returns a user's contacts, rules and quiet hours. The rules have public worker names.
     pub fn notification_settings(&self, user_id: u64) -> Result<NotificationSettings> {
+        let mut settings = self.stored_notification_settings(user_id)?;
+        if settings.rules.iter().all(|rule| rule.worker.is_none()) {
+            return Ok(settings);
+        }
+        let user = self.user(user_id)?.unwrap_or_default();
+        for rule in &mut settings.rules {
+            if let (Some(name), Some(address)) = (&mut rule.worker, followed(&user, &rule.miner)) {
+                let coin = CoinId::new(address.coin);
+                self.in_coin(coin, |view| view.shorten_name(&address.miner, name))?;
+            }
+        }
+        Ok(settings)
+    }
+
+    /// Like [`Self::notification_settings`], with the whole names that events have.
+    pub(crate) fn stored_notification_settings(
+        &self,
+        user_id: u64,
+    ) -> Result<NotificationSettings> {
         let mut settings = self.load(key::notice_settings(user_id))?.unwrap_or_default();
         drop_expired(&mut settings, self.time_ms()?);
         Ok(settings)
@@ -28,7 +49,7 @@ impl LedgerView<'_> {
         &self,
         after: Option<u64>,
         limit: usize,
-    ) -> Result<Vec<(User, NotificationSettings)>> {
+    ) -> Result<Vec<(User, Whole<NotificationSettings>)>> {
         let mut found = Vec::new();
         let range = key::notification_settings_after(after);
         each(self.state, range, Direction::Ascending, |key, settings| {
@@ -38,7 +59,7 @@ impl LedgerView<'_> {
             if settings.contacts.iter().any(is_on) {
                 let id = key::number_after_kind(key).ok_or_else(|| damaged("user key"))?;
                 let user = self.user(id)?.filter(|user| user.state() == UserState::Active);
-                found.extend(user.map(|user| (user, settings)));
+                found.extend(user.map(|user| (user, Whole::new(settings))));
             }
             Ok(ControlFlow::Continue(()))
         })?;
@@ -51,7 +72,7 @@ impl LedgerView<'_> {
         let alarm = NotificationEvent { kind: kind.into(), ..NotificationEvent::default() };
         let mut recipients = Vec::new();
         for user in self.operators()?.iter().filter(|user| may_receive(user, kind)) {
-            let mut settings = self.notification_settings(user.id)?;
+            let mut settings = self.stored_notification_settings(user.id)?;
             let contacts = subscribed_contacts(&mut settings, &alarm);
             recipients.extend(contacts.map(|contact| (user.id, contact.clone())));
         }
@@ -111,10 +132,10 @@ impl LedgerView<'_> {
     }
 
     /// Returns a user's unresolved reports for this view's coin, in key order.
-    pub fn reports(&self, user_id: u64) -> Result<Vec<Report>> {
+    pub fn reports(&self, user_id: u64) -> Result<Whole<Vec<Report>>> {
         let mut reports = self.reports_of_all_coins(user_id)?;
         reports.retain(|report| report.coin == self.coin_id().field());
-        Ok(reports)
+        Ok(Whole::new(reports))
     }
 
     pub(crate) fn reports_of_all_coins(&self, user_id: u64) -> Result<Vec<Report>> {

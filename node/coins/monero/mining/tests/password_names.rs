@@ -41,6 +41,16 @@ fn sessions(pool: &Pool) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn secret_after_the_name_and_a_slash_is_discarded() {
+    let pool = Pool::start().await;
+    for (nonce, separator) in (1..).zip([".", "/", "+"]) {
+        let mut rig = Rig::log_in(&pool, &format!("{separator}rig7/{SECRET}"), "x").await;
+        rig.mine(nonce).await;
+    }
+    assert_eq!(pool.credited("rig7"), 3);
+}
+
+#[tokio::test]
 async fn rig_is_credited_under_its_shortened_name() {
     let pool = Pool::start().await;
     let mut secret = Rig::log_in(&pool, "", SECRET).await;

@@ -8,6 +8,7 @@ use raftpool_ledger::command::{Finding, NotificationEvent, NotificationKind, Rol
 use raftpool_ledger::notifications::{
     REPORTS_MAX, REPORTS_PER_USER_MAX, Switch, kind_name, switch,
 };
+use raftpool_ledger::password_names::WholeName;
 use raftpool_ledger::shares::WORKERS_PER_MINER_MAX;
 use raftpool_ledger::users::addresses_in;
 use raftpool_ledger::view::{self, LedgerView, NotificationSettings, Report, User, Worker};
@@ -47,7 +48,7 @@ pub(super) fn examine(
     settings: &NotificationSettings,
     poll: PollContext,
 ) -> view::Result<(Vec<Finding>, Counts)> {
-    let reports = view.reports(user.id)?.into_iter();
+    let reports = view.reports(user.id)?.into_exposed().into_iter();
     let pool_capacity = REPORTS_MAX.saturating_sub(view.outbox()?.reports);
     let mut account = Account {
         view,
@@ -83,7 +84,7 @@ pub(super) fn examine(
             // Rules and reports have whole names. The ledger shortens them in a notification.
             let subject = NotificationEvent {
                 miner: address.miner.clone(),
-                worker: Some(entry.worker.whole_name().to_owned()),
+                worker: Some(entry.worker.whole_name().expose().to_string()),
                 group_id: entry.group_id.unwrap_or_default(),
                 name: entry.name.unwrap_or_default(),
                 ..NotificationEvent::default()
@@ -128,7 +129,8 @@ impl Account<'_> {
         let mut keys = Vec::new();
         for report in self.reports.values() {
             if let Some(NotificationEvent { miner, worker: Some(name), .. }) = &report.fact
-                && self.view.worker_by_whole_name(miner, name)?.is_some_and(|it| it.is_retired)
+                && let name = WholeName::new(name.as_str().into())
+                && self.view.worker_by_whole_name(miner, &name)?.is_some_and(|it| it.is_retired)
             {
                 keys.push(report.key.clone());
             }

@@ -116,7 +116,7 @@ async fn retired_worker_is_no_longer_counted_and_its_report_ends_silently() {
     assert_eq!(farm.run(11, &[(1, "renamed", 12)]).await, NOTHING);
     farm.pool.assert_metric("watched_workers 1");
     farm.pool.assert_metric("offline_workers 0");
-    assert_eq!(farm.pool.read(|view| view.reports(1)), []);
+    assert_eq!(farm.pool.read(|view| view.reports(1)).into_exposed(), []);
 }
 
 #[tokio::test]

@@ -55,7 +55,7 @@ async fn propose(
         let worker = reputation.public_name();
         let command = proposer.command(Body::BanWorker(BanWorker {
             miner: miner.to_owned(),
-            worker: reputation.worker.to_string(),
+            worker: reputation.worker.expose().to_string(),
             is_password_name: reputation.is_password_name(),
             reason: banned.reason.to_string(),
             until_ms: banned.until_ms,
@@ -136,7 +136,8 @@ impl Bans {
     fn follow(&self, in_ledger: &LedgerBans, index: u64) {
         let now_ms = self.now_ms();
         for reputation in self.reputations.all() {
-            let ban = in_ledger.of(&reputation.address, &reputation.worker, reputation.source);
+            let ban =
+                in_ledger.of(&reputation.address, reputation.worker.expose(), reputation.source);
             if ban.is_some() {
                 reputation.replace_ban(ban);
                 continue;

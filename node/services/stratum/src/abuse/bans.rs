@@ -216,7 +216,7 @@ impl Bans {
     fn on_worker_banned(&self, client: &Client, reputation: &Arc<Reputation>, banned: &BanInfo) {
         let miner = &*reputation.address;
         let worker = reputation.public_name();
-        for other in self.reputations.of_worker(miner, &reputation.worker) {
+        for other in self.reputations.of_worker(miner, reputation.worker.expose()) {
             other.ban(banned.clone());
         }
         tracing::warn!(

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 
 use raftpool_ledger::StateError;
-use raftpool_ledger::bans::{BANS_MAX, BanTarget, IpNetwork};
+use raftpool_ledger::bans::{BanTarget, IpNetwork};
 use raftpool_ledger::view::{Ban, BroadBan, LedgerView};
 
 use super::reputation::{BanInfo, Reputation, Scope};
@@ -18,7 +18,7 @@ pub(crate) fn find(
     now_ms: u64,
 ) -> Result<Option<BanInfo>, StateError> {
     let address = BanTarget::Address(reputation.address.to_string());
-    let own = view.worker_ban(&reputation.address, &reputation.worker, now_ms)?;
+    let own = view.worker_ban_by_whole_name(&reputation.address, &reputation.worker, now_ms)?;
     let broad = [view.broad_ban(&address, now_ms)?, view.network_ban(reputation.source, now_ms)?];
     Ok(longest(own.as_ref(), broad.iter().flatten()))
 }
@@ -31,9 +31,8 @@ pub(super) struct LedgerBans {
 
 impl LedgerBans {
     pub(super) fn read(view: &LedgerView<'_>, now_ms: u64) -> Result<Self, StateError> {
-        let all = usize::try_from(BANS_MAX).unwrap_or(usize::MAX);
         let key = |ban: &Ban| (ban.miner.clone(), ban.worker.clone());
-        let workers = view.bans_with_whole_names(None, all, now_ms)?.into_iter();
+        let workers = view.bans_with_whole_names(now_ms)?.into_exposed().into_iter();
         let broad = view.broad_bans(now_ms)?.into_iter();
         Ok(Self {
             workers: workers.map(|ban| (key(&ban), ban)).collect(),

@@ -27,7 +27,7 @@ impl Bans {
             .filter_map(|reputation| {
                 let banned = reputation.banned()?;
                 let is_local = banned.stored_at.is_none() && banned.until_ms > now_ms;
-                let key = (reputation.address.clone(), reputation.worker.clone());
+                let key = (reputation.address.clone(), reputation.worker.expose().clone());
                 (is_local && seen.insert(key)).then(|| LocalBan {
                     address: reputation.address.to_string(),
                     worker: reputation.public_name(),

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use raftpool_ledger::command::NameSource;
-use raftpool_ledger::password_names::masked;
+use raftpool_ledger::password_names::{WholeName, masked};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -104,8 +104,8 @@ impl BanInfo {
 #[derive(Debug)]
 pub(crate) struct Reputation {
     pub(crate) address: Arc<str>,
-    /// The whole name, which may be a password. Logs and messages use [`Self::public_name`].
-    pub(crate) worker: Arc<str>,
+    /// Logs and messages use [`Self::public_name`].
+    pub(crate) worker: WholeName,
     /// Whether any login from this source gave the name as its password.
     is_password_name: AtomicBool,
     /// The IP address, or the first address of its network.
@@ -139,7 +139,8 @@ impl Reputation {
     }
 
     pub(crate) fn public_name(&self) -> String {
-        if self.is_password_name() { masked(&self.worker) } else { self.worker.to_string() }
+        let name: &str = self.worker.expose();
+        if self.is_password_name() { masked(name) } else { name.to_owned() }
     }
 
     pub(crate) fn note_accepted(&self, difficulty: u64) {
@@ -259,7 +260,7 @@ impl Reputations {
         let ban = of_worker.iter().find_map(|one| one.banned().filter(is_worker_wide));
         let reputation = Arc::new(Reputation {
             address: key.0.clone(),
-            worker: key.1.clone(),
+            worker: WholeName::new(key.1.clone()),
             is_password_name: AtomicBool::new(false),
             source,
             window: Mutex::default(),

@@ -10,6 +10,7 @@ use raftpool_coin_traits::Payees;
 use raftpool_ledger::Rejection;
 use raftpool_ledger::cluster::{self, Cluster};
 use raftpool_ledger::command::{NameSource, Scheme};
+use raftpool_ledger::password_names::WholeName;
 use raftpool_ledger::terms::{Offer, PaymentTerms};
 use raftpool_ledger::view::{LedgerView, Worker};
 use raftpool_net::limit::source_of;
@@ -102,8 +103,7 @@ struct LedgerInfo {
     offer: Offer,
     preferred: Scheme,
     worker: Option<Worker>,
-    /// The worker's record under its legacy name, without a hash suffix. Set only if `worker` is
-    /// `None`.
+    /// The worker's record under one of its former names. Set only if `worker` is `None`.
     former: Option<Worker>,
     referral: Referral,
     credentials: Credentials,
@@ -183,7 +183,7 @@ impl Authorizer {
         Ok(Grant {
             account: Account {
                 address: address.into(),
-                worker: login.worker.as_str().into(),
+                worker: WholeName::new(login.worker.as_str().into()),
                 name_source: login.name_source,
                 scheme,
                 referral_code,
@@ -238,7 +238,7 @@ impl Authorizer {
             }
         }
         self.check_ledger(&login, &address, &client.info)?;
-        if login.worker != *account.worker {
+        if login.worker != **account.worker.expose() {
             let other = public_name(&login.worker, login.name_source);
             return Ok(vec![one_worker_remark(&other, account)]);
         }
@@ -265,7 +265,7 @@ impl Authorizer {
         }
         let login = username::parse(user, None, None).ok();
         let other = login.filter(|login| {
-            login.worker != username::DEFAULT_WORKER && login.worker != *account.worker
+            login.worker != username::DEFAULT_WORKER && login.worker != **account.worker.expose()
         });
         Ok(other.map(|login| one_worker_remark(&login.worker, account)))
     }
@@ -314,11 +314,15 @@ impl Authorizer {
         let now_ms = self.bans.now_ms();
         let query = cluster::read(&*self.cluster, |state| {
             let view = LedgerView::new(state);
-            let worker = view.worker_by_whole_name(address, &login.worker)?;
-            let former = match (&worker, &login.former_worker) {
-                (None, Some(name)) => view.worker_by_whole_name(address, name)?,
-                _ => None,
-            };
+            let find =
+                |name: &str| view.worker_by_whole_name(address, &WholeName::new(name.into()));
+            let worker = find(&login.worker)?;
+            let mut former = None;
+            for name in &login.former_workers {
+                if worker.is_none() && former.is_none() {
+                    former = find(name)?;
+                }
+            }
             let referral = Referral::read(&view, address, login.referral_code.as_deref())?;
             Ok((
                 (view.offer()?, view.preferred_scheme(address)?),

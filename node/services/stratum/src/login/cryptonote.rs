@@ -1,6 +1,8 @@
 //! The login conventions of CryptoNote pools, where the password or a word after a plus names the
 //! worker, and a hexadecimal suffix is the payment ID of an exchange's customer.
 
+use std::borrow::Cow;
+
 use raftpool_ledger::command::NameSource;
 use raftpool_ledger::tokens::TOKEN_PREFIX;
 
@@ -23,6 +25,7 @@ pub(crate) fn parse(
     worker: Option<&str>,
     password: Option<&str>,
 ) -> Result<Login, (RejectionKind, String)> {
+    let user = &*with_dot_before_secret(user);
     let mut login = username::parse(user, worker, password)?;
     let (_, suffix) = username::split_user(username::split_scheme(user).1);
     let suffix = strip_emails(suffix);
@@ -45,6 +48,17 @@ pub(crate) fn parse(
     login.name_source = name_source;
     login.has_payment_id = suffix.split(['.', '/', '+']).any(is_payment_id);
     Ok(login)
+}
+
+/// Rewrites `ADDRESS+RIG/SECRET`, in which the secret would otherwise be taken for the name.
+fn with_dot_before_secret(user: &str) -> Cow<'_, str> {
+    let (_, suffix) = username::split_user(username::split_scheme(user).1);
+    match suffix.strip_prefix('+').and_then(|rest| rest.split_once('/')) {
+        Some((rig, _)) if is_name(rig) && !rig.contains(['.', '+']) => {
+            user.replacen('+', ".", 1).into()
+        }
+        _ => user.into(),
+    }
 }
 
 /// Returns whether the text after a plus is neither a difficulty nor another option.
@@ -84,6 +98,10 @@ mod tests {
             ("4abc+5k+rig1", None, "x", "rig1"),
             ("4abc.rig1+other", None, "other", "rig1"),
             ("4abc+other", Some("rig1"), "other", "rig1"),
+            ("4abc.rig7/Hunter2024", None, "other", "rig7"),
+            ("4abc/rig7/Hunter2024", None, "x", "rig7"),
+            ("4abc+rig7/Hunter2024", None, "x", "rig7"),
+            ("4abc+5000/rig7", None, "x", "rig7"),
             ("4abc+ref=CODE", None, "X", "default"),
             ("4abc+anna@mail.example", None, "", "default"),
             ("4abc", None, "anna@mail.example", "default"),

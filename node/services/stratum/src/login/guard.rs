@@ -12,7 +12,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use governor::{DefaultKeyedRateLimiter, Quota, RateLimiter};
 use raftpool_ledger::Clock;
-use raftpool_ledger::view::{Admission, TokenPolicy};
+use raftpool_ledger::password_names::{has_hash_suffix, masked};
+use raftpool_ledger::view::{Admission, TokenError, TokenPolicy};
 use raftpool_net::limit::source_of;
 
 use crate::abuse::new_workers::NewWorkers;
@@ -32,7 +33,7 @@ const PROXY_LINES_PER_MINUTE_MAX: NonZeroU32 = NonZeroU32::MIN;
 pub(crate) struct Credentials {
     /// The hash of the token; `None` if the miner sent none.
     pub(crate) token_hash: Option<[u8; 32]>,
-    /// The worker's legacy name, without a hash suffix, if the token was accepted for that name.
+    /// A former name of the worker, if the token was accepted for that name.
     pub(crate) former_worker: Option<Box<str>>,
     /// When the token expires; 0 if it never does, or if the miner was admitted without it.
     expires_at_ms: AtomicU64,
@@ -96,11 +97,12 @@ impl LoginGuard {
         let now_ms = self.clock.now_ms();
         let admit = |worker: &str| gate.admit(worker, login.token_hash.as_ref(), now_ms);
         let is_valid_for = |worker: &str| matches!(admit(worker), Ok(Admission::ByToken { .. }));
-        // A token for a single worker may have been created for the worker's legacy name.
+        // A token for a single worker may have been created for a former name of the worker.
         let former = login
-            .former_worker
-            .as_deref()
-            .filter(|name| is_valid_for(name) && !is_valid_for(&login.worker));
+            .former_workers
+            .iter()
+            .map(String::as_str)
+            .find(|name| is_valid_for(name) && !is_valid_for(&login.worker));
         match admit(former.unwrap_or(&login.worker)) {
             Ok(admission) => {
                 let credentials = Credentials {
@@ -111,7 +113,13 @@ impl LoginGuard {
                 credentials.record(admission, changed_index);
                 Ok(credentials)
             }
-            Err(problem) => {
+            Err(mut problem) => {
+                // Anyone can read a worker's rejections, and such a name may contain a secret.
+                if let TokenError::OtherWorker(name) = &mut problem
+                    && has_hash_suffix(name)
+                {
+                    *name = masked(name);
+                }
                 self.metrics.tokens_rejected.of(problem.name()).inc();
                 Err(RequestRejection::unauthorized(problem.to_string())
                     .with_kind(RejectionKind::Token))

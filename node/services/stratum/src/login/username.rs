@@ -1,8 +1,10 @@
 //! Parses the user names and passwords of miners.
 //!
 //! A user name is `address` or `solo:address`, followed in any order by `.worker` (or `/worker`)
-//! and `+difficulty`. It may include an email address, which other pools request and this pool
-//! never displays. A password is a list of `key=value` parts and bare tokens; unknown parts, such
+//! and `+difficulty`. It may include an email address, or a secret after the worker and a slash,
+//! which other pools request and this pool discards.
+//!
+//! A password is a list of `key=value` parts and bare tokens; unknown parts, such
 //! as the customary `x`, are skipped. Options that affect how a miner is paid are never skipped, so
 //! an unknown scheme is an error. An invalid difficulty is ignored with a remark. A referral code
 //! is `ref=CODE` in the password, or `+ref=CODE` in the user name.
@@ -14,7 +16,9 @@ use raftpool_ledger::view::scheme_name;
 
 use crate::login::difficulty_text;
 use crate::login::referral::code_of_option;
-use crate::login::worker_name::{CHARS_MAX, former_name, strip_emails, worker_name};
+use crate::login::worker_name::{
+    CHARS_MAX, former_name, name_with_secret, strip_emails, worker_name,
+};
 use crate::protocol::rejection::RejectionKind;
 
 pub use raftpool_ledger::text::DEFAULT_WORKER;
@@ -31,8 +35,8 @@ pub struct Login {
     pub worker: String,
     /// Unspecified for a coin whose passwords name no workers.
     pub(crate) name_source: NameSource,
-    /// The worker's legacy name, without a hash suffix, if it differs from `worker`.
-    pub(crate) former_worker: Option<String>,
+    /// The other names under which earlier versions recorded the worker, newest first.
+    pub(crate) former_workers: Vec<String>,
     /// Whether the user name seems to include a payment ID; see [`super::cryptonote`].
     pub(crate) has_payment_id: bool,
     /// A difficulty that is never adjusted.
@@ -90,7 +94,8 @@ pub fn parse(
              \"{DEFAULT_WORKER}\""
         ));
     }
-    login.set_former_worker(&former_name(former.unwrap_or(worker)));
+    login.add_former_worker(&name_with_secret(raw_name));
+    login.add_former_worker(&former_name(former.unwrap_or(worker)));
     // Worker names are public.
     if login.worker.split(['.', ':', '@']).any(|part| part.starts_with(TOKEN_PREFIX)) {
         let problem = "a token cannot be used as a worker name: use it as the password";
@@ -178,10 +183,10 @@ impl Login {
         }
     }
 
-    fn set_former_worker(&mut self, former: &str) {
+    fn add_former_worker(&mut self, former: &str) {
         let former = if former.is_empty() { DEFAULT_WORKER } else { former };
         if former != self.worker {
-            self.former_worker = Some(former.to_owned());
+            self.former_workers.push(former.to_owned());
         }
     }
 
@@ -415,7 +420,7 @@ mod tests {
 
     #[test]
     fn legacy_worker_name_is_kept_when_it_differs() {
-        let former = |user| parse(user, None, None).unwrap().former_worker;
+        let former = |user| parse(user, None, None).unwrap().former_workers.pop();
         for same in ["xel:abc", "xel:abc.rig1", "xel:abc.rig v1.1.0", "xel:abc+5"] {
             assert_eq!(former(same), None, "{same}");
         }
@@ -427,6 +432,30 @@ mod tests {
         ] {
             assert_eq!(former(user).as_deref(), Some(set_worker), "{user}");
         }
+    }
+
+    #[test]
+    fn secret_after_a_slash_affects_nothing_but_the_former_names() {
+        for secret in ["Hunter2024", "a/b.c", "p&ss w0rd", "P@ss.word!9", "rpt_x", &"s".repeat(99)]
+        {
+            for (user, worker) in [
+                ("xel:abc.rig7/SECRET+5000", None),
+                ("xel:abc/rig7/SECRET+5000", None),
+                ("xel:abc+5000.rig7/SECRET", None),
+                ("xel:abc+5000", Some("rig7/SECRET".replace("SECRET", secret))),
+            ] {
+                let user = user.replace("SECRET", secret);
+                let parsed = parse(&user, worker.as_deref(), None).unwrap();
+                assert_eq!((&*parsed.worker, parsed.fixed_difficulty), ("rig7", Some(5000)));
+                assert_eq!(parsed.remarks, ["this rig appears as \"rig7\""], "{user}");
+            }
+        }
+        assert_eq!(
+            login("xel:abc.rig#7/Hunter2024", None, None),
+            login("xel:abc.rig#7", None, None)
+        );
+        let former = parse("xel:abc.rig7/Hunter2024", None, None).unwrap().former_workers;
+        assert_eq!(former, ["rig7Hunter2024-mezdvb", "rig7Hunter2024"]);
     }
 
     #[test]

@@ -3,22 +3,19 @@
 //! Rig names can be long and contain any script or punctuation, while worker names must be safe to
 //! display without escaping. A name that loses characters gets a suffix hashed from the full name,
 //! so that two rigs never share a record, a difficulty or a ban because they normalize to the same
-//! text.
+//! text. What follows a slash is a secret at other pools, so it affects neither the name nor that
+//! suffix, against which anyone could test guesses.
 
 use std::borrow::Cow;
 
 use raftpool_ledger::command::NameSource;
-use raftpool_ledger::password_names::masked;
+use raftpool_ledger::password_names::{SUFFIX_ALPHABET, SUFFIX_CHARS, masked};
 use raftpool_ledger::text::{is_hidden, is_worker_char};
 
 pub(crate) use raftpool_ledger::text::WORKER_CHARS_MAX as CHARS_MAX;
 
 /// Maximum number of input characters that are read. Longer input was not typed by hand.
 const TEXT_CHARS_MAX: usize = 512;
-
-const SUFFIX_CHARS: usize = 6;
-/// Omits characters that are easily confused.
-const SUFFIX_ALPHABET: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";
 
 /// Separators between a rig name and an email address. A dot or a plus may also act as one.
 const SEPARATORS: &[char] = &['/', '\\', ',', ';', '|', ':', '#', '&', '?', '='];
@@ -28,17 +25,28 @@ const LOCAL_DOMAINS: [&str; 6] = ["local", "localdomain", "lan", "home", "intern
 /// Normalizes a rig name to at most 32 letters, digits and any of `-_.:@`.
 ///
 /// A name that already has this form is unchanged, unless it has only dots, which a URL cannot
-/// name. Whitespace, invisible characters and email addresses are removed. The result is empty if
-/// nothing else remains.
+/// name. Whitespace, invisible characters, email addresses and the text from a slash onwards are
+/// removed. The result is empty if nothing else remains.
 pub fn worker_name(raw: &str) -> String {
+    normalize(clean(raw).split('/').next().unwrap_or_default())
+}
+
+/// Returns the name under which earlier versions recorded a rig whose name has a slash.
+pub(crate) fn name_with_secret(raw: &str) -> String {
+    normalize(&clean(raw))
+}
+
+fn clean(raw: &str) -> String {
     let is_visible = |c: &char| c.is_whitespace() || !is_hidden(*c);
     let raw: String = raw.chars().take(TEXT_CHARS_MAX).filter(is_visible).collect();
     // Whitespace, which URLs encode as a plus, can precede an email address but also occur within
     // it, so strip addresses both before and after removing it.
     let is_blank = |c: char| c.is_whitespace() || c == '+';
     let raw = strip_emails(&raw).replace(is_blank, "");
-    let raw = strip_emails(&raw);
-    let raw = raw.trim_matches(['/', '\\', ',', ';', '|']);
+    strip_emails(&raw).trim_matches(['/', '\\', ',', ';', '|']).to_owned()
+}
+
+fn normalize(raw: &str) -> String {
     let name: String = raw.chars().filter(is_allowed).collect();
     let is_dots = !name.is_empty() && name.bytes().all(|byte| byte == b'.');
     if name.len() == raw.len() && name.len() <= CHARS_MAX && !is_dots {
@@ -79,7 +87,10 @@ pub(crate) fn strip_emails(text: &str) -> Cow<'_, str> {
         rest = rest.replace(sign, AT_SIGNS[0]);
     }
     while let Some(email) = rest.match_indices('@').find_map(|(at, _)| email_range(&rest, at)) {
-        rest.replace_range(email, "");
+        // A secret may only begin like an email address, so its rest stays behind the slash.
+        let is_followed = rest[email.end..].starts_with(|c: char| c != '+');
+        let keeps_slash = is_followed && rest[email.start..].starts_with('/');
+        rest.replace_range(email, if keeps_slash { "/" } else { "" });
     }
     rest.into()
 }
@@ -153,7 +164,6 @@ mod tests {
             "rig#5",
             "rig(5)",
             "rig5",
-            "rig/5",
             "räch",
             "rach",
             "rch",

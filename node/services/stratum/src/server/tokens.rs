@@ -89,7 +89,7 @@ fn check(shared: &Shared, address: &str, clients: &[Arc<Client>], now_ms: u64) {
         else {
             continue;
         };
-        let worker = credentials.former_worker.as_deref().unwrap_or(&account.worker);
+        let worker = credentials.former_worker.as_deref().unwrap_or(account.worker.expose());
         match gate.admit(worker, credentials.token_hash.as_ref(), now_ms) {
             Ok(admission) => credentials.record(admission, index),
             Err(problem) => disconnect(client, &problem),

@@ -104,7 +104,7 @@ impl Reports {
             return;
         }
         let mut pending = self.pending.lock();
-        let key = (account.address.clone(), account.worker.clone());
+        let key = (account.address.clone(), account.worker.expose().clone());
         if pending.len() < PENDING_MAX || pending.contains_key(&key) {
             change(pending.entry(key).or_default());
         }
@@ -152,7 +152,7 @@ fn worker_key(client: &Client) -> Option<WorkerKey<'_>> {
     Some(WorkerKey {
         source: source_of(client.info.remote.ip()),
         address: &account.address,
-        worker: &account.worker,
+        worker: account.worker.expose(),
         name_source: account.name_source,
     })
 }
@@ -160,6 +160,7 @@ fn worker_key(client: &Client) -> Option<WorkerKey<'_>> {
 #[cfg(test)]
 mod tests {
     use raftpool_ledger::command::{NameSource, Scheme};
+    use raftpool_ledger::password_names::WholeName;
     use tokio::time::Instant;
 
     use super::*;
@@ -171,7 +172,7 @@ mod tests {
         let (client, _) = Client::new(1, testing::connection_info(), 0);
         let account = Account {
             address: "xet:a".into(),
-            worker: "rig".into(),
+            worker: WholeName::new("rig".into()),
             name_source: NameSource::Unspecified,
             scheme: Scheme::Pplns,
             referral_code: None,

@@ -98,10 +98,7 @@ fn worker_bans(
     address: &str,
     now_ms: u64,
 ) -> Result<Vec<ActiveBan>, StateError> {
-    // The list starts after the worker without a name.
-    let unnamed = view.worker_ban(address, "", now_ms)?;
-    let named = view.bans(Some((address, "")), WORKER_BANS_MAX, now_ms)?;
-    let own = unnamed.into_iter().chain(named).take_while(|ban| ban.miner == address);
+    let own = view.worker_bans(address, now_ms)?.into_iter().take(WORKER_BANS_MAX);
     let bans = own.map(|ban| ActiveBan {
         miner: Some(ban.miner),
         worker: Some(ban.worker),

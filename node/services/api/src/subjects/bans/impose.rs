@@ -37,6 +37,15 @@ pub(crate) async fn ban(
     let _lock = admin.lock_changes().await?;
     admin.catch_up().await?;
     let until_ms = admin.now_ms().saturating_add(request.duration_ms);
+    if author.is_panel() {
+        let checked = target.clone();
+        let now_ms = admin.now_ms();
+        if admin.reader.read(None, move |view| checked.may_be_guess(view, now_ms)).await?.value {
+            let detail = "this address has shortened worker names: choose a listed worker, or ban \
+                          the address";
+            return Err(Problem::field("worker", detail));
+        }
+    }
     let checked = target.clone();
     let warning = admin.reader.read(None, move |view| checked.warning(view, until_ms)).await?;
     author.preview_warnings.extend(warning.value.clone());
@@ -72,6 +81,19 @@ impl Target {
             Self::Worker { miner, worker } => format!("{miner}.{worker}"),
             Self::Broad(target) => target.to_string(),
         }
+    }
+
+    /// Returns whether the target is an unlisted worker of an address with hidden names. Its ban
+    /// would be listed under a shortened name exactly if the name was a correct guess.
+    fn may_be_guess(&self, view: &LedgerView<'_>, now_ms: u64) -> Result<bool, StateError> {
+        let Self::Worker { miner, worker } = self else {
+            return Ok(false);
+        };
+        let bans = view.worker_bans(miner, now_ms)?;
+        if view.worker(miner, worker)?.is_some() || bans.iter().any(|ban| ban.worker == *worker) {
+            return Ok(false);
+        }
+        Ok(view.has_numbered_names(miner)? || bans.iter().any(|ban| is_shortened(&ban.worker)))
     }
 
     /// Returns a warning if the ban may not have the expected effect.

@@ -2,11 +2,9 @@
 
 use axum::response::Response;
 use raftpool_ledger::StateError;
-use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{self, NotificationKind, Role, SetNotificationRules};
 use raftpool_ledger::notifications::{KINDS, is_mandatory, kind_name, switch};
-use raftpool_ledger::users::followed;
 use raftpool_ledger::view::{LedgerView, User};
 
 use super::types::{
@@ -117,13 +115,7 @@ fn has_limit(kind: NotificationKind) -> bool {
 
 impl NotificationSettings {
     pub(super) fn read(view: &LedgerView<'_>, user: &User) -> Result<Self, StateError> {
-        let mut settings = view.notification_settings(user.id)?;
-        for rule in &mut settings.rules {
-            if let (Some(name), Some(address)) = (&mut rule.worker, followed(user, &rule.miner)) {
-                let coin = CoinId::new(address.coin);
-                view.in_coin(coin, |view| view.shorten_name(&address.miner, name))?;
-            }
-        }
+        let settings = view.notification_settings(user.id)?;
         let is_offered =
             |kind: &NotificationKind| *kind != NotificationKind::Alarm || user.role() != Role::None;
         let kinds = KINDS.into_iter().filter(is_offered).map(|kind| {

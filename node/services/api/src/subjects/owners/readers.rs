@@ -31,8 +31,10 @@ impl OwnerSettings {
         let workers = view.workers(miner, None, count)?;
         let hidden_names = workers
             .into_iter()
-            .filter(|worker| worker.hidden_name.is_some())
-            .map(|it| HiddenName { whole_name: it.whole_name().to_owned(), worker: it.name })
+            .filter_map(|it| {
+                let whole_name = it.hidden_name?.expose().to_string();
+                Some(HiddenName { whole_name, worker: it.name })
+            })
             .collect();
         let supply_max_atomic = view.coin_params()?.map_or(0, |coin| coin.supply_max_atomic);
         let beginning = view.last_restore()?;

@@ -6,7 +6,7 @@ use raftpool_api::control::{Lookup, LookupSubject};
 use raftpool_api::node::types::{NodeBan, NodeRejection};
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{BatchId, CreditShares, Scheme};
+use raftpool_ledger::command::{BanWorker, BatchId, CreditShares, Scheme};
 use raftpool_ledger::testing::{ban_worker, prefer_scheme, sample_share};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -188,6 +188,27 @@ async fn a_viewer_sees_no_paypal_address_in_any_response() -> Result<()> {
         assert_eq!(showing, allowed[..if role == "viewer" { 0 } else { 2 }], "{role}");
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn banning_or_lifting_confirms_no_guess_at_a_hidden_name() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fixture.pool.propose(Body::BanWorker(BanWorker {
+        miner: ALICE.into(),
+        worker: "attic-tower".into(),
+        reason: "invalid shares".into(),
+        until_ms: NOW_MS + DAY_MS,
+        is_password_name: true,
+    }))?;
+    let ban = |worker: &Value| json!({"address": ALICE, "worker": worker, "duration_ms": DAY_MS});
+    let lift = |worker: &Value| json!({"miner": ALICE, "worker": worker});
+    for guess in [json!("attic-tower"), json!("cellar-door")] {
+        fixture.post("support", "/bans", ban(&guess), "bad_body").await?;
+        fixture.post("support", "/bans/lift", lift(&guess), "overtaken").await?;
+    }
+    let listed = fixture.read("/bans").await?["bans"][0]["worker"].take();
+    fixture.post("support", "/bans", ban(&listed), "ok").await?;
+    fixture.post("support", "/bans/lift", lift(&listed), "ok").await.map(drop)
 }
 
 #[tokio::test]
