@@ -13,6 +13,7 @@ mod sales;
 mod solvency;
 mod steps;
 mod users;
+mod waiting_moves;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -93,6 +94,8 @@ const RARE_COMMANDS: &[&str] = &[
     "change_by_owner",
     "adopt_block",
     "reverse_move",
+    // It has its own model in `properties/waiting_moves.rs`.
+    "confirm_move",
     "pay_fee_recipients",
     "withdraw_fees",
     "rewind_time",

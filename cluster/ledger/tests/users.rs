@@ -36,6 +36,7 @@ mod staff_changes;
 mod stops;
 mod takeover;
 mod undo;
+mod waiting_moves;
 
 /// The number of restores that precede the accounts of the fixture.
 const RESTORES: u64 = 0;

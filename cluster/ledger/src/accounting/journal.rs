@@ -16,6 +16,7 @@ pub(crate) mod moved;
 pub(crate) mod net;
 pub(crate) mod pending;
 pub(crate) mod view;
+pub(crate) mod waiting;
 
 use std::collections::BTreeMap;
 
@@ -31,6 +32,7 @@ use crate::storage::error::{ApplyError, CommandError};
 use crate::storage::key::{self, Key};
 use crate::storage::record::{decode_u128, encode_u128};
 use pending::NewEntry;
+use waiting::Place;
 
 /// Period over which PPS and FPPS shares accumulate in one entry.
 pub(crate) const PAID_HOUR_MS: u64 = 3_600_000;
@@ -110,6 +112,11 @@ impl Draft<'_> {
         if self.journal.is_marking {
             moved::track_pool(self, (from, to), amount_atomic)?;
         }
+        if self.journal.is_delaying
+            && let Some(place) = Place::of_pool(to)
+        {
+            waiting::add(self, place, amount_atomic)?;
+        }
         let journal = &mut self.journal;
         for (account, change) in [(from, -amount), (to, amount)] {
             post(&mut journal.accounts.get_or_insert_default().amounts, account, change)?;
@@ -133,6 +140,7 @@ impl Draft<'_> {
             return Ok(());
         }
         self.transfer(from, to, amount_atomic)?;
+        waiting::track_miner(self, &open.address, &mut open.miner, (from, to), amount_atomic)?;
         let amount = signed(amount_atomic)?;
         let line = self.journal.line(open.miner.number);
         let mut earned = 0;

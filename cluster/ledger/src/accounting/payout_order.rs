@@ -9,6 +9,11 @@ use crate::storage::version::Rule;
 /// A threshold that no balance reaches.
 pub(crate) const NEVER: u64 = u64::MAX;
 
+/// Returns the part of a balance that a payment may take.
+pub(crate) fn payable_atomic(miner: &row::Miner) -> u64 {
+    miner.balance_atomic.saturating_sub(miner.waiting_atomic)
+}
+
 /// The order in which balances are paid.
 #[derive(Clone, Copy)]
 pub(crate) enum PayoutOrder {
@@ -28,10 +33,10 @@ impl PayoutOrder {
         match self {
             Self::LargestFirst => false,
             Self::Queue { threshold_atomic, is_closed: true } => {
-                miner.balance_atomic >= threshold_atomic && miner.payable_from_atomic != NEVER
+                payable_atomic(miner) >= threshold_atomic && miner.payable_from_atomic != NEVER
             }
             Self::Queue { threshold_atomic, is_closed: false } => {
-                miner.balance_atomic >= threshold_atomic.max(miner.payable_from_atomic)
+                payable_atomic(miner) >= threshold_atomic.max(miner.payable_from_atomic)
             }
         }
     }
@@ -53,6 +58,11 @@ impl PayoutOrder {
 }
 
 impl LedgerView<'_> {
+    /// Returns the part of an address's balance that a payment may take.
+    pub(crate) fn payable_balance(&self, address: &str) -> ViewResult<u64> {
+        Ok(self.load(key::miner(address))?.as_ref().map_or(0, payable_atomic))
+    }
+
     pub(crate) fn payout_order(&self) -> ViewResult<PayoutOrder> {
         if !self.has_rule(Rule::PayoutQueue)? {
             return Ok(PayoutOrder::LargestFirst);

@@ -31,7 +31,7 @@ enum Scope {
 /// How the safeguards against a single operator treat a command (guarantee P13).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Approvals {
-    /// In the panel, it needs a recent login, and funds that it credits count as moved.
+    /// In the panel, it needs a recent login, and funds that it credits count as moved and wait.
     Usual,
     /// It also changes who is paid, so payouts may then count cumulatively towards the approval limit.
     SelectsPayees,

@@ -19,6 +19,7 @@ use crate::accounting::check::check_reason;
 use crate::accounting::draft::Draft;
 use crate::commands::finalize::raise;
 use crate::mining::strays;
+use crate::payments::funds::waits;
 use crate::payments::{payouts, sales};
 use crate::recipients::user_records::store;
 use crate::recipients::{outbox, wallet_sessions};
@@ -66,6 +67,7 @@ fn restore_coin(draft: &mut Draft<'_>, command: &RecordRestore) -> Result<(), Co
         payouts::pause(draft, &pause)?;
     }
     sales::restore::begin(draft, before.time_ms, reason)?;
+    waits::restart(draft)?;
     let last_restore = row::LastRestore {
         index: draft.entry.index,
         time_ms: draft.time_ms,

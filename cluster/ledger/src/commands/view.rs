@@ -13,6 +13,7 @@ pub use crate::accounting::journal::income::{Income, IncomePage};
 pub use crate::accounting::journal::view::{
     ENTRIES_SCANNED_MAX, JournalEntry, JournalLine, JournalQuery,
 };
+pub use crate::accounting::journal::waiting::{is_delaying, waiting_atomic};
 pub use crate::accounting::miners::view::Miner;
 pub use crate::accounting::recovery::RestoreInfo;
 pub use crate::commands::search::{NameCursor, NameMatch, NameSearch};
@@ -53,5 +54,5 @@ pub use raftpool_proto::ledger::{
     Acknowledgement, Approval, Ban, Contact, ContactState, Credential, FollowedAddress, Invitation,
     Lock, NetworkFees, NodeInvitation, NodeInvitationAudit, Notification, NotificationSettings,
     NotificationState, Outbox, Passkey, PreferencesChanged, Report, Undone, User, UserAction,
-    UserManaged, UserTotals,
+    UserManaged, UserTotals, WaitingMove,
 };

@@ -47,6 +47,9 @@ pub enum Blocker {
     /// The balance may need up to `margin_atomic` more than the minimum.
     #[error("the balance may not cover the network fee")]
     Fee { margin_atomic: u64 },
+    /// The balance is too small without these funds, the last of which wait until `until_ms`.
+    #[error("funds that an operator has credited are in their waiting period")]
+    Moved { until_ms: u64 },
 }
 
 impl Blocker {
@@ -66,7 +69,7 @@ impl Blocker {
             Self::Paused => "paused",
             Self::Held => "held",
             Self::Open | Self::Approval => "open",
-            Self::Scheduled { .. } | Self::OpenLimit => "waiting",
+            Self::Scheduled { .. } | Self::Moved { .. } | Self::OpenLimit => "waiting",
             Self::NoFunds => "no_funds",
             Self::NoPrice => "no_price",
             Self::DailyLimit | Self::Large { .. } => "daily_limit",

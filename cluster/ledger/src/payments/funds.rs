@@ -6,6 +6,7 @@ pub(crate) mod pool_fees;
 pub(crate) mod reclaim;
 pub(crate) mod refund;
 pub(crate) mod reversal;
+pub(crate) mod waits;
 
 use raftpool_proto::command::{Account, MoveFunds, NotificationEvent, SecurityEvent, Settings};
 use raftpool_proto::ledger as row;
@@ -63,6 +64,7 @@ pub(crate) fn move_funds(
         let problem = "must not be the pool's own address, which cannot be paid";
         return Err(invalid("miner", problem).into());
     }
+    waits::debit(draft, command, None)?;
     transfer(draft, command)?;
     let change = row::audit::Change::FundsMoved(command.clone());
     audit(draft, &command.reason, change)?;

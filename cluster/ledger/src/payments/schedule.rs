@@ -35,10 +35,17 @@ impl LedgerView<'_> {
         if let Some(sale) = self.miner_sales(address, None, 1)?.pop().filter(is_open) {
             return Ok(Some(self.sending_blocker(&sale, now_ms)?.unwrap_or(Blocker::Open)));
         }
-        if self.is_sold_without(&[], address)? {
-            return Ok(self.sale_quote(address, now_ms)?.err());
+        let blocker = if self.is_sold_without(&[], address)? {
+            self.sale_quote(address, now_ms)?.err()
+        } else {
+            self.payout_blocker(address, now_ms)?
+        };
+        if matches!(blocker, Some(Blocker::BelowMinimum | Blocker::Fee { .. }))
+            && let Some(until_ms) = self.waiting_until_ms(address)?
+        {
+            return Ok(Some(Blocker::Moved { until_ms }));
         }
-        self.payout_blocker(address, now_ms)
+        Ok(blocker)
     }
 
     /// Returns the smallest balance of an address that is paid on chain. An operator's request
@@ -109,7 +116,7 @@ impl LedgerView<'_> {
         if self.payouts_paused()?.is_some() {
             return Ok(Some(Blocker::Paused));
         }
-        let balance_atomic = self.load(key::miner(address))?.map_or(0, |it| it.balance_atomic);
+        let balance_atomic = self.payable_balance(address)?;
         let budget_atomic = self.expected_fee_atomic()?;
         if let Some(blocker) = self.amount_blocker(address, balance_atomic, budget_atomic)? {
             return Ok(Some(blocker));

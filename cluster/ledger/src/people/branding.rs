@@ -17,7 +17,7 @@ use crate::accounting::audits::audit;
 use crate::accounting::check::check_reason;
 use crate::accounting::draft::Draft;
 use crate::recipients::outbox::kinds::security_payload;
-use crate::recipients::outbox::notify_user;
+use crate::recipients::outbox::notify_operators;
 use crate::storage::coin::CoinId;
 use crate::storage::error::CommandError;
 use crate::storage::key::{self, Key};
@@ -110,10 +110,7 @@ fn notify_operators(
         text: changed.join(", "),
         ..security_payload(SecurityEvent::BrandingChanged)
     };
-    for operator in draft.view().operators()? {
-        notify_user(draft, &operator, event.clone())?;
-    }
-    Ok(())
+    notify_operators(draft, &event)
 }
 
 fn set_headline(branding: &mut Branding, coin: CoinId, headline: &str) {

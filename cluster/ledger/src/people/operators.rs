@@ -9,6 +9,7 @@ mod credits;
 pub(crate) mod invitations;
 mod limits;
 mod manage;
+pub(crate) mod moves;
 pub(crate) mod revocation;
 
 pub use crate::storage::names::role_name;
@@ -16,6 +17,7 @@ pub use credits::ManualCredit;
 pub use invitations::{INVITATION_TIME_MS, INVITATIONS_MAX};
 pub use manage::OPERATORS_MAX;
 pub(crate) use manage::{create, manage};
+pub use moves::WAITING_MOVES_MAX;
 
 use raftpool_proto::command::command::Body;
 use raftpool_proto::command::{ByOperator, Command, Role, SecondFactorRule, Settings};

@@ -5,6 +5,7 @@ use raftpool_proto::command::Sweep;
 
 use crate::accounting::draft::Draft;
 use crate::accounting::miners::queue;
+use crate::payments::funds::waits;
 use crate::payments::sales;
 use crate::people::notifications::{followers, reports};
 use crate::people::users;
@@ -26,6 +27,7 @@ pub(crate) fn sweep(draft: &mut Draft<'_>, _: &Sweep) -> Result<Outcome, Command
         draft.delete(count);
     }
     draft.in_each_coin(queue::continue_review)?;
+    draft.in_each_coin(waits::release_due)?;
     followers::process_events(draft)?;
     users::lifecycle::review(draft)?;
     sales::inherited::step(draft)?;
@@ -38,6 +40,7 @@ impl LedgerView<'_> {
     pub fn is_sweep_due(&self, now_ms: u64) -> ViewResult<bool> {
         Ok(self.outbox()?.events > 0
             || self.is_queue_under_review()?
+            || self.is_release_due(now_ms)?
             || self.load(key::destination_review())?.is_some()
             || !keys(self.state, key::user_reviews_until(now_ms), 1)?.is_empty()
             || !keys(self.state, key::report_ends_until(now_ms), 1)?.is_empty()

@@ -1,7 +1,8 @@
 //! Turns an event into one notification per subscribed contact, with merging and limits.
 //!
-//! A notification about a payment destination is guaranteed: it is never merged, no quota applies
-//! to it, and it reaches a suspended account. The changes that cause one are limited instead.
+//! A notification about a payment destination or an operator's removal is guaranteed: it is never
+//! merged, no quota applies to it, and it reaches a suspended account. The changes that cause one
+//! are limited instead, or need an owner.
 
 pub(crate) mod budget;
 pub(crate) mod kinds;
@@ -159,6 +160,17 @@ pub(crate) fn notify_user(
     })
 }
 
+/// Notifies every user with a role.
+pub(crate) fn notify_operators(
+    draft: &mut Draft<'_>,
+    event: &NotificationEvent,
+) -> Result<(), CommandError> {
+    for operator in draft.view().operators()? {
+        notify_user(draft, &operator, event.clone())?;
+    }
+    Ok(())
+}
+
 /// Returns the contacts that the user's rules select for an event.
 pub(super) fn subscribed_contacts<'a>(
     settings: &'a mut NotificationSettings,
@@ -199,7 +211,7 @@ pub(crate) fn is_guaranteed(
             | E::DestinationStopped
             | E::DestinationKept
     );
-    Ok(is_about_destination
+    Ok((is_about_destination || event.security() == E::OperatorRemoved)
         && event.kind() == NotificationKind::Security
         && draft.has_rule(Rule::DestinationNotifications)?)
 }

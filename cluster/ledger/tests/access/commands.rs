@@ -272,6 +272,16 @@ impl Attacker {
                 let indexes = Vec::from_iter(moves.map(|it| it.index).chain([0]));
                 reverse_move(self.pick(&indexes))
             }
+            "ConfirmMove" => {
+                let session = self.pool.unique();
+                let (id, name, _) = STAFF[1];
+                self.pool.log_in(id, CredentialKind::PanelSession, &session);
+                let honest = funds_move(Account::Deposits, Account::Mature, "b", 1);
+                self.pool.run_as(name, as_operator(&session, honest));
+                let moves = self.pool.ledger.view().waiting_moves().unwrap();
+                let newest = moves.iter().rev().take(2).map(|it| it.index);
+                confirm_move(self.pick(&Vec::from_iter(newest.chain([self.pool.ledger.index]))))
+            }
             "AdoptBlock" => self.adoption(wallet),
             "SettleBlock confirm" => Body::SettleBlock(SettleBlock {
                 hash: self.pick(&[self.pool.block, self.pool.stray]).to_vec(),

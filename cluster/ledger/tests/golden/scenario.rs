@@ -76,6 +76,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend([finalize_at(19, 1), close_coin(true), close_coin(false), close_coin(true)]);
     scenario.extend([finalize_at(20, 1), close_coin(false), close_coin(true)]);
     scenario.extend(features::named_stops(scenario.len() as u64 + 1));
+    scenario.extend(features::waiting_moves(scenario.len() as u64 + 1));
     scenario
 }
 

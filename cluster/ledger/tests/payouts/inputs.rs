@@ -109,6 +109,7 @@ fn a_debit_clears_only_its_own_amount_of_the_moved_funds_in_two_payouts() {
     ledger.apply_ok(move_miner_funds(Deposits, Mature, "b", 2_000));
     ledger.apply_ok(move_miner_funds(Mature, FeesPplns, "b", 2_000));
     by_owner(&mut ledger, move_miner_funds(FeesPplns, Mature, "a", 2_000));
+    ledger.apply_ok(confirm_move(ledger.index));
     ledger.apply_ok(reservation(1, "a", &[1]));
     ledger.apply_ok(reservation(2, "a", &[2]));
 

@@ -64,7 +64,7 @@ fn role_table() -> Vec<(Body, Option<Role>)> {
         "acknowledge_block" | "set_miner_preferences" | "make_token" | "require_token" => {
             (body, cashier)
         }
-        "request_payout" => (body, cashier),
+        "request_payout" | "confirm_move" => (body, cashier),
         "withdraw_fees" => (body, owner),
         "approve_sale" | "pause_gateway" => (body, cashier),
         "resolve_sale" => (body, owner),

@@ -81,6 +81,7 @@ fn a_payout_lists_the_credits_that_were_not_paid_or_taken_back_before() {
     step(&mut pool, move_miner_funds(Deposits, Mature, "a", COIN));
     by_owner(&mut pool, gift(50));
     let whole = pool.index;
+    pool.apply_ok(confirm_move(whole));
     pool.advance(MINUTE_MS);
     let payout = pool.view().payout(1).unwrap().unwrap();
     let mut next = payout.clone();

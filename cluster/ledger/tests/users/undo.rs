@@ -20,6 +20,9 @@ fn with_typo(version: u32) -> (TestLedger, u64) {
     pool.apply_ok(move_miner_funds(Mature, FeesPplns, "b", 160 * COIN));
     by_owner(&mut pool, move_miner_funds(FeesPplns, Mature, "a", TYPO));
     let index = pool.index;
+    if Rule::WaitingMoves.applies_at(version) {
+        pool.apply_ok(confirm_move(index));
+    }
     (pool, index)
 }
 
@@ -128,6 +131,7 @@ fn reversing_and_repeating_a_credit_hides_nothing_from_the_approvers() {
     reserve(&mut pool, "a", COIN + TYPO);
     by_owner(&mut pool, reverse_move(index));
     by_owner(&mut pool, move_miner_funds(FeesPplns, Mature, "a", TYPO));
+    pool.apply_ok(confirm_move(pool.index));
     assert_eq!(moved_atomic(&pool), TYPO);
     release(&mut pool, 1);
     reserve(&mut pool, "a", COIN + TYPO);

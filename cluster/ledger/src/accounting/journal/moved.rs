@@ -4,11 +4,12 @@
 //! applies to the fee accounts and the bonus pool, whose daily credits inherit the mark. The
 //! reserve needs no mark, because it pays only for work and never more than the work is worth.
 //!
-//! Payouts and sales spend marked funds first.
+//! Payouts and sales spend marked funds first, except those that still [wait](super::waiting).
 
 use raftpool_proto::command::{Account, Settings};
 use raftpool_proto::ledger::{EntryKind, Miner, MovedFunds};
 
+use super::waiting::Place;
 use crate::accounting::accounts::SOURCES;
 use crate::accounting::draft::Draft;
 use crate::storage::arithmetic::share_of;
@@ -22,6 +23,12 @@ pub(crate) fn requires_two_approvals(settings: &Settings) -> bool {
 
 pub(crate) fn mark(miner: &mut Miner, amount_atomic: u64) {
     miner.moved_atomic = miner.moved_atomic.saturating_add(amount_atomic);
+}
+
+/// Returns the marked part of a payment. The marks of waiting funds stay with them, or earnings would
+/// need approval in their place.
+pub(crate) fn payable_part(miner: &Miner, amount_atomic: u64) -> u64 {
+    amount_atomic.min(miner.moved_atomic.saturating_sub(miner.waiting_atomic))
 }
 
 /// Takes the part of a debit that the marks of the balance do not cover from those of the open
@@ -45,7 +52,7 @@ pub(crate) fn track_miner(
     use Account::{Debt, InFlight, Mature, Selling};
     match (from, to) {
         (Mature, InFlight | Selling) => {
-            let part_atomic = amount_atomic.min(miner.moved_atomic);
+            let part_atomic = payable_part(miner, amount_atomic);
             miner.moved_atomic -= part_atomic;
             miner.moved_reserved_atomic = miner.moved_reserved_atomic.saturating_add(part_atomic);
         }
@@ -93,10 +100,12 @@ pub(crate) fn take_share(
     undistributed_atomic: u64,
 ) -> Result<u64, CommandError> {
     change(draft, |funds| {
+        let waiting_atomic = Place::of_pool(from).map_or(0, |it| it.sum_atomic(&funds.waiting));
         let Some(marked_atomic) = marked_in(funds, from) else {
             return 0;
         };
-        let unmarked = undistributed_atomic.saturating_sub(*marked_atomic).into();
+        let distributed_atomic = marked_atomic.saturating_sub(waiting_atomic);
+        let unmarked = undistributed_atomic.saturating_sub(distributed_atomic).into();
         let unmarked_atomic = share_of(credit_atomic, unmarked, undistributed_atomic.into());
         let part_atomic = credit_atomic.saturating_sub(unmarked_atomic);
         *marked_atomic = marked_atomic.saturating_sub(part_atomic);

@@ -17,6 +17,8 @@ pub(crate) struct Journal {
     pub(crate) indexes_back: u64,
     /// Whether a single operator causes the transfers while two approvals are required.
     pub(crate) is_marking: bool,
+    /// Whether a single operator causes the transfers, so that their credits wait.
+    pub(crate) is_delaying: bool,
 }
 
 #[derive(Default)]

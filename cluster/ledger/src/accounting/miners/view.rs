@@ -11,8 +11,11 @@ use crate::storage::record::{decode_u128, text};
 pub struct Miner {
     /// Canonical address text.
     pub address: String,
-    /// Spendable: settled and not yet reserved for a payout.
+    /// Settled and not yet reserved for a payout.
     pub balance_atomic: u64,
+    /// What an operator has credited in the panel, and is not payable yet. It exceeds the balance
+    /// when it has repaid a debt.
+    pub waiting_atomic: u64,
     /// Amount in payouts that are reserved or sent, but not final.
     pub in_flight_atomic: u64,
     /// Total transferred to the address.
@@ -37,6 +40,13 @@ pub struct Miner {
     pub work: u128,
     /// Ledger time of the newest accepted share.
     pub last_share_ms: u64,
+}
+
+impl Miner {
+    /// Returns the part of the balance that a payment may take.
+    pub fn payable_atomic(&self) -> u64 {
+        self.balance_atomic.saturating_sub(self.waiting_atomic)
+    }
 }
 
 impl LedgerView<'_> {
@@ -100,6 +110,7 @@ impl LedgerView<'_> {
         Ok(Miner {
             address,
             balance_atomic: miner.balance_atomic,
+            waiting_atomic: miner.waiting_atomic,
             in_flight_atomic: miner.in_flight_atomic,
             paid_atomic: miner.paid_atomic,
             network_fees_atomic: miner.network_fees_atomic,

@@ -12,6 +12,7 @@ use crate::accounting::draft::Draft;
 use crate::accounting::journal::moved::requires_two_approvals;
 use crate::commands::access::role_needed;
 use crate::commands::dispatch;
+use crate::people::operators::moves;
 use crate::people::users::{credentials, has_second_factor, is_stepped_up};
 use crate::recipients::user_records::store;
 use crate::storage::error::CommandError;
@@ -63,9 +64,17 @@ pub(crate) fn run_as_operator(
     let is_marking = draft.has_rule(Rule::MovedFunds)?
         && requires_two_approvals(settings)
         && approvals != Approvals::Cancellation;
+    // Confirming a block chooses neither the amount nor who has earned it.
+    let is_delaying = draft.has_rule(Rule::WaitingMoves)?
+        && approvals != Approvals::Cancellation
+        && !matches!(body, Body::SettleBlock(_));
     draft.in_coin(coin, |draft| {
-        draft.journal.is_marking = is_marking;
-        dispatch::run(draft, body)
+        (draft.journal.is_marking, draft.journal.is_delaying) = (is_marking, is_delaying);
+        let outcome = dispatch::run(draft, body)?;
+        if is_delaying {
+            moves::announce(draft, settings, body)?;
+        }
+        Ok(outcome)
     })
 }
 

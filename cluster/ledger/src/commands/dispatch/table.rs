@@ -29,7 +29,7 @@ use crate::commands::access::Access::*;
 use crate::commands::access::{self, Effect, Path, path_row};
 use crate::commands::{add_coin, archive, finalize, restore, rewind};
 use crate::mining::{bans, blocks, network, shares, strays, tokens};
-use crate::payments::funds::{self, opening, pool_fees, refund, reversal};
+use crate::payments::funds::{self, opening, pool_fees, refund, reversal, waits};
 use crate::payments::{
     closure, differences, holds, incentives, miner_settings, payouts, price, sales,
     settings_change, wallet_move,
@@ -209,6 +209,10 @@ commands! { (draft, settings, it)
     ReverseMove(reason) "reverse_move" => reversal::reverse(draft, it);
         rule: Corrections; scope: Coin; access: Operator(Owner), Transfer;
         approvals: Reversal(it.index); credits: [];
+    // The handler checks that the operator is not the move's author.
+    ConfirmMove(reason) "confirm_move" => waits::confirm(draft, it);
+        rule: WaitingMoves; scope: Coin; access: Operator(Cashier), Terms;
+        approvals: SelectsPayees; credits: [];
     PayFeeRecipients "pay_fee_recipients" => pool_fees::pay_recipients(draft, settings, it);
         rule: FeeRecipients; scope: Coin; access: Node, Transfer; approvals: Usual; credits: [];
     WithdrawFees(reason) "withdraw_fees" => pool_fees::withdraw(draft, settings, it);
@@ -380,7 +384,8 @@ commands! { (draft, settings, it)
     RaiseNotifications "raise_notices" => notifications::reports::raise(with_accounts(draft)?, it);
         rule: Accounts, StaffChanges if kinds::has_staff_event(it),
             TypedAlarms if kinds::has_typed_alarm(it),
-            ChannelRecovery if kinds::has_bounce(it);
+            ChannelRecovery if kinds::has_bounce(it),
+            WaitingMoves if kinds::has_move_event(it);
         scope: Coin; access: Node, Neutral; approvals: Usual; credits: [];
     ClaimNotifications "claim_notices" => notifications::delivery::claim(with_accounts(draft)?, it);
         rule: Accounts, AlarmBudgets if !it.ntfy_sh_ids.is_empty();

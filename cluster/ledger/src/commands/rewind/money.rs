@@ -9,6 +9,7 @@ use super::{Now, rewrite, rewrite_one};
 use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
 use crate::accounting::journal::earnings;
+use crate::accounting::journal::waiting::WAIT_MS;
 use crate::mining::strays;
 use crate::payments::price;
 use crate::storage::error::CommandError;
@@ -32,6 +33,11 @@ pub(super) fn rewind(draft: &mut Draft<'_>, now: Now) -> Result<(), CommandError
     rewrite_one(draft, key::prices(), |it| price::expire_all(it, now.0))?;
     rewrite_one(draft, key::recovery(), |it| now.cap_day(&mut it.until_day))?;
     rewrite_one(draft, key::fee_payments(), |it| now.cap_day(&mut it.next_day))?;
+    rewrite_one(draft, key::moved_funds(), |funds| {
+        for moved in &mut funds.waiting {
+            moved.until_ms = moved.until_ms.min(now.0.saturating_add(WAIT_MS));
+        }
+    })?;
     rewrite(draft, key::payout_requests(), |it| now.cap(&mut it.requested_at_ms))?;
     rewrite(draft, key::holds_after(None), |first| {
         now.cap(&mut first.since_ms);

@@ -2,10 +2,10 @@
 
 use raftpool_proto::command::command::Body;
 use raftpool_proto::command::{
-    Account, BanWorker, BatchId, ChangeSettings, CreateToken, CreditShares, DistributeBlock,
-    DistributeBlocks, HoldAddress, ImportBalances, MoveFunds, OpeningBalance, OrphanBlock,
-    RecordBlock, ReportBlock, RequireToken, ReverseMove, RevokeToken, Scheme, Settings,
-    SettleBlock, Share,
+    Account, BanWorker, BatchId, ChangeSettings, ConfirmMove, CreateToken, CreditShares,
+    DistributeBlock, DistributeBlocks, HoldAddress, ImportBalances, MoveFunds, OpeningBalance,
+    OrphanBlock, RecordBlock, ReportBlock, RequireToken, ReverseMove, RevokeToken, Scheme,
+    Settings, SettleBlock, Share,
 };
 
 use crate::mining::tokens::{token_hash, token_id};
@@ -187,6 +187,11 @@ pub fn debit_with_debt(miner: &str, to: Account, amount_atomic: u64) -> Body {
 /// Reverses the move at a log index.
 pub fn reverse_move(index: u64) -> Body {
     Body::ReverseMove(ReverseMove { index, reason: "test".into() })
+}
+
+/// Ends the wait of the change at a log index.
+pub fn confirm_move(index: u64) -> Body {
+    Body::ConfirmMove(ConfirmMove { index, reason: "test".into() })
 }
 
 /// Places or lifts a hold.

@@ -12,6 +12,7 @@ use raftpool_proto::command::Account;
 use raftpool_proto::ledger as row;
 
 use crate::accounting::invariant::amount;
+use crate::accounting::journal::waiting::Place;
 use crate::storage::key::{self, Key};
 use crate::storage::reader::LedgerView;
 use crate::storage::record::{decode_u128, text};
@@ -50,8 +51,12 @@ pub(crate) fn check(
     })?;
     check_sums(scan, &sums, accounts, totals)?;
     let mut numbers = BTreeSet::new();
+    let moves = LedgerView::new(scan.state).waiting_moves()?;
     for (address, miner) in &miners {
         check_miner(scan, address, miner)?;
+        let label = || format!("waiting funds of {address}");
+        let waiting_atomic = Place::Balance(address).sum_atomic(&moves);
+        scan.check_equal("L10", label, miner.waiting_atomic, waiting_atomic);
         numbers.insert(key::miner_number(miner.number).into_bytes());
         let known = scan.load(key::miner_number(miner.number))?;
         let label = || format!("miner number {}", miner.number);

@@ -10,7 +10,7 @@ use crate::accounting::audits::audit;
 use crate::accounting::check::{check_hash, check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::accounting::fees::{self, Fee, set_aside_bps};
-use crate::accounting::journal::{Subject, remaining_supply_atomic};
+use crate::accounting::journal::{Subject, remaining_supply_atomic, waiting};
 use crate::accounting::recovery;
 use crate::mining::blocks::weights::{self, BLOCKS_KEPT};
 use crate::mining::blocks::{distribution, is_done};
@@ -61,6 +61,7 @@ pub(crate) fn settle(
             let shared = amount_atomic.saturating_sub(settled.fee_atomic);
             let mut finder = draft.open_miner(&block.miner)?;
             draft.transfer_for(&mut finder, Account::Income, Account::Mature, shared)?;
+            waiting::track_block(draft, &mut finder.miner, block.number, shared)?;
             if is_offset {
                 recovery::offset(draft, &mut finder, shared)?;
             }

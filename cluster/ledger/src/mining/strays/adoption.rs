@@ -11,6 +11,7 @@ use row::block::End;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_address, check_hash, check_reason, invalid};
 use crate::accounting::draft::Draft;
+use crate::accounting::journal::waiting;
 use crate::accounting::settings::fee_bps;
 use crate::mining::blocks::settlement::find_block;
 use crate::mining::blocks::{self, weights};
@@ -56,6 +57,7 @@ pub(crate) fn adopt(
     block.weights_total = encode_u128(total);
     let lost = draft.view().lost_rewards_without(&stray)?;
     blocks::store_maturing(draft, &block)?;
+    waiting::track_adoption(draft, block.number, &command.miner)?;
     super::store_lost_rewards(draft, lost)?;
     let adopted = row::BlockConfirmed { hash: stray.hash, amount_atomic: stray.amount_atomic };
     audit(draft, &command.reason, Change::BlockAdopted(adopted))?;

@@ -11,6 +11,7 @@ use crate::accounting::accounts::SOURCES;
 use crate::accounting::audits::audit;
 use crate::accounting::check::{check_address, check_reason, check_short_address, invalid};
 use crate::accounting::draft::Draft;
+use crate::accounting::journal::waiting::{self, Place};
 use crate::accounting::journal::{Subject, moved};
 use crate::accounting::recovery;
 use crate::accounting::settings::pool_pays_network_fee;
@@ -74,7 +75,9 @@ pub(crate) fn pay_recipients(
     if !draft.view().are_fee_recipients_due(draft.time_ms)? {
         return Ok(Outcome::Done);
     }
-    let available_atomic = draft.view().finalized_pool_fees()?.available_atomic;
+    let waiting_atomic = Place::Fees.sum_atomic(&draft.view().waiting_moves()?);
+    let fees = draft.view().finalized_pool_fees()?;
+    let available_atomic = fees.available_atomic.saturating_sub(waiting_atomic);
     draft.begin_entry(EntryKind::FeesPaid, Subject::Pool, "");
     let mut remaining_atomic = available_atomic;
     for (address, share_bps) in &settings.fee_recipients_bps {
@@ -115,6 +118,7 @@ pub(crate) fn withdraw(
         return Err(invalid("amount_atomic", problem).into());
     }
     draft.begin_entry(EntryKind::FeesPaid, Subject::Pool, &command.reason);
+    waiting::take(draft, Place::Fees, command.amount_atomic, None)?;
     for (source, amount_atomic) in credit(draft, &command.miner, command.amount_atomic, 0)? {
         let moved = row::audit::Change::FundsMoved(MoveFunds {
             from: source.into(),
@@ -212,7 +216,8 @@ impl LedgerView<'_> {
             return Ok(false);
         }
         let payments = self.load(key::fee_payments())?.unwrap_or_default();
-        Ok(day_of(now_ms.max(self.time_ms()?)) >= payments.next_day)
+        Ok(day_of(now_ms.max(self.time_ms()?)) >= payments.next_day
+            && !self.waiting_moves()?.iter().any(|it| it.changes_fee_recipients))
     }
 
     fn network_fee_float_atomic(&self) -> ViewResult<u64> {

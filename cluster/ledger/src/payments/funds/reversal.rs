@@ -11,7 +11,7 @@ use crate::accounting::check::{check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::accounting::journal::Subject;
 use crate::payments::funds::reclaim::reclaim;
-use crate::payments::funds::{check_spendable, spends_own_funds, transfer};
+use crate::payments::funds::{check_spendable, spends_own_funds, transfer, waits};
 use crate::storage::error::CommandError;
 use crate::storage::key;
 use crate::storage::outcome::Outcome;
@@ -35,9 +35,13 @@ pub(crate) fn reverse(
         return Err(invalid("index", problem).into());
     }
     draft.begin_entry(EntryKind::FundsMoved, Subject::Pool, &command.reason);
-    if original.to() == Account::Bonus {
-        reclaim(draft, index, recorded.time_ms, original.amount_atomic)?;
+    // A bonus distributes nothing of a move until its wait has ended.
+    let is_waiting = draft.view().waiting_move(index)?.is_some_and(|it| it.bonus_atomic > 0);
+    if original.to() == Account::Bonus && !is_waiting {
+        let entered_index = index.max(recorded.released_index);
+        reclaim(draft, entered_index, recorded.time_ms, original.amount_atomic)?;
     }
+    let miner = original.miner.clone();
     move_back(draft, command, original)?;
     // A fee withdrawal consists of one transfer from each debited account.
     for further in recorded.more {
@@ -45,6 +49,7 @@ pub(crate) fn reverse(
             move_back(draft, command, original)?;
         }
     }
+    waits::return_earnings(draft, index, &miner)?;
     let number = draft.entry.index;
     draft.put(key::reversal(index), &row::Reference { number });
     Ok(Outcome::Done)
@@ -60,6 +65,7 @@ fn move_back(
     if spends_own_funds(&opposite) && draft.has_rule(Rule::CashOnly)? {
         check_spendable(draft, &opposite)?;
     }
+    waits::debit(draft, &opposite, Some(command.index))?;
     transfer(draft, &opposite)?;
     let reversed = row::MoveReversed { index: command.index, original: Some(original) };
     audit(draft, &command.reason, Change::MoveReversed(reversed))?;

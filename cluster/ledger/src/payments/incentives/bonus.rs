@@ -9,6 +9,7 @@ use super::tier_metrics::{DailyWork, Member};
 use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
 use crate::accounting::fees::bonus_of;
+use crate::accounting::journal::waiting::Place;
 use crate::accounting::journal::{Subject, moved};
 use crate::accounting::recovery::{self, was_bonus_due_at_restore};
 use crate::storage::arithmetic::{add, add_wide, share_of};
@@ -66,8 +67,11 @@ pub(crate) fn check_uncommitted(
 }
 
 /// A bonus that was due at a restore waits until the operator has reconciled the bonus pool and
-/// resumed payouts.
+/// resumed payouts. Rules that one operator has chosen wait like moved funds.
 pub(super) fn is_held(draft: &Draft<'_>, settings: &Settings) -> Result<bool, CommandError> {
+    if draft.view().waiting_moves()?.iter().any(|it| it.changes_bonus) {
+        return Ok(true);
+    }
     let is_paused = draft.get(&key::pause())?.is_some();
     Ok(is_paused
         && draft.has_rule(Rule::RestoreOffsets)?
@@ -139,7 +143,8 @@ pub(super) fn pay_some(
     let mut bonus = run.bonus.take().ok_or_else(|| damaged("bonus of a daily incentive run"))?;
     let day = bonus.last_day;
     if run.last_miner == 0 {
-        bonus.pot_atomic = draft.spendable_atomic(Account::Bonus)?;
+        let waiting_atomic = Place::Bonus.sum_atomic(&draft.view().waiting_moves()?);
+        bonus.pot_atomic = draft.spendable_atomic(Account::Bonus)?.saturating_sub(waiting_atomic);
         if draft.has_rule(Rule::RestoreOffsets)? {
             bonus.pot_index = draft.entry.index;
         }

@@ -15,6 +15,7 @@ use crate::accounting::audits::audit;
 use crate::accounting::check::{check_reason, invalid};
 use crate::accounting::draft::Draft;
 use crate::accounting::journal::moved;
+use crate::accounting::payout_order::payable_atomic;
 use crate::payments::payouts::open::{all_open, find_open, refund_payout};
 use crate::payments::payouts::pause::pause_for;
 use crate::payments::payouts::view::Payout;
@@ -84,7 +85,7 @@ impl LedgerView<'_> {
         let mut total_atomic = 0_u64;
         for payee in payees {
             let miner = if counts_balances { self.load(key::miner(&payee.address))? } else { None };
-            let amount_atomic = miner.map_or(payee.debit_atomic, |miner| miner.balance_atomic);
+            let amount_atomic = miner.as_ref().map_or(payee.debit_atomic, payable_atomic);
             total_atomic = total_atomic.saturating_add(amount_atomic);
         }
         self.needs_approval(settings, total_atomic, self.moved_part_of_payees(payees)?, now_ms)

@@ -43,7 +43,8 @@ impl LedgerView<'_> {
         for (address, debit_atomic) in payments {
             let miner = self.load(key::miner(address))?.unwrap_or_default();
             if miner.moved_reserved_atomic > 0 {
-                marked.push((address, debit_atomic.min(miner.moved_reserved_atomic)));
+                let reserved_atomic = debit_atomic.min(miner.moved_reserved_atomic);
+                marked.push((address, reserved_atomic, miner.moved_atomic));
             }
         }
         let mut moves = Vec::new();
@@ -52,9 +53,8 @@ impl LedgerView<'_> {
         }
         let mut trail = self.trail()?;
         let fee_recipients = self.settings()?.unwrap_or_default().fee_recipients_bps;
-        for (address, mut remaining_atomic) in marked {
+        for (address, mut remaining_atomic, mut later_atomic) in marked {
             // Moved funds that are still in the balance were credited after those in the payment.
-            let mut later_atomic = self.moved_part(address, u64::MAX)?;
             take(&mut trail.credits, &mut later_atomic, |it| it.to == address);
             let mut parts = trail.explain(address, &mut remaining_atomic);
             if fee_recipients.contains_key(address) {

@@ -60,7 +60,7 @@ fn remaining_payees(draft: &Draft<'_>, old: &row::Payout) -> Result<Vec<Payee>, 
     let mut debits = Vec::new();
     for Payee { address, debit_atomic, .. } in &old.payees {
         if draft.view().miner_settings(address)?.hold.is_none() {
-            let balance_atomic = draft.get_or_default(&key::miner(address))?.balance_atomic;
+            let balance_atomic = draft.view().payable_balance(address)?;
             debits.push((address, balance_atomic.min(*debit_atomic)));
         }
     }

@@ -115,7 +115,7 @@ impl LedgerView<'_> {
 
     /// Returns a miner's balance if it is positive and not on hold.
     fn unheld_balance(&self, miner: &str) -> ViewResult<Option<u64>> {
-        let balance_atomic = self.load(key::miner(miner))?.unwrap_or_default().balance_atomic;
+        let balance_atomic = self.payable_balance(miner)?;
         let is_held = self.load(key::hold(miner))?.is_some();
         Ok((balance_atomic > 0 && !is_held).then_some(balance_atomic))
     }

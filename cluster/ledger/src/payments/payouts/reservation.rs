@@ -198,8 +198,7 @@ fn check_payee(settings: &Settings, payee: &Payee) -> Result<(), Rejection> {
 fn move_to_in_flight(draft: &mut Draft<'_>, payee: &Payee) -> Result<(), CommandError> {
     let debit_atomic = payee.debit_atomic;
     check_not_held(draft, &payee.address)?;
-    let miner = draft.get_or_default(&key::miner(&payee.address))?;
-    if miner.balance_atomic < debit_atomic {
+    if draft.view().payable_balance(&payee.address)? < debit_atomic {
         let address = payee.address.clone();
         return Err(Rejection::InsufficientBalance {
             address,

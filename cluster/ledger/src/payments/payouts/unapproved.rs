@@ -10,7 +10,7 @@ use raftpool_proto::ledger::UnapprovedPayment;
 use raftpool_proto::ledger::payout::End;
 
 use crate::accounting::draft::Draft;
-use crate::accounting::journal::moved::{change, requires_two_approvals};
+use crate::accounting::journal::moved::{change, payable_part, requires_two_approvals};
 use crate::payments::sales;
 use crate::storage::error::CommandError;
 use crate::storage::key;
@@ -33,7 +33,7 @@ impl LedgerView<'_> {
     /// Returns the marked part of a payment from a miner's balance.
     pub(crate) fn moved_part(&self, miner: &str, amount_atomic: u64) -> ViewResult<u64> {
         let record = self.load(key::miner(miner))?.unwrap_or_default();
-        Ok(amount_atomic.min(record.moved_atomic))
+        Ok(payable_part(&record, amount_atomic))
     }
 
     /// Returns the total marked part for all payees of a payout.

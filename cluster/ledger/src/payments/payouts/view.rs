@@ -12,6 +12,7 @@ use super::confirm::payee_fees;
 use super::daily_limit::{day_of, used_on};
 use super::open::open_ids;
 use crate::accounting::miners::load_intact;
+use crate::accounting::payout_order::payable_atomic;
 use crate::payments::large::RecentPayee;
 use crate::storage::key;
 use crate::storage::reader::{LedgerView, Result};
@@ -187,7 +188,7 @@ impl LedgerView<'_> {
             Ok(ControlFlow::Continue(()))
         })?;
         for (address, payee) in &mut recent {
-            payee.balance = load_intact(self.state, address)?.map_or(0, |it| it.balance_atomic);
+            payee.balance = load_intact(self.state, address)?.as_ref().map_or(0, payable_atomic);
         }
         Ok(recent)
     }
@@ -212,7 +213,9 @@ impl LedgerView<'_> {
     /// Returns whether an address's waiting payments have coins that it no longer owns. Only a
     /// balance can be reserved, so any debt is newer than they are.
     pub fn is_debited(&self, address: &str) -> Result<bool> {
-        Ok(self.load(key::miner(address))?.is_some_and(|miner| miner.debt_atomic > 0)
+        // A credit that still waits does not make up for a debit.
+        let is_short = |it: row::Miner| it.debt_atomic > 0 || it.waiting_atomic > it.balance_atomic;
+        Ok(self.load(key::miner(address))?.is_some_and(is_short)
             && self.has_rule(Rule::UndonePayments)?)
     }
 

@@ -76,10 +76,9 @@ impl LedgerView<'_> {
     ) -> ViewResult<LargeBalances> {
         let mut recent = BTreeMap::<String, RecentPayee>::new();
         for sale in sales {
-            let record = self.load(key::miner(&sale.miner))?.unwrap_or_default();
             let payee = recent.entry(sale.miner.clone()).or_default();
             payee.debits = payee.debits.saturating_add(gross_minor(&sale));
-            payee.balance = rate.value_minor(record.balance_atomic);
+            payee.balance = rate.value_minor(self.payable_balance(&sale.miner)?);
         }
         Ok(LargeBalances::new(terms.daily_limit_minor, terms.min_minor, recent))
     }

@@ -10,7 +10,7 @@ use super::destination::awaits_signature;
 use super::rate::Rate;
 use super::settings::{fee_minor, is_offered};
 use super::{Destination, Sale, gross_minor};
-use crate::accounting::payout_order::NEVER;
+use crate::accounting::payout_order::{NEVER, payable_atomic};
 use crate::payments::blocker::Blocker;
 use crate::payments::large::LargeBalances;
 use crate::recipients::policy::pending_until_ms;
@@ -135,9 +135,11 @@ impl LedgerView<'_> {
         Ok(self.sale_minimum_atomic(miner, now_ms)?.is_some_and(|it| balance_atomic < it))
     }
 
-    /// Returns a miner's record, without its own threshold if the coin is closed.
+    /// Returns a miner's record without the funds that wait, and without its own threshold if
+    /// the coin is closed.
     fn seller_record(&self, miner: &str) -> ViewResult<Miner> {
         let mut record = self.load(key::miner(miner))?.unwrap_or_default();
+        record.balance_atomic = payable_atomic(&record);
         if record.payable_from_atomic != NEVER && self.is_closed()? {
             record.payable_from_atomic = 0;
         }

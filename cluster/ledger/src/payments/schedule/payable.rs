@@ -7,7 +7,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 use raftpool_proto::command::Provider;
 
 use crate::accounting::miners::load_intact;
-use crate::accounting::payout_order::PayoutOrder;
+use crate::accounting::payout_order::{PayoutOrder, payable_atomic};
 use crate::storage::key::{self, Mark, Range};
 use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::{each_key, text};
@@ -18,7 +18,8 @@ impl LedgerView<'_> {
     /// which their balances became due. Before command version 13, the largest comes first.
     ///
     /// A miner is payable if its balance is positive and reaches both the pool's threshold and its
-    /// own, and it is neither held nor paid in fiat. A request waives both thresholds.
+    /// own, and it is neither held nor paid in fiat. A request waives both thresholds. Funds that
+    /// wait after a move in the panel do not count as part of the balance.
     pub fn payable(&self, threshold_atomic: u64, limit: usize) -> Result<Vec<(String, u64)>> {
         self.payable_without(&[], threshold_atomic, limit)
     }
@@ -62,9 +63,9 @@ impl LedgerView<'_> {
             let address = text(key::text_after_number(key))?;
             if let Some(miner) = load_intact(self.state, &address)?
                 && let Some(due) = miner.due
-                && miner.balance_atomic >= threshold_atomic
+                && payable_atomic(&miner) >= threshold_atomic
             {
-                found.push((due.time_ms, (address, miner.balance_atomic)));
+                found.push((due.time_ms, (address, payable_atomic(&miner))));
             }
             Ok(if found.len() < limit { Continue(()) } else { Break(()) })
         };

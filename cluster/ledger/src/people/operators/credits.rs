@@ -88,7 +88,7 @@ impl LedgerView<'_> {
         Ok(found)
     }
 
-    /// Returns the moves up to `until_ms` that concern the payees and have not been reversed.
+    /// Returns the moves up to `until_ms` that concern the payees, and are neither reversed nor waiting.
     fn manual_moves(
         &self,
         payees: &BTreeMap<&str, u64>,
@@ -102,6 +102,7 @@ impl LedgerView<'_> {
             if audit.time_ms > until_ms
                 || !payees.contains_key(moved.miner.as_str())
                 || self.reversal_of(audit.index)?.is_some()
+                || self.waiting_move(audit.index)?.is_some_and(|it| it.balance_atomic > 0)
             {
                 continue;
             }

@@ -16,7 +16,7 @@ use crate::people::users::credentials::end_sessions;
 use crate::people::users::lifecycle::{self, audit_user_action};
 use crate::people::users::{locks, secrets, securing};
 use crate::recipients::outbox::kinds::security_payload;
-use crate::recipients::outbox::notify_user;
+use crate::recipients::outbox::{notify_operators, notify_user, report_deletion};
 use crate::recipients::policy::DELAY_MS;
 use crate::recipients::user_records::check::check_total;
 use crate::recipients::user_records::{is_open, store};
@@ -45,6 +45,7 @@ pub(crate) fn manage(draft: &mut Draft<'_>, command: &ManageUser) -> Result<Outc
     check_reason(&command.reason)?;
     let mut user = store::find(draft, command.user_id)?;
     let role_before = user.role();
+    announce_removal(draft, &user, command)?;
     let has_policy = draft.has_rule(Rule::SensitiveChanges)?;
     let action = match &command.action {
         None => return Err(invalid("action", "is missing").into()),
@@ -100,7 +101,7 @@ pub(crate) fn manage(draft: &mut Draft<'_>, command: &ManageUser) -> Result<Outc
         Some(Action::Delete(_)) => UserAction::Deleted,
     };
     match action {
-        UserAction::Deleted => lifecycle::delete(draft, &user)?,
+        UserAction::Deleted => delete(draft, &user)?,
         _ => store::save(draft, &user)?,
     }
     let may_approve = user.role() >= Role::Cashier && user.state() == UserState::Active;
@@ -112,6 +113,45 @@ pub(crate) fn manage(draft: &mut Draft<'_>, command: &ManageUser) -> Result<Outc
     }
     audit_user_action(draft, &user, role_before, action, &command.reason)?;
     Ok(Outcome::Done)
+}
+
+/// An owner could otherwise remove the other operators unnoticed, and then move funds without their
+/// being notified. The caller has not changed the user yet, who is therefore notified too.
+fn announce_removal(
+    draft: &mut Draft<'_>,
+    user: &User,
+    command: &ManageUser,
+) -> Result<(), CommandError> {
+    let is_removal = match command.action {
+        Some(Action::SetRole(role)) => role < user.role,
+        Some(Action::Suspend(_)) => user.state() != UserState::Suspended,
+        Some(Action::Delete(_)) => true,
+        _ => false,
+    };
+    if !is_removal || !is_operator_in_panel(draft, user)? {
+        return Ok(());
+    }
+    let event = NotificationEvent {
+        name: user.name.clone(),
+        text: draft.author.to_owned(),
+        ..security_payload(SecurityEvent::OperatorRemoved)
+    };
+    notify_operators(draft, &event)
+}
+
+/// A deletion drops the user's notifications, so an operator gets a final one that needs no account.
+fn delete(draft: &mut Draft<'_>, user: &User) -> Result<(), CommandError> {
+    let settings = draft.view().notification_settings(user.id)?;
+    lifecycle::delete(draft, user)?;
+    if is_operator_in_panel(draft, user)? {
+        report_deletion(draft, user, &settings)?;
+    }
+    Ok(())
+}
+
+/// Returns whether one operator is managing another in the panel, and that must be announced.
+fn is_operator_in_panel(draft: &Draft<'_>, user: &User) -> Result<bool, CommandError> {
+    Ok(draft.author_id > 0 && user.role() != Role::None && draft.has_rule(Rule::WaitingMoves)?)
 }
 
 /// Ends all of a user's credentials. The user is notified, because tokens and links fail silently.
@@ -171,9 +211,7 @@ pub(super) fn set_role(
             effective_at_ms: user.approves_from_ms,
             ..security_payload(kind)
         };
-        for operator in draft.view().operators()? {
-            notify_user(draft, &operator, event.clone())?;
-        }
+        notify_operators(draft, &event)?;
     }
     user.set_role(role);
     Ok(())

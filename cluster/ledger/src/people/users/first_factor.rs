@@ -8,7 +8,7 @@ use raftpool_proto::ledger::User;
 use super::has_second_factor;
 use crate::accounting::draft::Draft;
 use crate::recipients::outbox::kinds::security_payload;
-use crate::recipients::outbox::notify_user;
+use crate::recipients::outbox::notify_operators;
 use crate::recipients::policy::DELAY_MS;
 use crate::storage::error::CommandError;
 use crate::storage::version::Rule;
@@ -38,8 +38,5 @@ pub(crate) fn delay_first_factor(
         effective_at_ms: user.factor_counts_from_ms,
         ..security_payload(SecurityEvent::OperatorFactorAdded)
     };
-    for operator in draft.view().operators()? {
-        notify_user(draft, &operator, event.clone())?;
-    }
-    Ok(())
+    notify_operators(draft, &event)
 }

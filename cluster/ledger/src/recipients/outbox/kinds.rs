@@ -92,6 +92,13 @@ pub(crate) fn has_bounce(command: &raftpool_proto::command::RaiseNotifications) 
     events.any(|event| event.security() == SecurityEvent::ContactBounced)
 }
 
+/// Returns whether a command carries a security event that nodes before version 20 do not know.
+pub(crate) fn has_move_event(command: &raftpool_proto::command::RaiseNotifications) -> bool {
+    use SecurityEvent::{FundsMoved, FundsRedirected, OperatorRemoved};
+    let mut events = command.findings.iter().flat_map(|finding| &finding.fact);
+    events.any(|event| matches!(event.security(), FundsMoved | FundsRedirected | OperatorRemoved))
+}
+
 /// Builds the payload of a security event that concerns an address.
 pub(crate) fn address_security_payload(
     event: SecurityEvent,

@@ -127,7 +127,7 @@ fn close(
 impl LedgerView<'_> {
     /// Returns whether the owner of an address can request a payout at `now_ms`, and its cost.
     pub fn owner_request_terms(&self, miner: &str, now_ms: u64) -> ViewResult<RequestTerms> {
-        let balance_atomic = self.load(key::miner(miner))?.unwrap_or_default().balance_atomic;
+        let balance_atomic = self.payable_balance(miner)?;
         let fee_atomic = self.newest_fee_share_atomic()?;
         // A fee is at most this part of a balance, which the percentage divides without remainder.
         let parts = u64::from(100 / FEE_SHARE_MAX_PERCENT);
