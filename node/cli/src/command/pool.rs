@@ -32,7 +32,7 @@ use super::examples;
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, QueryArgs, RequiredReason};
 use crate::confirmation::ask;
-use accounts::{MoveArgs, ReverseArgs};
+use accounts::{MoveArgs, MoveIndexArgs};
 use create::CreateArgs;
 use history::ChangesArgs;
 use set::SetArgs;
@@ -103,7 +103,13 @@ pub(crate) enum PoolCommand {
     /// The command reports what has already left, which becomes a debt that is withheld from later
     /// earnings. If a move to the bonus pool was already distributed, each miner returns their part
     /// of it.
-    Reverse(ReverseArgs),
+    Reverse(MoveIndexArgs),
+    /// End the 48-hour wait of a change that one operator made in the admin panel
+    ///
+    /// Funds that are moved or withdrawn in the panel, and credits under new fee recipients or
+    /// bonus rules, wait so that a stolen login cannot empty the wallet. `raftpool payout status`
+    /// lists what waits. Ask the author before you confirm, because a payment cannot be undone.
+    Confirm(MoveIndexArgs),
     /// Move a coin to a new wallet, or correct its address or network
     ///
     /// Stores the file's address in the ledger, after the file's daemon and wallet have confirmed
@@ -163,6 +169,7 @@ pub(super) async fn execute(
         PoolCommand::MoveWallet(args) => move_wallet(args, option).await?,
         PoolCommand::Create(args) => create::execute(args).await?,
         PoolCommand::Reverse(args) => accounts::reverse(args, option).await?,
+        PoolCommand::Confirm(args) => accounts::confirm(args, option).await?,
     }
     Ok(ExitCode::SUCCESS)
 }

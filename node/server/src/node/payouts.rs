@@ -127,6 +127,9 @@ fn convert_left_out(left: payout::LeftOut) -> LeftOut {
             LeftOutReason::BelowThreshold { threshold_atomic } => {
                 Some(threshold_atomic.to_string())
             }
+            LeftOutReason::Moved { until_ms } => {
+                Some(format!("waits until {}", crate::terminal::formatting::date_time(until_ms)))
+            }
             LeftOutReason::Held(reason)
             | LeftOutReason::Gateway(reason)
             | LeftOutReason::Quarantined(reason) => Some(reason),

@@ -232,6 +232,14 @@ impl Writer<'_> {
                 "{event} on {at}. Unless its wallet signs again, the balance is paid to that wallet \
                  from {until}. If the wallet is lost, contact the pool operator before then."
             )
+        } else if fact.effective_at_ms > 0 && is_move(fact) {
+            let until = self.zone.format_time(fact.effective_at_ms);
+            format!(
+                "{event} on {at} (log index {}). The funds wait until {until}, unless another \
+                 operator confirms. If you did not expect this, pause payouts and see `raftpool \
+                 help panel`.",
+                fact.number
+            )
         } else if fact.effective_at_ms > 0 {
             let until = self.zone.format_time(fact.effective_at_ms);
             format!("{event} on {at}. It takes full effect on {until}.")
@@ -316,6 +324,22 @@ impl Writer<'_> {
                     defang(&fact.text)
                 )
             }
+            E::FundsMoved => format!(
+                "The operator {} moved {}{} in the admin panel",
+                defang(&fact.name),
+                self.amount(fact.amount_atomic),
+                if fact.miner.is_empty() { String::new() } else { format!(" to {address}") }
+            ),
+            E::FundsRedirected => format!(
+                "The operator {} changed the {} in the admin panel",
+                defang(&fact.name),
+                defang(&fact.text)
+            ),
+            E::OperatorRemoved => format!(
+                "The operator {} demoted, suspended or deleted the operator account {}",
+                defang(&fact.text),
+                defang(&fact.name)
+            ),
             E::TokenCreated => "An API token was created".into(),
             E::LinkCreated => "A read-only link was created".into(),
             E::TermsChanged => {
@@ -374,11 +398,16 @@ fn is_by_pool(fact: &NotificationEvent) -> bool {
         E::BalanceDebited
             | E::BrandingChanged
             | E::ContactBounced
+            | E::OperatorRemoved
             | E::SaleTermsChanged
             | E::SchemeSet
             | E::TokensRevoked
     );
-    is_pool_event || fact.provider != 0
+    is_pool_event || is_move(fact) || fact.provider != 0
+}
+
+fn is_move(fact: &NotificationEvent) -> bool {
+    matches!(fact.security(), SecurityEvent::FundsMoved | SecurityEvent::FundsRedirected)
 }
 
 fn is_sale(fact: &NotificationEvent) -> bool {

@@ -130,6 +130,7 @@ api_enums! {
         BlockDiscarded = "block_discarded",
         FundsMoved = "funds_moved",
         MoveReversed = "move_reversed",
+        MoveConfirmed = "move_confirmed",
         FeesWithdrawn = "fees_withdrawn",
         CreditReversed = "credit_reversed",
         WithdrawalReversed = "withdrawal_reversed",
@@ -204,6 +205,8 @@ api_enums! {
         NotPlanned = "not_planned",
         /// The address is paid through a payment gateway.
         Gateway = "gateway",
+        /// Funds that an operator has credited in the panel are in their waiting period.
+        Moved = "moved",
     }
     /// The criterion by which miners are ranked.
     Ranking as "Ranking" {

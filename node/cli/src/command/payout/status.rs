@@ -5,12 +5,12 @@ use std::fmt::Write;
 use raftpool_api::audit::types::ChangeByHand;
 use raftpool_api::payouts::admin_types::{Approval, MovedFunds, NonceStatus};
 use raftpool_api::payouts::types::{PayoutDetail, PayoutSummary, Variant};
-use raftpool_api::status::types::{OpenPayout, Status};
+use raftpool_api::status::types::{OpenPayout, Status, WaitingMove};
 use raftpool_api::{At, ManualCredit, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::system::now_ms;
-use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
+use raftpool_server::terminal::formatting::{ago, date_time, duration, pluralize, sanitize};
 
 use super::pauses::resume_command;
 use crate::arguments::QueryArgs;
@@ -46,6 +46,7 @@ fn describe(response: &At<Status>, now_ms: u64, coin: &PoolCoin) -> String {
     let alarms = status.leader_errors.iter();
     lines.extend(alarms.map(|error| ("ALARM", message(error))));
     lines.extend(describe_open(status, now_ms, coin));
+    lines.extend(status.waiting_moves.iter().flat_map(|it| describe_wait(it, now_ms, coin)));
     let strays = status.stray_blocks.unacknowledged;
     if strays > 0 {
         let blocks = pluralize(strays, "unacknowledged stray block");
@@ -104,6 +105,15 @@ fn describe_open(status: &Status, now_ms: u64, coin: &PoolCoin) -> Vec<Line> {
         lines.extend(nonce.and_then(|nonce| describe_nonce(nonce, now_ms, coin)));
     }
     lines
+}
+
+fn describe_wait(moved: &WaitingMove, now_ms: u64, coin: &PoolCoin) -> [Line; 3] {
+    let confirm = coin.command(&format!("pool confirm {}", moved.entry.index));
+    [
+        ("WAITING", format!("{}, until {}", sanitize(&moved.text), date_time(moved.until_ms))),
+        ("  after", change_line(&moved.entry, now_ms)),
+        ("  next", format!("if it is genuine, run {confirm}; otherwise see `raftpool help panel`")),
+    ]
 }
 
 fn describe_moved(moved: &MovedFunds, coin: &PoolCoin) -> String {

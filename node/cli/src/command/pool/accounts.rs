@@ -1,7 +1,7 @@
-//! `raftpool pool accounts`, `move` and `reverse`
+//! `raftpool pool accounts`, `move`, `reverse` and `confirm`
 
 use clap::Args;
-use raftpool_api::finance::funds::{MoveRequest, ReverseRequest};
+use raftpool_api::finance::funds::{ConfirmMoveRequest, MoveRequest, ReverseRequest};
 use raftpool_api::ledger::account_types::AccountsAndReserve;
 use raftpool_api::{At, paths};
 use raftpool_client::coin_option::{Access, CoinOption};
@@ -38,7 +38,7 @@ pub(crate) struct MoveArgs {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ReverseArgs {
+pub(crate) struct MoveIndexArgs {
     #[command(flatten)]
     node: ConfigArgs,
     /// Log index of the move, as shown by `raftpool pool history`
@@ -90,12 +90,21 @@ pub(super) async fn move_funds(args: &MoveArgs, option: &CoinOption) -> anyhow::
     Ok(())
 }
 
-pub(super) async fn reverse(args: &ReverseArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn reverse(args: &MoveIndexArgs, option: &CoinOption) -> anyhow::Result<()> {
     let client = args.node.coin_client(option, Access::Financial).await?;
     let request =
         ReverseRequest { author: user_name(), reason: args.reason.text(), index: args.index };
     let changed = client.post(paths::REVERSE_MOVE, &request).await?;
     println!("move {} was reversed at log index {}", args.index, changed.index);
     print!("{}", undone_lines(changed.undone, client.coin()));
+    Ok(())
+}
+
+pub(super) async fn confirm(args: &MoveIndexArgs, option: &CoinOption) -> anyhow::Result<()> {
+    let client = args.node.coin_client(option, Access::Financial).await?;
+    let request =
+        ConfirmMoveRequest { author: user_name(), reason: args.reason.text(), index: args.index };
+    let changed = client.post(paths::CONFIRM_MOVE, &request).await?;
+    println!("move {} was confirmed at log index {}", args.index, changed.index);
     Ok(())
 }

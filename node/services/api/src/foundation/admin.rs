@@ -34,7 +34,7 @@ pub(crate) use body::{
     AdminResult, Authored, ChangeRequest, body_address, change_requests, path_address,
 };
 pub(crate) use confirmation::{Confirmation, Description, Proposal, Step, Trial};
-pub(crate) use titles::{account_title, title};
+pub(crate) use titles::{account_title, title, what_waits};
 pub use types::Source;
 pub use types::{Changed, ManualCredit, Preview, Undone};
 

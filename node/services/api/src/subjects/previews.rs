@@ -44,6 +44,7 @@ pub(crate) fn describe(
         let mut writer = Writer::new(before, after, now_ms);
         writer.command(body)?;
         writer.payments()?;
+        writer.wait()?;
         if before.starts_cumulative_period(body)? {
             writer.mention(
                 "For the next 24 hours, payouts count together towards the approval limit, so \
@@ -113,6 +114,7 @@ impl<'v, 'b, 'a> Writer<'v, 'b, 'a> {
             Body::SetPrice(it) => self.price(it)?,
             Body::MoveFunds(it) => self.move_funds(it)?,
             Body::ReverseMove(it) => self.reverse_move(it.index)?,
+            Body::ConfirmMove(it) => self.confirm_move(it.index)?,
             Body::WithdrawFees(it) => self.withdraw_fees(it)?,
             Body::AcknowledgeBlock(it) => self.acknowledge_block(&it.hash)?,
             Body::AdoptBlock(it) => self.distribute_block(it)?,

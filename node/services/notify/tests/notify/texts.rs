@@ -3,9 +3,10 @@
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::{
     Account, AddressProof, ChangeContact, Channel, ConfirmPayout, CredentialKind, HoldAddress,
-    Provider, RecordSaleResult, SaleResult, Settings, SignPayout,
+    Provider, RecordSaleResult, Role, SaleResult, SecondFactorRule, Settings, SignPayout,
 };
 use raftpool_ledger::testing;
 use raftpool_ledger::testing::{reserve_payout, sample_payee};
@@ -215,4 +216,23 @@ async fn securing_says_what_is_off_and_a_removed_channel_is_told_so() {
     let count = |text: &str| messages.iter().filter(|it| it.contains(text)).count();
     let counts = ["2FA is off", "Alerts are off", "It was this one"].map(count);
     assert_eq!((messages.len(), counts), (2, [1, 1, 1]), "{messages:?}");
+}
+
+#[tokio::test]
+async fn an_operator_reads_who_moved_how_much_and_how_to_stop_it() {
+    let pool = Pool::with_account(Transport::Webhook).await;
+    let operator_second_factor = SecondFactorRule::Optional.into();
+    let settings = Settings { operator_second_factor, ..testing::sample_settings() };
+    pool.apply(testing::change_settings(settings));
+    pool.apply(testing::create_user(9, "test", Role::Owner));
+    pool.apply(testing::log_in(9, CredentialKind::PanelSession, "panel"));
+    pool.apply(testing::manage_user(1, Action::SetRole(Role::Viewer.into())));
+    let credit = testing::move_miner_funds(Account::Deposits, Account::Mature, "own", 250_000_000);
+    pool.apply(testing::as_operator("panel", credit));
+
+    let message = pool.deliver_webhooks().await.concat();
+    for part in ["The operator test moved 2.5", " XEL to own", "funds wait until", "pause payouts"]
+    {
+        assert!(message.contains(part), "{part}: {message}");
+    }
 }

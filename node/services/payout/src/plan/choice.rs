@@ -440,7 +440,7 @@ pub(super) fn threshold_atomic(ctx: &Context, address: &str) -> Result<u64, Wait
 
 /// Returns a miner's balance if it reaches the thresholds and is not on hold.
 fn payable_balance(view: &LedgerView<'_>, address: &str) -> Result<Option<u64>, StateError> {
-    let balance = view.miner(address)?.map_or(0, |miner| miner.balance_atomic);
+    let balance = view.miner(address)?.map_or(0, |miner| miner.payable_atomic());
     let is_held = view.miner_settings(address)?.hold.is_some();
     Ok((!is_held && balance >= view.minimum_payout_atomic(address)?).then_some(balance))
 }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use raftpool_coin_traits::payout::PayoutChain;
 use raftpool_ledger::StateError;
 use raftpool_ledger::command::{Payee, Provider};
+use raftpool_ledger::schedule::Blocker;
 use raftpool_ledger::view::LedgerView;
 
 use crate::context::Context;
@@ -67,6 +68,8 @@ pub enum LeftOutReason {
     Held(String),
     /// The address is paid through a gateway. Contains the state of its next sale.
     Gateway(String),
+    /// The balance is too small without the funds that wait after a move in the panel.
+    Moved { until_ms: u64 },
     /// The payment would exceed the daily limit.
     DailyLimit,
     /// The address causes wallet failures or is unpayable, for this reason.
@@ -88,6 +91,7 @@ impl LeftOutReason {
             Self::BelowThreshold { .. } => "below_threshold",
             Self::Held(_) => "held",
             Self::Gateway(_) => "gateway",
+            Self::Moved { .. } => "moved",
             Self::DailyLimit => "daily_limit",
             Self::Quarantined(_) => "quarantined",
             Self::FeeTooHigh => "fee_too_high",
@@ -204,7 +208,8 @@ impl<'a> ExclusionClassifier<'a> {
         let mut after: Option<String> = None;
         let mut seen = 0;
         let threshold_atomic = view.settings()?.unwrap_or_default().payout_threshold_atomic;
-        let exceptions = view.held_or_requested_addresses()?;
+        let mut exceptions = view.held_or_requested_addresses()?;
+        exceptions.extend(view.waiting_moves()?.into_iter().map(|it| it.miner));
         loop {
             let page = view.balances(after.as_deref(), PAGE)?;
             seen += page.len();
@@ -250,6 +255,11 @@ impl<'a> ExclusionClassifier<'a> {
         let terms = view.miner_settings(address)?;
         if let Some(hold) = terms.hold {
             return Ok(LeftOutReason::Held(hold.reason()));
+        }
+        if view.waiting_until_ms(address)?.is_some()
+            && let Some(Blocker::Moved { until_ms }) = view.payment_blocker(address, self.now_ms)?
+        {
+            return Ok(LeftOutReason::Moved { until_ms });
         }
         if view.is_sold_without(self.disabled_gateways, address)? {
             let state = match view.sale_quote(address, self.now_ms)? {

@@ -1,6 +1,8 @@
 //! The names of changes and ledger accounts, as operators read them.
 
+use raftpool_ledger::coin::Currency;
 use raftpool_ledger::command::Account;
+use raftpool_ledger::view::WaitingMove;
 
 use crate::foundation::dto::enums::ChangeKind as Kind;
 
@@ -34,6 +36,7 @@ pub(crate) fn title(kind: Kind) -> &'static str {
         Kind::BlockDiscarded => "Block discarded",
         Kind::FundsMoved => "Funds moved",
         Kind::MoveReversed => "Move reversed",
+        Kind::MoveConfirmed => "Move confirmed",
         Kind::FeesWithdrawn => "Fees withdrawn",
         Kind::CreditReversed => "Credit reversed",
         Kind::WithdrawalReversed => "Withdrawal reversed",
@@ -107,4 +110,21 @@ pub(crate) fn account_title(account: Account) -> &'static str {
         Account::Bought => "Bought from miners",
         Account::Losses => "Losses",
     }
+}
+
+/// Lists what waits because one operator has made a change in the panel.
+pub(crate) fn what_waits(moved: &WaitingMove, currency: Currency) -> String {
+    let miner = &moved.miner;
+    let funds = |amount_atomic: u64, place: &str| {
+        (amount_atomic > 0).then(|| format!("{} in {place}", currency.amount(amount_atomic)))
+    };
+    let parts = [
+        funds(moved.balance_atomic, &format!("the balance of {miner}")),
+        funds(moved.fees_atomic, "the fee accounts"),
+        funds(moved.bonus_atomic, "the bonus pool"),
+        (moved.block_number > 0).then(|| format!("the block reward of {miner}")),
+        moved.changes_fee_recipients.then(|| "the daily credit to the fee recipients".to_owned()),
+        moved.changes_bonus.then(|| "the next bonus".to_owned()),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(" and ")
 }

@@ -36,7 +36,7 @@ use crate::cluster::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::cluster::types::{ClusterStatus, MemberChangeResponse, MemberRequest, NodeInvitations};
 use crate::coins::types::{ClosureRequest, CoinList};
 use crate::finance::admin::{IncomePage, PoolFees, WithdrawRequest};
-use crate::finance::funds::{MoveRequest, ReverseRequest};
+use crate::finance::funds::{ConfirmMoveRequest, MoveRequest, ReverseRequest};
 use crate::finance::import::{ImportLookup, ImportRequest, ImportWallet, OpeningBalances};
 use crate::finance::income_export::IncomeExport;
 use crate::finance::undo::UndoPreview;
@@ -166,6 +166,9 @@ endpoints! {
     /// Reverses a move of funds.
     REVERSE_MOVE: Post<ReverseRequest, Changed> = "/admin/v1/funds/reverse"
         => finance::funds::reverse, change("ReverseMove");
+    /// Ends the 48-hour wait of a change that another operator made in the panel.
+    CONFIRM_MOVE: Post<ConfirmMoveRequest, Changed> = "/admin/v1/funds/confirm"
+        => finance::funds::confirm, change("ConfirmMove");
     /// Previews what a reversal (`index`), a rejection (`sale_id`), a hold (`address`) or a debit
     /// (`address`, `amount_atomic`) would stop, and what has already left.
     UNDO_PREVIEW: Get<At<UndoPreview>> = "/admin/v1/undo/preview"

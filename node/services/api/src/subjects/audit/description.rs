@@ -131,6 +131,9 @@ fn describe_values(
             )
             .detail(format!("reverses log index {}", it.index))
         }
+        Change::MoveConfirmed(index) => {
+            bare(Kind::MoveConfirmed).detail(format!("ends the wait of log index {index}"))
+        }
         Change::BalancesImported(it) => {
             let kind = if it.is_undone { Kind::ImportUndone } else { Kind::BalancesImported };
             bare(kind).detail(pluralize(it.miners, "miner")).sum(currency, it.amount_atomic)

@@ -1,10 +1,10 @@
-//! Moving funds between accounts, and reversing a move.
+//! Moving funds between accounts, and reversing or confirming a move.
 
 use std::sync::Arc;
 
 use axum::extract::State;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Account, MoveFunds, ReverseMove};
+use raftpool_ledger::command::{Account, ConfirmMove, MoveFunds, ReverseMove};
 use raftpool_ledger::view::account_by_name;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -59,7 +59,21 @@ pub struct ReverseRequest {
     pub index: u64,
 }
 
-change_requests!(MoveRequest, ReverseRequest);
+/// Request body for `POST /admin/v1/funds/confirm`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfirmMoveRequest {
+    /// Author of the change. The panel uses the logged-in account.
+    #[serde(default)]
+    #[schema(ignore)]
+    pub author: String,
+    /// Reason for the confirmation.
+    pub reason: String,
+    /// Log index of one of the `waiting_moves` of `GET /admin/v1/status`.
+    pub index: u64,
+}
+
+change_requests!(MoveRequest, ReverseRequest, ConfirmMoveRequest);
 
 pub(crate) async fn move_funds(
     admin: Admin,
@@ -103,6 +117,15 @@ pub(crate) async fn reverse(
     let _lock = admin.lock_changes().await?;
     let action = admin.reader.read(None, move |view| view.reversal_action(index)).await?.value;
     admin.propose(&author, ChangeKind::of_reversal(action), body).await
+}
+
+pub(crate) async fn confirm(
+    admin: Admin,
+    Authored(author, request): Authored<ConfirmMoveRequest>,
+) -> AdminResult<Changed> {
+    let ConfirmMoveRequest { reason, index, .. } = request;
+    let body = Body::ConfirmMove(ConfirmMove { index, reason });
+    admin.lock_and_propose(&author, ChangeKind::MoveConfirmed, body).await
 }
 
 /// Rejects an amount that exceeds the wallet's surplus over the ledger's accounts (guarantee P4).

@@ -36,7 +36,7 @@ impl From<Option<Blocker>> for NextSale {
     fn from(blocker: Option<Blocker>) -> Self {
         let state = match blocker {
             None => NextPayoutState::Due,
-            Some(Blocker::Scheduled { at_ms }) => {
+            Some(Blocker::Scheduled { at_ms } | Blocker::Moved { until_ms: at_ms }) => {
                 return Self {
                     state: NextPayoutState::Scheduled.into(),
                     earliest_at_ms: Some(at_ms),

@@ -32,7 +32,16 @@ type Verdict = (State, String);
 impl PayoutOutlook<'_> {
     pub(crate) fn next_payout(&self, view: &LedgerView<'_>) -> Result<NextPayout, StateError> {
         let (state, text) = self.verdict(view)?;
-        Ok(NextPayout { state: state.into(), text: format!("{}.", text.trim_end_matches('.')) })
+        let mut text = format!("{}.", text.trim_end_matches('.'));
+        if let Some(until_ms) = view.waiting_until_ms(&self.miner.address)? {
+            text += &format!(
+                " {} that an operator credited in the panel waits for another {}, unless it is \
+                 confirmed: see `raftpool payout status`, or Finance in the panel.",
+                self.currency.amount(self.miner.waiting_atomic),
+                self.time_until(until_ms)
+            );
+        }
+        Ok(NextPayout { state: state.into(), text })
     }
 
     fn verdict(&self, view: &LedgerView<'_>) -> Result<Verdict, StateError> {
@@ -57,6 +66,9 @@ impl PayoutOutlook<'_> {
             return Ok(verdict);
         }
         let blocker = view.payment_blocker(&self.miner.address, self.now_ms)?;
+        if matches!(blocker, Some(Blocker::Moved { .. })) {
+            return Ok((State::Scheduled, "Too little is ready for a payment".to_owned()));
+        }
         if let Some(verdict) = self.gateway(view, blocker)? {
             return Ok(verdict);
         }
@@ -164,7 +176,7 @@ impl PayoutOutlook<'_> {
     }
 
     fn ready(&self, settings: &Settings, blocker: Option<Blocker>) -> Verdict {
-        let ready = self.currency.amount(self.miner.balance_atomic);
+        let ready = self.currency.amount(self.miner.payable_atomic());
         if let Some(cause) = self.delay() {
             return (State::Delayed, format!("{ready} is ready, but delayed: {cause}"));
         }

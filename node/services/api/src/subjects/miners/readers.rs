@@ -10,7 +10,7 @@ use raftpool_ledger::view::{self, LedgerView};
 use super::admin_types::{MinerFunds, NextPayout, Preferences};
 use super::history::WorkHistory;
 use super::stats::MinerStats;
-use super::types::{Miner, MinerDetail, TopMiner, TopMiners};
+use super::types::{Miner, MinerDetail, TopMiner, TopMiners, WaitingFunds};
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::Ranking;
 use crate::foundation::dto::number::blocks_of_work;
@@ -112,6 +112,10 @@ impl MinerDetail {
             fee_margin_atomic: Some(view.fee_margin_atomic(address)?)
                 .filter(|margin_atomic| *margin_atomic > 0)
                 .map(Decimal::from),
+            waiting: view.waiting_until_ms(address)?.map(|until_ms| WaitingFunds {
+                amount_atomic: miner.waiting_atomic.into(),
+                until_ms,
+            }),
             miner: Miner::new(miner, view.totals()?.window_score),
             immature_atomic: view.immature_atomic(address)?.into(),
             payout_threshold_atomic: settings.map(|_| terms.threshold_atomic.into()),

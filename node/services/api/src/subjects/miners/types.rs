@@ -99,6 +99,18 @@ pub struct MinerDetail {
     /// An estimate of the most that the balance needs beyond the payout threshold, which applies
     /// after the network fee; null if it needs nothing more.
     pub fee_margin_atomic: Option<Decimal>,
+    /// The part of the balance that is not payable yet; null if there is none.
+    pub waiting: Option<WaitingFunds>,
+}
+
+/// Funds that one operator has credited in the admin panel. They wait 48 hours, unless another
+/// operator confirms them. Earnings are paid meanwhile.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct WaitingFunds {
+    /// The amount. It exceeds the balance if it has repaid a debt.
+    pub amount_atomic: Decimal,
+    /// When the last of it becomes payable.
+    pub until_ms: u64,
 }
 
 /// What a miner was credited for work, rebates, commissions and bonuses. A block's reward counts

@@ -272,8 +272,8 @@ pub struct LeftOut {
     pub balance_atomic: Decimal,
     /// Reason for the exclusion.
     pub reason: LeftOutName,
-    /// The payout threshold, the reason for the hold, or the reason that the wallet rejected the
-    /// address; otherwise null.
+    /// The payout threshold, the reason for the hold, the end of a wait, or the reason that the wallet
+    /// rejected the address; otherwise null.
     pub detail: Option<String>,
 }
 

@@ -1,10 +1,10 @@
 //! Moves of funds, withdrawals of fees, and blocks that wait for an operator.
 
 use raftpool_ledger::command::{Account, AdoptBlock, MoveFunds, Scheme, WithdrawFees};
-use raftpool_ledger::view::{Change, Result};
+use raftpool_ledger::view::{Change, Result, is_delaying};
 
 use super::Writer;
-use crate::foundation::admin::account_title;
+use crate::foundation::admin::{account_title, what_waits};
 
 impl Writer<'_, '_, '_> {
     pub(super) fn move_funds(&mut self, moved: &MoveFunds) -> Result<()> {
@@ -40,6 +40,34 @@ impl Writer<'_, '_, '_> {
             );
         }
         self.balance(&moved.miner)
+    }
+
+    pub(super) fn confirm_move(&mut self, index: u64) -> Result<()> {
+        let audits = self.before.audits(Some(index.saturating_add(1)), 1)?;
+        let Some((audit, moved)) = audits.first().zip(self.before.waiting_move(index)?) else {
+            return Ok(());
+        };
+        self.say(format!(
+            "{} made this change: “{}”. Ask them in person, because a payment cannot be undone.",
+            audit.author, audit.reason
+        ));
+        if is_delaying(&moved) {
+            let what = what_waits(&moved, self.before.currency()?);
+            self.say(format!("This ends the wait for {what}."));
+        }
+        Ok(())
+    }
+
+    /// Says what waits because a single operator has made this change.
+    pub(super) fn wait(&mut self) -> Result<()> {
+        if let Some(moved) = self.after.waiting_move(self.after.index()?)?.filter(is_delaying) {
+            self.mention(format!(
+                "All operators are notified. There is a wait of 48 hours for {}, unless another \
+                 operator or `raftpool pool confirm` ends it.",
+                what_waits(&moved, self.before.currency()?)
+            ));
+        }
+        Ok(())
     }
 
     pub(super) fn withdraw_fees(&mut self, command: &WithdrawFees) -> Result<()> {

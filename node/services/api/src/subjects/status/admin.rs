@@ -8,11 +8,11 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::{self, LedgerView};
 use raftpool_ledger::{StateError, compose};
 
-use super::types::{OpenPayout, Status};
+use super::types::{OpenPayout, Status, WaitingMove};
 use crate::audit::types::ChangeByHand;
 use crate::blocks::stray_types::StrayCounts;
 use crate::cluster::types::{ClusterNode, ClusterStatus};
-use crate::foundation::admin::{Admin, AdminResult, Source};
+use crate::foundation::admin::{Admin, AdminResult, Source, what_waits};
 use crate::foundation::{At, QueryParams};
 use crate::payouts::PayoutInspector;
 use crate::payouts::admin_types::{Approval, NonceStatus, Stop};
@@ -63,8 +63,24 @@ impl Status {
                 .iter()
                 .map(|audit| ChangeByHand::read(view, audit, &audit.change))
                 .collect::<Result<_, _>>()?,
+            waiting_moves: waiting_moves(view)?,
         })
     }
+}
+
+fn waiting_moves(view: &LedgerView<'_>) -> Result<Vec<WaitingMove>, StateError> {
+    let mut listed = Vec::new();
+    for moved in view.waiting_moves()?.into_iter().filter(view::is_delaying) {
+        if let Some(audit) = view.audits(Some(moved.index.saturating_add(1)), 1)?.pop() {
+            listed.push(WaitingMove {
+                entry: ChangeByHand::read(view, &audit, &audit.change)?,
+                text: what_waits(&moved, view.currency()?),
+                amount_atomic: view::waiting_atomic(&moved).into(),
+                until_ms: moved.until_ms,
+            });
+        }
+    }
+    Ok(listed)
 }
 
 fn resume_blocker(

@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 use crate::audit::types::ChangeByHand;
 use crate::blocks::stray_types::StrayCounts;
 use crate::foundation::admin::{ManualCredit, Source};
+use crate::foundation::dto::Decimal;
 use crate::payouts::admin_types::{Approval, MovedFunds, NonceStatus, Stop};
 use crate::payouts::types::PayoutDetail;
 use crate::settings::types::AdminSettings;
@@ -39,6 +40,22 @@ pub struct Status {
     pub settings: Option<AdminSettings>,
     /// The most recent manual changes, newest first.
     pub changes: Vec<ChangeByHand>,
+    /// The changes in the panel that wait 48 hours or until they are confirmed, oldest first.
+    #[serde(default)]
+    pub waiting_moves: Vec<WaitingMove>,
+}
+
+/// A change by one operator in the panel, for which funds wait.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct WaitingMove {
+    /// The change's entry in the audit log.
+    pub entry: ChangeByHand,
+    /// What waits, such as "5 XEL in the fee accounts". The wording is for people, and may change.
+    pub text: String,
+    /// The amount that waits; 0 for a change of settings, and for a block that has not settled.
+    pub amount_atomic: Decimal,
+    /// When the wait ends without a confirmation.
+    pub until_ms: u64,
 }
 
 /// A payout that is not yet final, with its approvals.

@@ -189,6 +189,12 @@ async fn change_funds(fixture: &PanelFixture, round: Round) -> Result<()> {
     post(fixture, "/blocks/confirm", json!({"hash": confirmed, "amount_atomic": "6000000000"}))
         .await?;
     pool.propose(discard_block([round.of([5, 4]); 32], "a try"))?;
+    // The log index of the confirmed move must differ between the rounds.
+    let bonus = json!({"from": "fees_pplns", "to": "bonus", "amount_atomic": amount});
+    let first = post(fixture, "/funds/move", bonus.clone()).await?;
+    let second = post(fixture, "/funds/move", bonus).await?;
+    let index = round.of([&first["index"], &second["index"]]);
+    fixture.post("cashier", "/funds/confirm", json!({"index": index}), "ok").await?;
     let deposit = json!({"from": "deposits", "to": "reserve", "amount_atomic": amount});
     let moved = fixture.socket.post("/admin/v1/funds/move", &by_otto(deposit)).await?;
     post(fixture, "/funds/reverse", json!({"index": moved["index"]})).await?;

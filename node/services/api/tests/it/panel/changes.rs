@@ -53,7 +53,8 @@ async fn approver_sees_who_moved_funds_from_whom() -> Result<()> {
     fixture.require_approvals(true)?;
     for (from, to, miner) in [("mature", "fees_pplns", BOB), ("fees_pplns", "mature", ALICE)] {
         let body = json!({"from": from, "to": to, "miner": miner, "amount_atomic": "25"});
-        fixture.post("owner", "/funds/move", body, "ok").await?;
+        let index = fixture.post("owner", "/funds/move", body, "ok").await?["index"].take();
+        fixture.post("cashier", "/funds/confirm", json!({"index": index}), "ok").await?;
     }
     fixture.pool.reserve(3, &[(ALICE, 100_000)])?;
     let moved = json!([{

@@ -7,7 +7,7 @@ use raftpool_api::node::types::NodeBan;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::manage_user::Action;
 use raftpool_ledger::command::{CredentialKind, Role};
-use raftpool_ledger::testing::{create_token, log_in, manage_user, report_block};
+use raftpool_ledger::testing::{create_token, create_user, log_in, manage_user, report_block};
 use raftpool_ledger::tokens::{token_hash, token_id};
 use raftpool_ledger::users::STEP_UP_MS;
 use reqwest::Method;
@@ -20,7 +20,7 @@ use crate::support::{ALICE, BOB, NOW_MS};
 
 /// Returns every change with its minimum role, ordered so that all of them can succeed in sequence.
 #[rustfmt::skip]
-fn changes(settings: &Value, deposit_index: u64) -> Vec<(&'static str, &'static str, Value)> {
+fn changes(settings: &Value, deposit_index: u64, waiting_index: &Value) -> Vec<(&'static str, &'static str, Value)> {
     let token = hex::encode(token_id(&token_hash("a token")));
     let (ann, block) = (json!({"name": "ann"}), "04".repeat(32));
     vec![
@@ -61,6 +61,7 @@ fn changes(settings: &Value, deposit_index: u64) -> Vec<(&'static str, &'static 
         ("owner", "/price", json!({"change": "clear"})),
         ("owner", "/funds/move", json!({"from": "deposits", "to": "reserve", "amount_atomic": "5"})),
         ("owner", "/funds/reverse", json!({"index": deposit_index})),
+        ("cashier", "/funds/confirm", json!({"index": waiting_index})),
         ("owner", "/fees/withdraw", json!({"address": BOB, "amount_atomic": "5", "number": 1})),
         ("owner", "/blocks/distribution", json!({"hash": "ee".repeat(32)})),
         ("owner", "/blocks/confirm", json!({"hash": block, "amount_atomic": "6000000000"})),
@@ -85,7 +86,11 @@ pub async fn prepare_changes(
     let deposit = by_otto(json!({"from": "deposits", "to": "reserve", "amount_atomic": "5"}));
     let deposit = fixture.socket.post("/admin/v1/funds/move", &deposit).await?;
     let deposit_index = deposit["index"].as_u64().expect("an index");
-    Ok(changes(&fixture.read("/settings").await?["settings"], deposit_index))
+    fixture.pool.propose(create_user(90, "olga", Role::Owner))?;
+    fixture.pool.propose(log_in(90, CredentialKind::PanelSession, "olga"))?;
+    let credit = json!({"from": "fees_pplns", "to": "mature", "miner": BOB, "amount_atomic": "5"});
+    let waiting = fixture.post("olga", "/funds/move", credit, "ok").await?;
+    Ok(changes(&fixture.read("/settings").await?["settings"], deposit_index, &waiting["index"]))
 }
 
 /// Reserves the payout that a change names, unless one is open.

@@ -20,6 +20,7 @@ async fn the_preview_and_the_result_of_a_reversal_say_what_has_left() -> Result<
         let fixture = PanelFixture::start().await?;
         fixture.pool.confirm(2)?;
         let index = fixture.post("owner", "/funds/move", credit(), "ok").await?["index"].take();
+        fixture.post("cashier", "/funds/confirm", json!({"index": index}), "ok").await?;
         if is_signed {
             fixture.pool.pay(3, &[(NEWCOMER, 9_000)])?;
         } else {
@@ -102,5 +103,31 @@ async fn a_move_that_is_sent_again_applies_once() -> Result<()> {
     fixture.post("owner", "/funds/move", form, "refused").await?;
     let miner = fixture.pool.json(&format!("/api/v1/miners/{NEWCOMER}")).await?;
     assert_eq!(miner["balance_atomic"], "9000");
+    Ok(())
+}
+
+#[tokio::test]
+async fn every_view_says_that_a_credit_waits_until_somebody_else_confirms_it() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    let what = format!("0.00009 XEL in the balance of {NEWCOMER}");
+    let preview = fixture.post("owner", "/funds/move/preview", credit(), "ok").await?;
+    assert!(preview.to_string().contains(&format!("wait of 48 hours for {what}")), "{preview}");
+    let index = fixture.post("owner", "/funds/move", credit(), "ok").await?["index"].take();
+
+    let listed = fixture.read("/status").await?["waiting_moves"][0].take();
+    assert_eq!((&listed["entry"]["index"], &listed["text"]), (&index, &json!(what)));
+    let until_ms = listed["entry"]["time_ms"].as_u64().map(|time_ms| time_ms + 48 * 3_600_000);
+    let page = format!("/api/v1/miners/{NEWCOMER}");
+    let waiting = json!({"amount_atomic": "9000", "until_ms": until_ms});
+    assert_eq!(fixture.pool.json(&page).await?["waiting"], waiting);
+    let next = fixture.read(&format!("/miners/{NEWCOMER}")).await?["funds"]["next_payout"].take();
+    assert!(next.to_string().contains("credited in the panel waits for another 2 days"), "{next}");
+
+    let confirmation = || json!({"index": index});
+    let own = fixture.post("owner", "/funds/confirm", confirmation(), "refused").await?;
+    assert!(own.to_string().contains("your own change"), "{own}");
+    fixture.socket.post("/admin/v1/funds/confirm", &by_otto(confirmation())).await?;
+    assert_eq!(fixture.read("/status").await?["waiting_moves"], json!([]));
+    assert_eq!(fixture.pool.json(&page).await?["waiting"], Value::Null);
     Ok(())
 }
