@@ -77,6 +77,12 @@ async function resend(page, fixture) {
   await dialog(page).getByText("made in the meantime").waitFor();
   const { balance_atomic } = await read(fixture, `/miners/${stranger.address}`);
   assert.equal(balance_atomic, String(250 * XEL));
+  await page.keyboard.press("Escape");
+  await region(page, "Waiting for confirmation").getByText("a typo").waitFor();
+  await inspectPage(page, "panel-waiting");
+  const { pool } = fixture;
+  const status = JSON.parse(await pool.run(["payout", "status", pool.config(1), "--output=json"]));
+  await operate(fixture, "pool confirm", String(status.waiting_moves[0].entry.index));
 }
 
 async function reverse(page, fixture) {

@@ -83,6 +83,8 @@ test("the missing amount has to be mined, and then waits for a payout", () => {
   expect(next({ ...IDLE, immature_atomic: "500" })).toEqual(between(NEXT_RUN_MS, 3 * HOUR));
   expect(next({ ...IDLE, is_payout_requested: true })).toEqual(between(NEXT_RUN_MS, NEXT_RUN_MS));
   expect(next({ ...READY, wallet_payouts_from_ms: DAY })).toEqual(between(DAY, DAY + HOUR));
+  const waiting = { amount_atomic: READY.balance_atomic, until_ms: DAY };
+  expect(next({ ...READY, waiting })).toMatchObject({ kind: "expected", high_ms: DAY + HOUR });
   expect(next(READY, stateWith({ next_earliest_at_ms: -1 }))).toEqual({ kind: "due" });
 });
 

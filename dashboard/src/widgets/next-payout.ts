@@ -162,10 +162,17 @@ function forecastFor(minimum: bigint, miner: Miner, state: PoolState): Forecast 
     if (total.high_ms <= 0) return { kind: "due" };
     return { kind: "expected", luck_ms, assumesNonstop, ...total };
   };
-  const ready = BigInt(miner.balance_atomic) - BigInt(miner.debt_atomic);
+  const waiting = BigInt(miner.waiting?.amount_atomic ?? 0);
+  const ready = BigInt(miner.balance_atomic) - BigInt(miner.debt_atomic) - waiting;
   if (ready >= minimum && miner.next_sale?.state === "daily_limit") return { kind: "limit" };
   if (ready >= minimum) return after({ low_ms: 0, high_ms: 0 });
-  const missing = minimum - ready - BigInt(miner.immature_atomic);
+  if (miner.waiting && ready + waiting >= minimum) {
+    // Earnings may reach the minimum sooner.
+    const high_ms = Math.max(0, miner.waiting.until_ms - state.now_ms);
+    const isEarning = incomePerMs(miner, state) > 0 || miner.immature_atomic !== "0";
+    return after({ low_ms: isEarning ? 0 : high_ms, high_ms });
+  }
+  const missing = minimum - ready - waiting - BigInt(miner.immature_atomic);
   const rate = incomePerMs(miner, state);
   if (missing > 0n && rate === 0) return { kind: "short", amount: missing };
   if (!state.network) return { kind: "unknown" };

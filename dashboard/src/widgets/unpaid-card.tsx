@@ -7,7 +7,7 @@ import { miner as messages } from "@/lib/messages";
 import { funds } from "@/lib/messages/funds";
 import { formatPercent, toNumber } from "@/lib/number";
 import { PROVIDERS } from "@/lib/sale";
-import { formatRoughly } from "@/lib/time";
+import { formatMoment, formatRoughly } from "@/lib/time";
 import { Progress } from "@/ui/bars";
 import { FigureCard } from "@/ui/figure-card";
 import { Fiat } from "@/ui/pool/fiat";
@@ -55,6 +55,16 @@ export function UnpaidCard({ miners, pool, className }: Props & { className: str
         ))}
       </dl>
       {debt > 0n && <p className="text-sm text-warn">{strings.debt(formatShortAmount(debt))}</p>}
+      {miners.map(({ address, waiting }) =>
+        waiting ? (
+          <p key={address} className="text-sm text-muted">
+            {strings.waiting(
+              formatShortAmount(BigInt(waiting.amount_atomic)),
+              formatMoment(waiting.until_ms),
+            )}
+          </p>
+        ) : null,
+      )}
     </FigureCard>
   );
 }

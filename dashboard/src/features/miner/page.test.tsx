@@ -131,6 +131,12 @@ test("a balance that waits after a reset says where it will go, and when", async
   );
 });
 
+test("an operator’s credit says until when it waits", async () => {
+  const waiting = { amount_atomic: "500000000", until_ms: Date.UTC(2031, 5, 15) };
+  open({ [PATH]: { ...MINER, waiting } });
+  await screen.findByText(/that an operator credited waits until .*2031/);
+});
+
 test("a solo miner sees its own effort", async () => {
   open({ [PATH]: { ...MINER, scheme: "solo", round_effort: "1.530000" } });
   await screen.findByText(/Your effort so far is 153%/);

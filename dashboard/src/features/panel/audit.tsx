@@ -8,7 +8,7 @@ import { Tag } from "@/ui/badge";
 import { Disclosure } from "@/ui/disclosure";
 import { PageTitle } from "@/ui/page-title";
 import { Panel } from "@/ui/panel";
-import { ReverseButton } from "./funds";
+import { isReversible, ReverseButton } from "./funds";
 import { MonthExport } from "./month-export";
 import { MinerLink } from "./parts";
 import { List } from "./table";
@@ -78,8 +78,7 @@ function detailsOf(row: Change, coinName: string) {
   if (!address && details.length === 0) return null;
   const lines = details.map((line) => <p key={line}>{unbroken(line)}</p>);
   // A change is sent to the page's own coin.
-  const isReversible =
-    ["funds_moved", "fees_withdrawn"].includes(row.change) && coinName === coin.name;
+  const canReverse = isReversible(row) && coinName === coin.name;
   return (
     <div className="flex min-w-0 flex-col items-start gap-0.5 max-sm:items-end">
       {address && <MinerLink address={address} coinName={coinName} />}
@@ -91,7 +90,7 @@ function detailsOf(row: Change, coinName: string) {
       {row.reversed_at_index ? (
         <Tag>{messages.reversed}</Tag>
       ) : (
-        isReversible && <ReverseButton index={row.index} about={details[0] ?? ""} />
+        canReverse && <ReverseButton index={row.index} about={details[0] ?? ""} />
       )}
     </div>
   );

@@ -142,6 +142,9 @@ function AdjustFields() {
   );
 }
 
+export const isReversible = ({ change }: { change: string }) =>
+  ["funds_moved", "fees_withdrawn"].includes(change);
+
 export function ReverseButton({ index, about }: { index: number; about: string }) {
   return (
     <ChangeButton

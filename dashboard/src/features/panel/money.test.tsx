@@ -40,6 +40,17 @@ test("the finance page lists how the ledger differs from the wallet", async () =
   await screen.findByText(detail);
 });
 
+test("the finance page lists a move that waits, and confirms it by its index", async () => {
+  const status = recorded("/admin/v1/status");
+  const entry = { ...status.changes[0], index: 41, change: "funds_moved" };
+  const waiting_moves = [{ entry, text: "the next bonus", amount_atomic: "0", until_ms: 1 }];
+  const send = renderAsOwner(<Money />, { "/admin/v1/status": { ...status, waiting_moves } });
+  await screen.findByText("the next bonus");
+  screen.getByText("Reverse");
+  fireEvent.click(screen.getByText("Confirm"));
+  expect(await send()).toEqual({ index: 41, reason: "checked" });
+});
+
 test("the finance page shows what the providers charged", async () => {
   const provider_fees = [
     { month: "2026-11", provider: "paypal", amount: "12.25", currency: "USD" },

@@ -23,6 +23,7 @@ import { DetailItem, useUrlState } from "./parts";
 import { Price } from "./price";
 import { Strays } from "./strays";
 import { Table } from "./table";
+import { WaitingMoves } from "./waiting-moves";
 
 type Account = Schemas["AccountName"];
 
@@ -56,6 +57,7 @@ export function Money() {
       {/* A link from the to-do list leads to one part, which then comes first. */}
       {tab === "price" && <Price />}
       {tab === "strays" && <Strays />}
+      <WaitingMoves />
       <Differences differences={query.data?.differences ?? []} />
       <Fees />
       {query.data?.reserve && <Reserve {...query.data.reserve} />}

@@ -5,7 +5,9 @@ import { formatAmount } from "@/lib/amount";
 import type { Coin } from "@/lib/coin";
 import { payouts } from "@/lib/messages/panel";
 import { todo as messages, nodes } from "@/lib/messages/panel-overview";
+import { waiting } from "@/lib/messages/panel-undo";
 import { formatMoney, PROVIDERS } from "@/lib/sale";
+import { formatMoment } from "@/lib/time";
 import { type Moves, movedTotal } from "./moved";
 import { secondFactorAdvice } from "./second-factor";
 import { fixed } from "./units";
@@ -73,6 +75,16 @@ export function payoutTasks(of: Coin, status: Read<"/status">): Task[] {
       const sum = payouts.sum(formatAmount(transfer_atomic, { of }), payees, of.symbol);
       return approval(of, "ApprovalWanted", id, messages.payout(id, sum), moved);
     });
+}
+
+export function moveTasks(of: Coin, { waiting_moves = [] }: Read<"/status">): Task[] {
+  return waiting_moves.map(({ entry, text, until_ms }) => ({
+    key: `${of.name}/move/${entry.index}`,
+    severity: "warning",
+    title: waiting.task(entry.author, text, formatMoment(until_ms)),
+    coinName: of.name,
+    target: { section: "money" },
+  }));
 }
 
 /** One task for each provider and currency. */

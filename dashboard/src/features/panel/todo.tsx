@@ -15,6 +15,7 @@ import { inline, RunbookButton } from "./runbook";
 import {
   accountTasks,
   findingTasks,
+  moveTasks,
   operatorTasks,
   paymentTasks,
   payoutTasks,
@@ -34,7 +35,7 @@ export function Todo({ coins }: { coins: readonly Coin[] }) {
   const payouts = useQueries({
     queries: coins.map((of) => ({
       ...readQuery("/status", { coinName: of.name }),
-      select: (status: Read<"/status">) => payoutTasks(of, status),
+      select: (status: Read<"/status">) => [...payoutTasks(of, status), ...moveTasks(of, status)],
     })),
   });
   const payments = useQueries({

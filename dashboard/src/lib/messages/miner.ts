@@ -42,6 +42,8 @@ export const miner = {
     minimum: (amount: string) => `Minimum ${amount} ${coin.symbol}`,
     progress: "Progress towards the minimum payout",
     debt: (amount: string) => `${amount} ${coin.symbol} overpaid, withheld from earnings`,
+    waiting: (amount: string, until: string) =>
+      `For security, ${amount} ${coin.symbol} that an operator credited waits until ${until}. Your earnings are paid as usual.`,
     luck: "90% chance",
     nonstop: "If your rigs never stop",
     block: {

@@ -14,3 +14,12 @@ export const credits = {
     `${part} ${coin.symbol}${whole ? ` of ${whole} ${coin.symbol}` : ""} credited to ${address} by ${author}`,
   needsOwner: "An owner can reverse a credit.",
 } as const;
+
+export const waiting = {
+  title: "Waiting for confirmation",
+  note: "What one operator moves in the panel waits 48 hours, unless another operator confirms it. If you do not expect a change, pause payouts and reverse it.",
+  until: "Waits until",
+  confirm: { label: "Confirm", title: "End the wait of this change" },
+  task: (author: string, text: string, until: string) =>
+    `After a change by ${author}, there is a wait for ${text} until ${until}.`,
+} as const;

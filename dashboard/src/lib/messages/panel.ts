@@ -148,6 +148,7 @@ export const payouts = {
     pool_itself: "Pool’s own address",
     no_room: "Payout is full",
     gateway: "Paid through a gateway",
+    moved: "Moved funds wait",
     not_planned: "Not planned",
   },
   holds: "Holds",

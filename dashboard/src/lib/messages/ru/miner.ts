@@ -42,6 +42,8 @@ export const miner = {
     minimum: (amount) => `Минимум ${amount} ${coin.symbol}`,
     progress: "Прогресс до минимальной выплаты",
     debt: (amount) => `Переплата ${amount} ${coin.symbol} удерживается из дохода`,
+    waiting: (amount, until) =>
+      `В целях безопасности зачисленная оператором сумма ${amount} ${coin.symbol} ожидает до ${until}. Ваш доход выплачивается как обычно.`,
     luck: "Вероятность 90%",
     nonstop: "Если риги работают без перерыва",
     block: {

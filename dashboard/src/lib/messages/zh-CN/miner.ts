@@ -42,6 +42,8 @@ export const miner = {
     minimum: (amount) => `起付额 ${amount} ${coin.symbol}`,
     progress: "距起付额的进度",
     debt: (amount) => `多付的 ${amount} ${coin.symbol} 将从收益中扣回`,
+    waiting: (amount, until) =>
+      `为安全起见，运营方记入的 ${amount} ${coin.symbol} 需等到 ${until} 才能支付。你的收益照常支付。`,
     luck: "概率 90%",
     nonstop: "假设矿机不停机",
     block: {
