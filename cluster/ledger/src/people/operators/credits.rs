@@ -88,7 +88,7 @@ impl LedgerView<'_> {
         Ok(found)
     }
 
-    /// Returns the moves up to `until_ms` that concern the payees, and are neither reversed nor waiting.
+    /// Returns the moves up to `until_ms` that concern the payees, unless reversed or waiting.
     fn manual_moves(
         &self,
         payees: &BTreeMap<&str, u64>,

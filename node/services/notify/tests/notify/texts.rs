@@ -231,7 +231,8 @@ async fn an_operator_reads_who_moved_how_much_and_how_to_stop_it() {
     pool.apply(testing::as_operator("panel", credit));
 
     let message = pool.deliver_webhooks().await.concat();
-    for part in ["The operator test moved 2.5", " XEL to own", "funds wait until", "pause payouts"]
+    for part in
+        ["The operator test moved 2.5", " XEL to ...own", "funds wait until", "pause payouts"]
     {
         assert!(message.contains(part), "{part}: {message}");
     }

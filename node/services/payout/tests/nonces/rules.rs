@@ -4,10 +4,12 @@
 use raftpool_base::time::DAY_MS;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
-    ApprovePayout, CredentialKind, HoldAddress, NetworkFeePayer, RejectPayout, Role,
+    Account, ApprovePayout, CredentialKind, HoldAddress, NetworkFeePayer, RejectPayout, Role,
     SecondFactorRule, SetMinerPreferences, Settings,
 };
-use raftpool_ledger::testing::{abandon_payout, as_operator, create_user, log_in, request_payout};
+use raftpool_ledger::testing::{
+    abandon_payout, as_operator, create_user, log_in, move_miner_funds, request_payout, sweep,
+};
 use raftpool_ledger::view::PayoutStatus;
 use raftpool_ledger::{Outcome, Rejection};
 use raftpool_payout::testing::PayoutDriver;
@@ -109,6 +111,34 @@ async fn payout_above_limit_is_signed_only_after_approval() {
     assert_eq!(driver.alarms(), []);
     let approval = fixture.confirmed()[0].approval.clone();
     assert_eq!(approval.map(|approval| approval.author), Some("test".into()));
+}
+
+#[tokio::test]
+async fn earnings_are_paid_at_once_and_funds_moved_in_the_panel_after_two_days() {
+    let operator_second_factor = SecondFactorRule::Optional.into();
+    let fixture = fixture_with_balance(Settings { operator_second_factor, ..settings() });
+    fixture.credit(&miner(2), 5 * AMOUNT);
+    fixture.apply(create_user(1, "test", Role::Owner));
+    fixture.apply(log_in(1, CredentialKind::PanelSession, "session"));
+    for (from, to, number, amount) in [
+        (Account::Mature, Account::Reserve, 2, 5 * AMOUNT),
+        (Account::Reserve, Account::Mature, 1, 2 * AMOUNT),
+        (Account::Reserve, Account::Mature, 3, 3 * AMOUNT),
+    ] {
+        fixture.apply(as_operator("session", move_miner_funds(from, to, &miner(number), amount)));
+    }
+    // The network fee is far less than `AMOUNT`.
+    let received = || [1, 3].map(|number| fixture.executed_to(&miner(number)).div_ceil(AMOUNT));
+    let mut driver = fixture.driver();
+    fixture.finish(&mut driver).await;
+    assert_eq!((received(), driver.alarms()), ([1, 0], vec![]));
+    let left_out = driver.queries().simulate().await.unwrap().left_out;
+    assert!(matches!(left_out[0].reason, LeftOutReason::Moved { .. }), "{left_out:?}");
+
+    fixture.clock.advance(2 * DAY_MS);
+    fixture.apply(sweep());
+    fixture.finish(&mut driver).await;
+    assert_eq!(received(), [3, 3]);
 }
 
 #[tokio::test]
