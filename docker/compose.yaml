@@ -1,7 +1,12 @@
 # A complete demo pool on one host: a simulated network, three nodes, two miners, Prometheus with
 # the alert rules, and Grafana with the dashboards.
 #
-#   docker compose --file docker/compose.yaml up --build --detach
+#   docker compose --file docker/compose.yaml build
+#   docker compose --file docker/compose.yaml run --rm node-1 pool create --yes
+#   docker compose --file docker/compose.yaml up --detach
+#
+# Run the second command only once. No service gives that permit, because it would then replace a
+# pool whose volumes are missing with an empty one.
 #
 # Site:       http://127.0.0.1:8001 (also 8002 and 8003)
 # Grafana:    http://127.0.0.1:3000

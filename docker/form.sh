@@ -1,6 +1,7 @@
 #!/bin/sh
 # Bootstraps the cluster through node 1, using that node's data directory. Each step is retried
-# until the nodes are available. The script is idempotent.
+# until the nodes are available. The script is idempotent, and a new pool needs the permit that
+# compose.yaml describes.
 set -eu
 configuration=${1:-/etc/raftpool/raftpool.toml}
 tries_left=120

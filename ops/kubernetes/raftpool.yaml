@@ -17,23 +17,24 @@
 # A node's ID and certificate are on its volume. A pod with an empty volume waits for them in its
 # init container. The commands below use these definitions:
 #
-#   in_node() { pod=$1; shift; kubectl exec "raftpool-$pod" -c raftpool -- raftpool cluster "$@"; }
-#   in_empty() { pod=$1; shift; kubectl exec "raftpool-$pod" -c identity -- raftpool cluster "$@"; }
+#   in_node() { pod=$1; shift; kubectl exec "raftpool-$pod" -c raftpool -- raftpool "$@"; }
+#   in_empty() { pod=$1; shift; kubectl exec "raftpool-$pod" -c identity -- raftpool "$@"; }
 #   file=/etc/raftpool/raftpool.toml; certificates=/var/lib/raftpool/certificates
 #
 # After `kubectl apply --filename ops/kubernetes/raftpool.yaml`, bootstrap the cluster once. Repeat a
 # command that fails because its container is still starting.
 #
-#   in_empty 1 ca init $certificates
-#   in_empty 1 issue 1 --ca $certificates --out $certificates
-#   in_node 1 init $file
-#   in_empty 2 join $file --keep-config --no-start "$(in_node 1 invite $file)"
-#   in_empty 3 join $file --keep-config --no-start "$(in_node 1 invite $file)"
+#   in_empty 1 cluster ca init $certificates
+#   in_empty 1 cluster issue 1 --ca $certificates --out $certificates
+#   in_node 1 pool create $file --yes
+#   in_node 1 cluster init $file
+#   in_empty 2 cluster join $file --keep-config --no-start "$(in_node 1 cluster invite $file)"
+#   in_empty 3 cluster join $file --keep-config --no-start "$(in_node 1 cluster invite $file)"
 #
-# If pod 3 has lost its volume, it replaces its former node under a new ID. `in_node 1 status $file`
-# shows the former ID for `--replace`.
+# If pod 3 has lost its volume, it replaces its former node under a new ID.
+# `in_node 1 cluster status $file` shows the former ID for `--replace`.
 #
-#   in_empty 3 join $file --keep-config --no-start "$(in_node 1 invite $file --replace 3)"
+#   in_empty 3 cluster join $file --keep-config --no-start "$(in_node 1 cluster invite $file --replace 3)"
 ---
 apiVersion: v1
 kind: ConfigMap

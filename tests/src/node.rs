@@ -2,10 +2,13 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
+use raftpool_server::new_pool::Permit;
 use raftpool_server::process::{NodeAddresses, Process};
+use raftpool_store::stored_identity;
 use reqwest::StatusCode;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -30,6 +33,7 @@ pub struct NodeProcess {
     /// The coin whose API and mining ports are used; `None` for the default coin.
     pub(crate) coin: Option<String>,
     process: Mutex<Option<Process>>,
+    has_started: AtomicBool,
     http: reqwest::Client,
 }
 
@@ -45,6 +49,7 @@ impl NodeProcess {
             program: None,
             coin: None,
             process: Mutex::default(),
+            has_started: AtomicBool::new(false),
             http: reqwest::Client::builder().timeout(API_TIMEOUT).build()?,
         })
     }
@@ -71,17 +76,40 @@ impl NodeProcess {
         self
     }
 
-    /// Starts the node, which must not be running, and waits until it listens.
+    /// Starts the node, which must not be running, and waits until it listens. Only for its first
+    /// start, a standalone node without a ledger gets a permit.
     pub async fn start(&self, environment: &[(&str, &str)]) -> Result<()> {
         let mut slot = self.process.lock().await;
         ensure!(slot.is_none(), "{} runs already", self.name);
+        if !self.has_started.swap(true, Ordering::Relaxed)
+            && !self.read_config()?.contains_key("cluster")
+            && matches!(stored_identity(&self.data_directory()?), Ok(None))
+        {
+            self.permit(Permit::AnyWallet)?;
+        }
         let mut process = self.spawn(environment)?;
         process.addresses::<NodeAddresses>(&self.addresses_file(), DEADLINE).await?;
         *slot = Some(process);
         Ok(())
     }
 
-    /// Starts the node, expects it to exit, and returns its output.
+    /// Permits one new pool. Unlike `pool create`, this also accepts the configuration of the
+    /// previous release, whose binary knows only [`Permit::AnyWallet`].
+    pub fn permit(&self, permit: Permit) -> Result<()> {
+        permit.give(&self.data_directory()?)
+    }
+
+    fn data_directory(&self) -> Result<PathBuf> {
+        let config = self.read_config()?;
+        let name = config.get("node").and_then(|node| node.get("data_directory")?.as_str());
+        Ok(self.directory.join(name.context("no node.data_directory")?))
+    }
+
+    fn read_config(&self) -> Result<toml::Table> {
+        Ok(std::fs::read_to_string(self.config_file())?.parse()?)
+    }
+
+    /// Starts the node without giving it a permit, expects it to exit, and returns its output.
     pub async fn start_expecting_failure(&self) -> Result<String> {
         let before = self.log().len();
         let mut process = self.spawn(&[])?;

@@ -40,8 +40,8 @@ use self::fill::{Attached, Filler};
 pub use self::recorded::ARCHIVE_ATTACHMENT;
 use self::recorded::recorded_files;
 pub use self::restore::{
-    BACKUP_MANIFEST, BACKUPS_DIRECTORY, Bootstrap, bootstrap_new_cluster, ensure_empty,
-    restore_backup,
+    BACKUP_MANIFEST, BACKUPS_DIRECTORY, Bootstrap, PERMIT_PREFIX, bootstrap_new_cluster,
+    ensure_empty, restore_backup,
 };
 pub use self::restore_attachments::SkippedFile;
 pub use self::retention::{backup_time_ms, expired_backups};

@@ -35,7 +35,7 @@ pub struct Backup {
 pub async fn create_cluster(world: &Arc<World>) -> anyhow::Result<()> {
     let (first, _) = install_cluster(world)?;
     // The wallet has mined the pool's capital.
-    raftpool_server::new_pool::permit(&first.data_directory())?;
+    raftpool_server::new_pool::Permit::AnyWallet.give(&first.data_directory())?;
     first.start().await?;
     first.process().context("the node has died")?.raft.bootstrap_cluster().await?;
     add_other_nodes(world).await?;

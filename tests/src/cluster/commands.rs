@@ -4,6 +4,7 @@ use std::process::{Output, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use raftpool_server::new_pool::Permit;
 use serde_json::Value;
 
 use super::{ClusterPool, Member};
@@ -58,6 +59,7 @@ impl ClusterPool {
     /// Bootstraps the cluster on one node. Never retried on another node, which would create a
     /// second cluster.
     pub(super) async fn bootstrap(&self, first_node: &Member) -> Result<()> {
+        first_node.process.permit(Permit::AnyWallet)?;
         let output = self.run_command_on(first_node, &["init"], &[]).await?;
         let last_error = String::from_utf8_lossy(&output.stderr);
         ensure!(output.status.success(), "cluster init: {last_error}");

@@ -395,6 +395,8 @@ async fn non_utf8_paths_and_variables_are_tolerated() -> Result<()> {
     let text = fs::read_to_string(pool.config_file())?;
     fs::write(folder.join("pool.toml"), text)?;
     let config = folder.join("pool.toml");
+    let mut create = Command::new(executable()?);
+    ensure_success(&create.args(["pool", "create", "--yes"]).arg(&config).output()?)?;
     let mut node = Command::new(executable()?)
         .args(["run", "pool.toml", "--addresses-file=node.json"])
         .arg("--exit-on-stdin-close")

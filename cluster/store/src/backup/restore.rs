@@ -42,6 +42,9 @@ pub const BACKUP_MANIFEST: &str = MANIFEST_NAME;
 /// The directory in which a node may keep backups inside its data directory.
 pub const BACKUPS_DIRECTORY: &str = "backups";
 
+/// The start of the name of each file that permits a new pool in a data directory.
+pub const PERMIT_PREFIX: &str = "new-pool";
+
 /// Initial configuration of a new cluster.
 #[derive(Debug, Clone)]
 pub struct Bootstrap {
@@ -107,9 +110,12 @@ pub fn restore_backup(
 ///
 /// # Errors
 ///
-/// Fails if it has anything but backups, and what a new file system has at its mount point.
+/// Fails if it has anything but backups, permits, and what a new file system has at its mount point.
 pub fn ensure_empty(directory: &Path) -> Result<(), StoreError> {
-    let is_data = |name: &String| ![BACKUPS_DIRECTORY, "lost+found"].contains(&name.as_str());
+    let is_data = |name: &String| {
+        ![BACKUPS_DIRECTORY, "lost+found"].contains(&name.as_str())
+            && !name.starts_with(PERMIT_PREFIX)
+    };
     if directory.exists() && files::names(directory)?.iter().any(is_data) {
         return Err(StoreError::NotEmpty { path: directory.into() });
     }

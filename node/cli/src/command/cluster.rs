@@ -70,8 +70,8 @@ pub(crate) enum ClusterCommand {
     /// Bootstrap a cluster on a running node with an empty data directory
     ///
     /// The node becomes the only member; add the others with `raftpool cluster add`. The request is
-    /// rejected if one of the configured peers is already a member of the cluster, or if the wallet
-    /// has been used and you have not run `raftpool pool create`. It has no effect on a node that is
+    /// rejected if one of the configured peers is already a member of the cluster, or if the node
+    /// has no permit for a new pool (see `raftpool pool create`). It has no effect on a node that is
     /// already a member.
     #[command(after_help = examples::CLUSTER_INIT)]
     Init(NodeArgs),

@@ -10,6 +10,9 @@ use raftpool_server::config::{
 };
 use raftpool_server::host::service;
 use raftpool_server::host::unix_user::NodeUser;
+use raftpool_server::new_pool::Permit;
+use raftpool_server::terminal::formatting::error_chain;
+use raftpool_store::stored_identity;
 
 use super::examples;
 
@@ -35,7 +38,9 @@ pub(crate) enum ConfigCommand {
     ///
     /// The file has the values that you pass. For the systemd service, write it to
     /// /etc/raftpool/raftpool.toml, where it replaces the installed example. No other file is
-    /// overwritten. After writing the file, the command prints the next steps.
+    /// overwritten. With --output, the command also permits the node to create one pool on a new
+    /// wallet, and prints the next steps. Otherwise, run `raftpool pool create` before a new pool's
+    /// first start.
     #[command(after_help = examples::CONFIG_INIT)]
     Init(Box<InitArgs>),
 }
@@ -194,8 +199,29 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
             format!("cannot write {shown} (an existing file is never overwritten)")
         })?;
     }
+    // The file may be meant for another host or user, so it is of use without the permit.
+    if arguments.kind != NodeKind::Edge
+        && let Err(error) = permit_pool(&file.with_file_name("").join(data_directory), is_service)
+    {
+        eprintln!(
+            "warning: cannot permit a new pool: {}; run `raftpool pool create` before a new pool's \
+             first start",
+            error_chain(&error)
+        );
+    }
     print_next_steps(arguments, file, is_service);
     Ok(())
+}
+
+fn permit_pool(data_directory: &Path, is_service: bool) -> anyhow::Result<()> {
+    if stored_identity(data_directory)?.is_some() {
+        return Ok(());
+    }
+    service::ensure_mounted(data_directory)?;
+    if is_service {
+        service::create_directory(data_directory)?;
+    }
+    Permit::NewWallet.give(data_directory)
 }
 
 /// Returns whether a configuration is the installed example, whose pool address is empty.

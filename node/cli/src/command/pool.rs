@@ -121,13 +121,13 @@ pub(crate) enum PoolCommand {
     /// paused until you reconcile and resume them. The command is rejected while a payout of the
     /// current wallet can still execute. See `raftpool help coins`.
     MoveWallet(MoveWalletArgs),
-    /// Let a node create an empty pool although its wallet has been used
+    /// Permit a node to create an empty pool
     ///
-    /// A node without a ledger creates a pool by itself only if the wallet has never earned a block
-    /// or paid anybody, because the new pool would not know what a former one owes. Run this to
-    /// migrate from other pool software or to start again, and then start the node, or run
-    /// `raftpool cluster init` in a cluster. It applies once. If the node has lost its data, see
-    /// `raftpool help RestoreFromBackup` instead.
+    /// A node without a ledger creates a pool only with a permit, because the new pool would not
+    /// know what a former one owes. `raftpool config init --output` gives one that is valid only
+    /// for a new wallet. This command gives one for any wallet, as in a container or a migration.
+    /// Then start the node, or run `raftpool cluster init` in a cluster. A permit applies once. If
+    /// the node has lost its data, see `raftpool help RestoreFromBackup` instead.
     Create(CreateArgs),
 }
 

@@ -152,6 +152,10 @@ impl Layout {
         self.node(node).join("addresses.json")
     }
 
+    pub(super) fn data_directory(&self, node: u64) -> PathBuf {
+        self.node(node).join("data")
+    }
+
     fn node(&self, node: u64) -> PathBuf {
         self.directory.join(format!("node-{node}"))
     }

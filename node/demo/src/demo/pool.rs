@@ -11,6 +11,7 @@ use raftpool_api::node::types::MemberChange;
 use raftpool_api::paths;
 use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_server::config::{Config, environment};
+use raftpool_server::new_pool::Permit;
 use raftpool_server::process::{DevnetAddresses, NodeAddresses, Process, ProcessError};
 use raftpool_server::terminal::formatting::error_chain;
 use serde_json::json;
@@ -395,6 +396,9 @@ async fn prepare(
     layout: &Layout,
 ) -> anyhow::Result<(Vec<NodePorts>, Option<u64>)> {
     let needs_history = !layout.is_resumed() && !args.no_sample_data;
+    if !layout.is_resumed() && !needs_history {
+        Permit::AnyWallet.give(&layout.data_directory(NODES[0]))?;
+    }
     let ports = layout.ports()?;
     if !needs_history && !history::exists(&args.directory) {
         return Ok((ports, None));

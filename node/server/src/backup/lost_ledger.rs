@@ -29,7 +29,7 @@ impl LostLedger {
     pub const ADVICE: &str = "mount the data directory's volume, or correct \
         node.data_directory. If the data is lost, use `raftpool cluster replace` in a cluster, and \
         otherwise see `raftpool help RestoreFromBackup`. To create a new pool, move the \
-        backups away or configure other locations in [backup]";
+        backups away or configure other locations in [backup], and run `raftpool pool create`";
 }
 
 /// The context of an error that leaves open whether a standalone node has had a ledger.
@@ -38,7 +38,7 @@ impl LostLedger {
 pub struct UnreadableRemote;
 
 impl UnreadableRemote {
-    pub const ADVICE: &str = "restore access to [backup.remote]; the node then creates a pool if \
+    pub const ADVICE: &str = "restore access to [backup.remote]; a pool can be created only if \
         that location has no backups. If you correct the section, restart the node";
 }
 
@@ -61,7 +61,7 @@ pub(crate) async fn wait_for_lost_ledger_check(
 
 /// Looks for backups that contradict an empty data directory.
 ///
-/// Any backup counts for a standalone node, which would create a pool by itself. A member waits to
+/// Any backup counts for a standalone node, which creates a pool as it starts. A member waits to
 /// be added, so only its own backups count: its ID must not return without its data.
 ///
 /// # Errors

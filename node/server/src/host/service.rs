@@ -11,6 +11,7 @@ use anyhow::{Context, ensure};
 
 pub use directories::{
     Directory, can_create_directory, create_directories, create_directory, directories,
+    ensure_mounted,
 };
 pub use sandbox::{Sandbox, privileged_listeners};
 

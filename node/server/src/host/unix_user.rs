@@ -258,6 +258,13 @@ impl NodeUser {
         created.with_context(|| format!("cannot create {}", path.display()))
     }
 
+    /// Creates a private directory that belongs to this user, and its parents, unless it exists.
+    pub(crate) fn create_own_directory(&self, path: &Path) -> anyhow::Result<Place> {
+        let (user, group) = self.0.as_ref().map(|owner| (owner.user, owner.group)).unzip();
+        let created = Place::create_directory_with(path, 0o700, |it| fchown(it, user, group));
+        created.with_context(|| format!("cannot create {}", path.display()))
+    }
+
     /// Writes a file that only this user and root can read.
     pub fn write(&self, path: &Path, content: &[u8]) -> anyhow::Result<()> {
         let written = AtomicFile::private(path).and_then(|mut file| {

@@ -93,7 +93,7 @@ pub(super) async fn check_empty_directory(config: &Config) -> anyhow::Result<()>
     Ok(())
 }
 
-/// Waits for as long as it is unknown whether the wallets are new, and fails if one is not.
+/// Fails without a permit that covers the wallets, and waits for as long as that is unknown.
 async fn wait_until_pool_is_permitted(config: &Config) -> anyhow::Result<()> {
     config.raw.daemon.require_urls()?;
     let mut backoff = NEW_POOL_BACKOFF;
@@ -160,7 +160,7 @@ pub async fn wait_for_settings(
             bail!("the node has stopped");
         }
     }
-    new_pool::end_permit(&config.raw.node.data_directory)?;
+    new_pool::end_permits(&config.raw.node.data_directory)?;
     floor::reach(raft, on_wait).await?;
     catch_up(raft, &config.coin(None)?).await
 }

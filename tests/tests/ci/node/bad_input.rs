@@ -3,6 +3,7 @@
 use std::process::Output;
 
 use anyhow::{Context, Result, ensure};
+use raftpool_server::new_pool::Permit;
 use raftpool_tests::command::run;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use serde_json::json;
@@ -62,6 +63,7 @@ async fn wrong_network_and_incompatible_data_directory_are_rejected() -> Result<
     let file = directory.path().join("pool.toml");
     let path = file.display().to_string();
 
+    Permit::NewWallet.give(&directory.path().join("data"))?;
     // An address is valid on every test network, so only the daemon reveals the mismatch.
     std::fs::write(&file, config.replace("\"devnet\"", "\"testnet\""))?;
     assert_fails(

@@ -69,7 +69,6 @@ url = {url:?}
         ensure!(finding["severity"] == "problem", "{finding}");
     }
 
-    node.run_cli(&["pool", "create"], &["--yes"])?;
     node.start(&[]).await?;
     let findings = wait::until("the leader reports the gateway", DEADLINE, || async {
         let findings = report(&node, &["cluster", "status"])?["findings"].take();

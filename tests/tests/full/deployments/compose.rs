@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
-use raftpool_tests::files::repository;
+use raftpool_tests::files::{read, repository};
 use raftpool_tests::hosts::{Hosts, in_namespace};
 use raftpool_tests::processes::{DEADLINE, MINERS};
 use raftpool_tests::wait;
@@ -40,6 +40,7 @@ async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
     }
     ensure!(containers.len() == usize::from(SERVICES), "{names:?}");
     let _name_server = start_dns_server(hosts, directory, &names, "options ndots:0")?;
+    permit_pool(&containers).await?;
     let mut running = up(&file["services"], &containers).await?;
 
     // Only the chain's timing is changed: nearly every share is a block, then confirmations are
@@ -74,6 +75,14 @@ async fn scenario(hosts: &Hosts, directory: &Path) -> Result<()> {
     let status = ["raftpool", "cluster", "status", "/etc/raftpool/raftpool.toml"];
     wait::until_ok("the cluster is healthy", || async { containers["node-1"].run(&status).await })
         .await
+}
+
+/// Runs the command that the file's first comment puts before `up`.
+async fn permit_pool(containers: &BTreeMap<&str, Container>) -> Result<()> {
+    let file = read("docker/compose.yaml")?;
+    let (_, command) = file.lines().find_map(|it| it.split_once(" run --rm ")).context("no run")?;
+    let (service, args) = command.split_once(' ').context("no arguments")?;
+    containers[service].run(&Vec::from_iter(["raftpool"].into_iter().chain(args.split(' ')))).await
 }
 
 /// Checks that only a browser on the host needs no HTTPS for an address's settings. Docker forwards

@@ -55,6 +55,9 @@ async fn scenario(hosts: &Hosts, root: &str, directory: &Path) -> Result<()> {
     set_owner(&directory.join("secret"), USER, 0, 0o400)?;
     let mounts =
         ["raftpool.toml:/etc/raftpool/raftpool.toml", "secret:/run/secrets/wallet-password"];
+    let mut create = run(directory, &mounts[..1]);
+    create.args(words("Entrypoint")).args(["pool", "create", "--yes"]);
+    output(create).await?;
     let log = File::create(directory.join("node.log"))?;
     let mut node = run(directory, &mounts);
     node.args(words("Entrypoint")).args(words("Cmd"));

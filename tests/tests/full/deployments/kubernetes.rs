@@ -248,7 +248,7 @@ async fn exec(line: &str, pods: &[Container]) -> Result<String> {
     let line = line.replace("$certificates", "/var/lib/raftpool/certificates");
     let mut words = line.split_whitespace().skip(1);
     let pod = &pods[words.next().context("a pod")?.parse::<usize>()? - 1];
-    let args: Vec<_> = ["raftpool", "cluster"].into_iter().chain(words).collect();
+    let args: Vec<_> = ["raftpool"].into_iter().chain(words).collect();
     wait::until_ok(&line, || pod.output(&args)).await
 }
 

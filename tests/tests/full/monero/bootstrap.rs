@@ -25,7 +25,6 @@ async fn daemon_with_a_bootstrap_node_counts_as_not_synchronized() -> Result<()>
 
     let node = NodeProcess::new("node", root, Vec::new())?;
     configure(&node, &daemon)?;
-    node.run_cli(&["pool", "create"], &["--yes"])?;
     node.start(&[]).await?;
     for command in ["status", "doctor"] {
         wait::until_ok("the cause is reported", || async {

@@ -57,6 +57,9 @@ impl Pool {
             let node = NodeProcess::new(&name, &directory, Vec::new())?;
             self.configure(&node, id, &address)?;
             let node = prepare(node)?;
+            if id == "1" {
+                node.permit(raftpool_server::new_pool::Permit::AnyWallet)?;
+            }
             node.start(&[]).await?;
             self.nodes.push(node);
             match id {

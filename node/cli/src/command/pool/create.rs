@@ -2,11 +2,14 @@
 
 use std::path::PathBuf;
 
-use anyhow::ensure;
+use anyhow::{Context, ensure};
 use clap::Args;
+use raftpool_api::paths;
 use raftpool_client::admin_client::{AdminClient, is_not_running};
 use raftpool_server::config::{Config, environment};
-use raftpool_server::{new_pool, recovery};
+use raftpool_server::host::service;
+use raftpool_server::new_pool::Permit;
+use raftpool_server::recovery;
 use raftpool_store::stored_identity;
 
 use crate::command::ledger::read_stopped;
@@ -24,6 +27,7 @@ pub(crate) struct CreateArgs {
 pub(super) async fn execute(args: &CreateArgs) -> anyhow::Result<()> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let directory = &config.raw.node.data_directory;
+    service::ensure_mounted(directory)?;
     recovery::create_service_directories(&config)?;
     recovery::write_as_owner(directory)?;
     ensure!(
@@ -37,7 +41,7 @@ pub(super) async fn execute(args: &CreateArgs) -> anyhow::Result<()> {
         directory.display()
     );
     confirm("Create an empty pool?", args.yes)?;
-    new_pool::permit(directory)?;
+    Permit::AnyWallet.give(directory)?;
     if config.raw.cluster.is_some() {
         println!("to create the pool, start the node and run `raftpool cluster init`");
     } else {
@@ -50,11 +54,13 @@ async fn has_pool(config: &Config) -> anyhow::Result<bool> {
     if stored_identity(&config.raw.node.data_directory)?.is_none() {
         return Ok(false);
     }
-    match AdminClient::new(config, &config.file)?.settings().await {
+    match AdminClient::new(config, &config.file)?.get(paths::SETTINGS).await {
         Err(error) if is_not_running(&error) => {
             read_stopped(config, |view| Ok(view.settings()?.is_some()))
         }
-        // A node that waits for its pool has no settings to return.
-        settings => Ok(settings.is_ok()),
+        response => {
+            let response = response.context("cannot check whether the node has a pool")?;
+            Ok(response.value.settings.is_some())
+        }
     }
 }

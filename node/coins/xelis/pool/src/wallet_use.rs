@@ -89,5 +89,29 @@ async fn check_funds(
     // In this order, a deposit that arrives in between does not look like a reward.
     let balance_atomic = wallet.balance_atomic().await?;
     let deposits_atomic = wallet.deposits_atomic().await?;
+    origin_of_funds(balance_atomic, deposits_atomic)
+}
+
+/// A wallet that cannot fetch or decrypt its balance reports 0, and still advances its topoheight.
+/// The account has received something and has spent nothing, so too low a balance is no evidence.
+fn origin_of_funds(balance_atomic: u64, deposits_atomic: u64) -> anyhow::Result<Option<WalletUse>> {
+    ensure!(
+        balance_atomic > 0 && balance_atomic >= deposits_atomic,
+        "its account has received funds that the wallet does not show"
+    );
     Ok((balance_atomic > deposits_atomic).then_some(WalletUse::UnexplainedFunds))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_balance_that_equals_its_deposits_is_of_a_new_wallet() {
+        assert_eq!(origin_of_funds(700, 700).unwrap(), None);
+        assert_eq!(origin_of_funds(701, 700).unwrap(), Some(WalletUse::UnexplainedFunds));
+        for (balance_atomic, deposits_atomic) in [(0, 0), (0, 700), (699, 700)] {
+            assert!(origin_of_funds(balance_atomic, deposits_atomic).is_err(), "{balance_atomic}");
+        }
+    }
 }

@@ -6,7 +6,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
 use std::path::{Component, Path, PathBuf};
 use std::process::Command;
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 
 use super::{STATE_DIRECTORY, output_of};
 use crate::config::Config;
@@ -102,6 +102,15 @@ fn is_meant_for_data(path: &Path) -> bool {
     let is_system = SYSTEM_DIRECTORIES.iter().any(|it| path.starts_with(it))
         && ![STATE_DIRECTORY, "/var/backups"].iter().any(is_below);
     path.is_absolute() && !is_system && !path.components().any(|it| it == Component::ParentDir)
+}
+
+/// Fails if `path` is on a volume that `/etc/fstab` lists, and that is not mounted. A file that is
+/// written there would disappear under the volume, and return whenever that is missing.
+pub fn ensure_mounted(path: &Path) -> anyhow::Result<()> {
+    match std::path::absolute(path)?.ancestors().find(|it| awaits_mount(it)) {
+        Some(volume) => bail!("{} is not mounted", volume.display()),
+        None => Ok(()),
+    }
 }
 
 fn awaits_mount(path: &Path) -> bool {

@@ -18,6 +18,7 @@ const WAITING: &str = "waiting before a new pool is created";
 async fn empty_node_creates_a_pool_only_once_the_bucket_proves_empty() -> Result<()> {
     let (pool, bucket) = start(PoolOptions::default()).await?;
     lose_host(&pool).await?;
+    pool.node.run_cli(&["pool", "create"], &["--yes"])?;
     let started = start_during_outage(&pool, &bucket).await?;
     ensure_contains(&format!("{:#}", started.err().context("it started")?), "has backups of one")?;
 
@@ -37,7 +38,7 @@ async fn start_during_outage(pool: &Pool, bucket: &AwkwardBucket) -> Result<Resu
         let has_waited = || async { Ok(pool.node_log()[before..].matches(WAITING).count() > 1) };
         wait::until_true("the node waits", has_waited).await?;
         ensure_contains(&pool.node_log()[before..], "SlowDown")?;
-        ensure!(!pool.directory().join("data").exists(), "it has created a pool");
+        ensure!(!pool.directory().join("data/FORMAT").exists(), "it has created a pool");
         bucket.heal();
         Ok(())
     };

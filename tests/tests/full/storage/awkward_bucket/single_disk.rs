@@ -30,7 +30,6 @@ health.listen = "127.0.0.1:0"
         free_address()
     );
     fs::write(node.config_file(), text)?;
-    node.run_cli(&["pool", "create"], &["--yes"])?;
     node.start(&[]).await?;
     let balances = directory.path().join("balances.csv").display().to_string();
     fs::write(&balances, format!("address,amount\n{MINER},0.217\n"))?;
