@@ -18,4 +18,16 @@ impl RaftNode {
         task.await
             .map_err(|panic| StoreError::Write { what: "a backup", source: Box::new(panic) })?
     }
+
+    /// Removes all backups but the newest intact one if the request's shared disk is low.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the backups cannot be listed or removed.
+    pub async fn shrink_backups(&self, request: BackupRequest) -> Result<(), StoreError> {
+        let state = self.state.clone();
+        let task = tokio::task::spawn_blocking(move || state.shrink_backups(&request));
+        task.await
+            .map_err(|panic| StoreError::Write { what: "a backup", source: Box::new(panic) })?
+    }
 }

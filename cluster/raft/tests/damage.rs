@@ -302,6 +302,8 @@ async fn single_node_rebuilds_its_state_from_an_intact_backup_and_its_log() {
             program: "test".to_owned(),
             kept_max: 3,
             attachments: Vec::new(),
+            is_manual: false,
+            shared_disk: None,
         };
         backups.push(nodes.get(1).back_up(request).await.unwrap().path);
         credit(&nodes.get(1), sequence).await.unwrap();

@@ -23,6 +23,8 @@ mod restore;
 
 mod retention;
 
+mod room;
+
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -45,6 +47,7 @@ pub use self::restore::{
 };
 pub use self::restore_attachments::SkippedFile;
 pub use self::retention::{backup_time_ms, expired_backups};
+pub use self::room::SharedDisk;
 use crate::database::{family, open_checkpoint, peek_checkpoint};
 use crate::error::StoreError;
 use crate::files;
@@ -57,6 +60,8 @@ const BACKUP_VERSION: u32 = 2;
 /// The version of a backup without attachments, which every release can read.
 const PLAIN_VERSION: u32 = 1;
 const FILE_NAME: &str = "backup.json";
+/// An empty file that marks a backup that an operator has created. No manifest lists it.
+const MANUAL_NAME: &str = "MANUAL";
 const PREFIX: &str = "backup-";
 const STAGING: &str = ".making-";
 const REMOVING: &str = ".removing-";
@@ -113,6 +118,10 @@ pub struct BackupRequest {
     pub kept_max: usize,
     /// Additional immutable files to include. They are listed after the state is captured.
     pub attachments: Vec<Attachment>,
+    /// Whether an operator requests the backup, which then stays for two weeks.
+    pub is_manual: bool,
+    /// Set if the backups take their space from the ledger.
+    pub shared_disk: Option<SharedDisk>,
 }
 
 impl StateStore {
@@ -124,7 +133,8 @@ impl StateStore {
     ///
     /// # Errors
     ///
-    /// Fails without creating a backup if nothing has been applied yet or a file cannot be written.
+    /// Fails without creating a backup if nothing has been applied yet, a file cannot be written,
+    /// or the backup would fill a shared disk.
     pub fn back_up(&self, request: &BackupRequest) -> Result<FoundBackup, StoreError> {
         self.back_up_with(request, &|_, _| {})
     }
@@ -142,10 +152,22 @@ impl StateStore {
         catalog::remove_leftovers(&request.directory, node)?;
         catalog::restrict_permissions(&request.directory, node)?;
         let path = create(core, request, progress)?;
-        let kept_max = request.kept_max;
-        catalog::prune(&request.directory, core.options.identity, kept_max, &request.attachments)?;
+        catalog::prune(request, core.options.identity)?;
+        room::shrink(request, core.options.identity, 0)?;
         let info = Ok(BackupInfo::read(&path)?);
         Ok(FoundBackup { path, info })
+    }
+
+    /// Removes all backups but the newest intact one if the request's shared disk is low. Creates
+    /// none. Blocks.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the backups cannot be listed or removed.
+    pub fn shrink_backups(&self, request: &BackupRequest) -> Result<(), StoreError> {
+        let core = self.core();
+        let _guard = core.backup_lock.lock();
+        room::shrink(request, core.options.identity, 0)
     }
 }
 
@@ -171,11 +193,15 @@ fn create(
             };
             Ok((view.digest()?, view.time_ms()?, recorded))
         })?;
+    room::make_room(request, identity, &snapshot, &recorded)?;
     let index = last.index();
     let time_ms = request.created_at_ms;
     let name = format!("{index:020}-{time_ms}-node-{}", identity.node_id);
     let staging = request.directory.join(format!("{STAGING}{name}"));
     files::create_directory(&staging)?;
+    if request.is_manual {
+        files::create(&staging.join(MANUAL_NAME))?;
+    }
     let directory = &request.directory;
     catalog::use_spares(directory, identity.node_id, attachments, &staging);
     let earlier = catalog::names_of(directory, identity.node_id)?;

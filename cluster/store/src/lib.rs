@@ -88,10 +88,10 @@ mod error;
 
 pub use backup::{
     ARCHIVE_ATTACHMENT, Attachment, BACKUP_MANIFEST, BACKUPS_DIRECTORY, BackupFile, BackupInfo,
-    BackupRequest, Bootstrap, Checks, FoundBackup, PERMIT_PREFIX, Progress, SkippedFile,
-    backup_files, backup_time_ms, bootstrap_new_cluster, ensure_empty, expired_backups,
-    list_backups, peek_backup, restore_backup, verify_backup, verify_backup_ledger,
-    verify_backup_with,
+    BackupRequest, Bootstrap, Checks, FoundBackup, PERMIT_PREFIX, Progress, SharedDisk,
+    SkippedFile, backup_files, backup_time_ms, bootstrap_new_cluster, ensure_empty,
+    expired_backups, list_backups, peek_backup, restore_backup, verify_backup,
+    verify_backup_ledger, verify_backup_with,
 };
 pub use damage::{Damage, Need};
 pub use error::{StoreError, is_damage, is_io_failure};

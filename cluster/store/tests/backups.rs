@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use raftpool_base::time::DAY_MS;
 use raftpool_store::{
-    Attachment, BackupRequest, Bootstrap, Checks, Store, backup_files, list_backups,
+    Attachment, BackupRequest, Bootstrap, Checks, SharedDisk, Store, backup_files, list_backups,
     restore_backup, verify_backup, verify_backup_with,
 };
 
@@ -17,15 +17,24 @@ fn archive_in(root: &Path) -> Vec<Attachment> {
     vec![Attachment { name: "archive".to_owned(), directory: root.join("archive") }]
 }
 
-fn back_up(store: &Store, root: &Path, created_at_ms: u64) -> PathBuf {
-    let request = BackupRequest {
+fn request(root: &Path, created_at_ms: u64) -> BackupRequest {
+    BackupRequest {
         directory: root.join("backups"),
         created_at_ms,
         program: "test".to_owned(),
         kept_max: 3,
         attachments: archive_in(root),
-    };
-    store.state().back_up(&request).unwrap().path
+        is_manual: false,
+        shared_disk: None,
+    }
+}
+
+fn back_up(store: &Store, root: &Path, created_at_ms: u64) -> PathBuf {
+    store.state().back_up(&request(root, created_at_ms)).unwrap().path
+}
+
+fn remaining(root: &Path) -> Vec<PathBuf> {
+    list_backups(&root.join("backups")).unwrap().into_iter().map(|it| it.path).collect()
 }
 
 fn verify(path: &Path) -> Result<(), String> {
@@ -294,8 +303,69 @@ async fn table_damaged_after_it_was_hashed_never_enters_a_backup() {
         program: "test".to_owned(),
         kept_max: 3,
         attachments: Vec::new(),
+        is_manual: false,
+        shared_disk: None,
     };
     assert!(store.state().back_up(&request).is_err());
     assert!(list_backups(&request.directory).unwrap().is_empty());
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn manual_backup_and_the_last_one_before_an_upgrade_stay_for_two_weeks() {
+    let root = tempfile::tempdir().unwrap();
+    let store = open(&root.path().join("data"));
+    apply_samples(&store, 0..5).await;
+    let create = |age_ms: u64, program: &str, is_manual| {
+        let (program, usual) = (program.to_owned(), request(root.path(), 100 * DAY_MS + age_ms));
+        let request = BackupRequest { program, is_manual, kept_max: 1, ..usual };
+        store.state().back_up(&request).unwrap().path
+    };
+    create(0, "old", false);
+    let before_upgrade = create(1, "old", false);
+    let manual = create(2, "new", true);
+    create(3, "new", false);
+    let newest = create(14 * DAY_MS, "new", false);
+    assert_eq!(remaining(root.path()), [before_upgrade, manual.clone(), newest]);
+    verify(&manual).unwrap();
+    let newest = create(14 * DAY_MS + 2, "new", false);
+    assert_eq!(remaining(root.path()), [newest]);
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn low_disk_keeps_only_the_newest_intact_backup_and_a_full_one_gets_none() {
+    const FREE_BYTES: u64 = 1 << 30;
+    let root = tempfile::tempdir().unwrap();
+    let store = open(&root.path().join("data"));
+    apply_samples(&store, 0..5).await;
+    let on_disk = |created_at_ms, low_bytes, full_bytes| BackupRequest {
+        is_manual: true,
+        shared_disk: Some(SharedDisk { low_bytes, full_bytes, free_bytes: |_| Some(FREE_BYTES) }),
+        ..request(root.path(), created_at_ms)
+    };
+    let state = store.state();
+    let paths = [1, 2, 3].map(|at_ms| state.back_up(&on_disk(at_ms, 0, 0)).unwrap().path);
+    state.shrink_backups(&on_disk(4, FREE_BYTES, 0)).unwrap();
+    assert_eq!(remaining(root.path()), paths);
+
+    // Only the next backup would make the disk low, and then full.
+    fs::remove_file(files_of(&paths[2], "sst").remove(0)).unwrap();
+    apply_samples(&store, 5..10).await;
+    let error = state.back_up(&on_disk(5, FREE_BYTES, FREE_BYTES)).unwrap_err();
+    assert!(error.to_string().contains("would fill the ledger's disk"), "{error}");
+    assert_eq!(remaining(root.path()), paths[1..2]);
+
+    let newest = state.back_up(&on_disk(6, FREE_BYTES + 1, 0)).unwrap().path;
+    verify(&newest).unwrap();
+    assert_eq!(remaining(root.path()), [newest]);
+
+    let newer = state.back_up(&on_disk(7, 0, 0)).unwrap().path;
+    for path in remaining(root.path()) {
+        fs::remove_file(files_of(&path, "sst").remove(0)).unwrap();
+    }
+    state.shrink_backups(&on_disk(8, FREE_BYTES + 1, 0)).unwrap();
+    assert!(remaining(root.path()).len() == 2 && newer.exists(), "none is intact, so all stay");
+    drop(state);
     store.close().await.unwrap();
 }

@@ -330,6 +330,8 @@ fn back_up(store: &Store, root: &Path) -> Result<(), StoreError> {
         program: "test".to_owned(),
         kept_max: 3,
         attachments: Vec::new(),
+        is_manual: false,
+        shared_disk: None,
     };
     store.state().back_up(&request).map(drop)
 }

@@ -154,6 +154,8 @@ async fn data_and_backups_are_restricted_to_their_owner() {
         program: "test".to_owned(),
         kept_max: 5,
         attachments: Vec::new(),
+        is_manual: false,
+        shared_disk: None,
     };
     let store = open(&data);
     apply_samples(&store, 0..2).await;

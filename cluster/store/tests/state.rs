@@ -179,6 +179,8 @@ async fn backup_during_writes_is_consistent() {
                 program: "test".to_owned(),
                 kept_max: 1,
                 attachments: Vec::new(),
+                is_manual: false,
+                shared_disk: None,
             };
             let info = copier.back_up(&request).unwrap().info.unwrap();
             // A stalled writer must not leave all copies at one index.

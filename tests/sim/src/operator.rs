@@ -119,6 +119,8 @@ pub async fn back_up(world: &World) -> Backup {
             program: REASON.to_owned(),
             kept_max: 1,
             attachments: Vec::new(),
+            is_manual: false,
+            shared_disk: None,
         };
         leader.back_up(request).await.ok()
     };

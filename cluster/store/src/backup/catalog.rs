@@ -3,11 +3,17 @@
 use std::path::{Path, PathBuf};
 
 use raftpool_base::durable;
+use raftpool_base::time::DAY_MS;
 
-use super::{Attachment, BackupInfo, PREFIX, REMOVING, STAGING, expired_backups};
+use super::{
+    Attachment, BackupInfo, BackupRequest, MANUAL_NAME, PREFIX, REMOVING, STAGING, expired_backups,
+};
 use crate::error::StoreError;
 use crate::files;
 use crate::header::Identity;
+
+/// How long a manual backup stays, unless the disk is low.
+const MANUAL_LIFETIME_MS: u64 = 14 * DAY_MS;
 
 /// A directory whose name marks it as a backup.
 #[derive(Debug)]
@@ -61,32 +67,50 @@ pub(super) fn remove_leftovers(directory: &Path, node: u64) -> Result<(), StoreE
     Ok(())
 }
 
-/// Removes the expired backups of a node. A backup is never removed unless its
-/// metadata shows that it belongs to the node's ledger.
-///
-/// Each is renamed first, so that a partially removed directory is not mistaken for a backup. Its
-/// attachment directories become the node's spares.
-pub(super) fn prune(
-    directory: &Path,
-    identity: Identity,
-    kept_max: usize,
-    attachments: &[Attachment],
-) -> Result<(), StoreError> {
-    let node = identity.node_id;
-    let mut own = names_of(directory, node)?;
-    own.retain(|name| BackupInfo::read(&directory.join(name)).is_ok_and(|it| it.is_of(identity)));
-    for name in expired_backups(&Vec::from_iter(own.iter().map(String::as_str)), kept_max) {
-        let path = directory.join(name);
-        let removing = directory.join(format!("{REMOVING}{name}"));
-        std::fs::rename(&path, &removing).map_err(StoreError::file("rename", &path))?;
-        durable::sync(directory)?;
-        for attachment in attachments {
-            let spare = spare_of(directory, node, attachment);
-            move_directory(&removing.join(&attachment.name), &spare);
+/// Removes the expired backups of a node. The last one of another release counts as manual, because
+/// it has the ledger from before an upgrade, whether or not that release marks its backups.
+pub(super) fn prune(request: &BackupRequest, identity: Identity) -> Result<(), StoreError> {
+    let own = own_backups(&request.directory, identity)?;
+    let names = Vec::from_iter(own.iter().map(|(name, _)| name.as_str()));
+    let expired = expired_backups(&names, request.kept_max);
+    let before_upgrade = own.iter().rposition(|(_, info)| info.program != request.program);
+    for (position, (name, info)) in own.iter().enumerate() {
+        let is_manual = before_upgrade == Some(position)
+            || request.directory.join(name).join(MANUAL_NAME).exists();
+        let is_recent = request.created_at_ms.saturating_sub(info.made_at_ms) < MANUAL_LIFETIME_MS;
+        if expired.contains(&name.as_str()) && !(is_manual && is_recent) {
+            remove(request, identity.node_id, name)?;
         }
-        files::remove_directory(&removing)?;
     }
     Ok(())
+}
+
+/// Returns the backups that a node may remove, oldest first: those whose metadata shows that they
+/// belong to its ledger.
+pub(super) fn own_backups(
+    directory: &Path,
+    identity: Identity,
+) -> Result<Vec<(String, BackupInfo)>, StoreError> {
+    let own = names_of(directory, identity.node_id)?.into_iter().filter_map(|name| {
+        let info = BackupInfo::read(&directory.join(&name)).ok()?;
+        info.is_of(identity).then_some((name, info))
+    });
+    Ok(own.collect())
+}
+
+/// Removes a backup. It is renamed first, so that a partially removed directory is not mistaken for
+/// a backup. Its attachment directories become the node's spares.
+pub(super) fn remove(request: &BackupRequest, node: u64, name: &str) -> Result<(), StoreError> {
+    let directory = &request.directory;
+    let path = directory.join(name);
+    let removing = directory.join(format!("{REMOVING}{name}"));
+    std::fs::rename(&path, &removing).map_err(StoreError::file("rename", &path))?;
+    durable::sync(directory)?;
+    for attachment in &request.attachments {
+        let spare = spare_of(directory, node, attachment);
+        move_directory(&removing.join(&attachment.name), &spare);
+    }
+    files::remove_directory(&removing)
 }
 
 /// Moves the node's spares into the new backup. A spare has nearly all the links that the backup

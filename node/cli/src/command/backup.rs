@@ -23,6 +23,7 @@ use raftpool_server::backup::{
     attachments, list_remote, missing_archive_files, verify_remote_archive,
 };
 use raftpool_server::config::{Config, environment};
+use raftpool_server::host::disk::shared_disk;
 use raftpool_server::host::unix_user::{is_safe_to_write_in, leave_root_to_read};
 use raftpool_server::ledger_verifier::pruned_segments;
 use raftpool_server::recovery::{
@@ -54,8 +55,9 @@ pub(crate) enum BackupCommand {
     /// Create a backup of a node's ledger
     ///
     /// Sends the request to the running node. If the node is stopped, reads its data directory as
-    /// the directory's owner, even when run by root. Removes this node's backups that
-    /// `backup.keep` no longer retains.
+    /// the directory's owner, even when run by root. The backup stays in the backup directory for
+    /// two weeks, unless it shares the ledger's disk and that runs low. Removes this node's backups
+    /// that have expired.
     #[command(after_help = examples::BACKUP_CREATE)]
     Create(ConfigArgs),
     /// List local and remote backups, oldest first
@@ -157,6 +159,8 @@ async fn create_stopped(config: &Config) -> anyhow::Result<()> {
         program: env!("CARGO_PKG_VERSION").to_owned(),
         kept_max: config.raw.backup.keep as usize,
         attachments: attachments(config),
+        is_manual: true,
+        shared_disk: shared_disk(directory, config.backup_directory(), 0),
     };
     let progress = Progress::bytes("copying", 0);
     let report = |done: u64, total: u64| progress.set(done, total);

@@ -29,7 +29,8 @@ pub struct BackupSection {
     /// then sends a payout only once that backup is complete, or after `payout.backup_timeout_ms`.
     pub after_payouts: bool,
     /// Number of this node's most recent backups to retain, both locally and remotely. As many hourly
-    /// backups are also retained, and as many daily ones, up to 14.
+    /// backups are also retained, and as many daily ones, up to 14. Locally, one from `backup create`
+    /// stays for two weeks, but only the newest intact one while the ledger shares a low disk.
     pub keep: u32,
     /// Command and arguments that copy each new backup off the host. `{path}` is replaced with the
     /// backup's directory and `{name}` with its name. Every user of the host can see the arguments.

@@ -6,6 +6,7 @@ mod forecast;
 use std::io;
 use std::path::Path;
 
+use raftpool_store::SharedDisk;
 use rustix::fs::statvfs;
 
 pub(crate) use devices::are_on_separate_disks;
@@ -43,15 +44,35 @@ impl Space {
     /// Classifies the free space. Thresholds are capped at a fraction of the disk size, so that a
     /// small, empty disk does not count as low.
     pub fn level(self, database_bytes: u64) -> Level {
-        let low_bytes = LOW_BYTES.max(database_bytes.saturating_mul(2));
-        if self.free_bytes < FULL_BYTES.min(self.size_bytes / 20) {
+        if self.free_bytes < self.full_bytes() {
             Level::Full
-        } else if self.free_bytes < low_bytes.min(self.size_bytes / 4) {
+        } else if self.free_bytes < self.low_bytes(database_bytes) {
             Level::Low
         } else {
             Level::Enough
         }
     }
+
+    fn low_bytes(self, database_bytes: u64) -> u64 {
+        LOW_BYTES.max(database_bytes.saturating_mul(2)).min(self.size_bytes / 4)
+    }
+
+    fn full_bytes(self) -> u64 {
+        FULL_BYTES.min(self.size_bytes / 20)
+    }
+}
+
+/// Returns the thresholds of the ledger's disk if backups may take their space from it. The backup
+/// directory need not exist yet. Blocks.
+pub fn shared_disk(data: &Path, backups: &Path, database_bytes: u64) -> Option<SharedDisk> {
+    let backups = std::path::absolute(backups).ok()?;
+    let existing = backups.ancestors().find(|it| it.exists())?;
+    let space = Space::of(data).ok().filter(|_| devices::may_share_space(data, existing))?;
+    Some(SharedDisk {
+        low_bytes: space.low_bytes(database_bytes),
+        full_bytes: space.full_bytes(),
+        free_bytes: |directory| Space::of(directory).ok().map(|space| space.free_bytes),
+    })
 }
 
 #[cfg(test)]

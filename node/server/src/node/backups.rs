@@ -23,13 +23,14 @@ use raftpool_payout::BackedUp;
 use raftpool_raft::RaftNode;
 use raftpool_store::{Attachment, BackupRequest, list_backups};
 use tokio::sync::watch;
-use tokio::task::JoinHandle;
+use tokio::task::{JoinHandle, spawn_blocking};
 use tokio::time::Instant;
 
 use super::gauges::SharedGauges;
 use super::sampler::Observations;
 use crate::backup::attachments;
 use crate::config::{BackupSection, Config};
+use crate::host::disk::{Level, shared_disk};
 use crate::system::now_ms;
 use crate::terminal::formatting::error_chain;
 pub(super) use problems::BackupProblems;
@@ -42,12 +43,15 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_INTERVAL: Duration = Duration::from_secs(300);
 /// The same while a signed payout is in no backup.
 const PAYOUT_RETRY_INTERVAL: Duration = Duration::from_secs(30);
+/// Interval for checking whether the backups must give way to the ledger, while its disk is low.
+const SHRINK_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Creates this node's backups.
 pub(super) struct Backups {
     raft: Arc<RaftNode>,
     section: BackupSection,
     directory: PathBuf,
+    data_directory: PathBuf,
     copies: Arc<Copies>,
     attachments: Vec<Attachment>,
     newest_timestamp: IntGauge,
@@ -58,6 +62,13 @@ pub(super) struct Backups {
     newest: watch::Sender<Option<LocalBackup>>,
     /// The newest backup that has reached every destination.
     copied: watch::Receiver<BackedUp>,
+}
+
+/// Who requests a backup.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    Schedule,
+    Operator,
 }
 
 /// The payouts of all coins in the local ledger.
@@ -86,7 +97,7 @@ impl Payouts {
 }
 
 /// Aborts the tasks when dropped.
-pub(super) struct BackupTasks([JoinHandle<()>; 3]);
+pub(super) struct BackupTasks([JoinHandle<()>; 4]);
 
 impl Drop for BackupTasks {
     fn drop(&mut self) {
@@ -95,12 +106,12 @@ impl Drop for BackupTasks {
 }
 
 impl Backups {
-    /// Registers the metrics, and starts the scheduler, the uploader and the check for a single disk.
+    /// Registers the metrics, and starts the scheduler, the uploader and the checks of the disk.
     pub(super) fn start(
         raft: &Arc<RaftNode>,
         config: &Config,
         registry: &Registry,
-        observed: &Observations,
+        observed: &Arc<Observations>,
     ) -> anyhow::Result<(Arc<Self>, BackupTasks)> {
         let copies = Copies::new(config);
         let uploader = BackupUploader::new(config, raft.identity(), registry, observed, &copies)?;
@@ -111,6 +122,7 @@ impl Backups {
         let tasks = BackupTasks([
             tokio::spawn(uploader.run(backups.newest.subscribe())),
             tokio::spawn(backups.clone().run(poll_interval)),
+            tokio::spawn(backups.clone().shrink_while_low(observed.clone())),
             tokio::spawn(copies.watch(raft.clone(), observed.backups.clone())),
         ]);
         Ok((backups, tasks))
@@ -148,6 +160,7 @@ impl Backups {
             raft,
             section: config.raw.backup.clone(),
             directory: config.backup_directory().to_owned(),
+            data_directory: config.raw.node.data_directory.clone(),
             copies: copies.clone(),
             attachments: attachments(config),
             newest_timestamp,
@@ -214,12 +227,29 @@ impl Backups {
                 is_due |= !self.contains(&payouts.signed) && may_retry(PAYOUT_RETRY_INTERVAL);
             }
             if is_due {
-                failed_at = self.create().await.is_err().then(Instant::now);
+                failed_at = self.create(Origin::Schedule).await.is_err().then(Instant::now);
             }
         }
         // The backups from before a restriction must not be reported as overdue.
         self.gauges.lock().backup_at_ms = None;
         self.newest_timestamp.set(0);
+    }
+
+    /// The ledger and other programs also use up the disk between two backups.
+    async fn shrink_while_low(self: Arc<Self>, observed: Arc<Observations>) {
+        loop {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            let (level, _) = *observed.disk.lock();
+            if level == Level::Enough {
+                continue;
+            }
+            let request = self.request(Origin::Schedule).await;
+            if let Err(error) = self.raft.shrink_backups(request).await {
+                let error = error_chain(&error.into());
+                tracing::warn!(error, "cannot remove backups from the low disk");
+            }
+            tokio::time::sleep(SHRINK_INTERVAL).await;
+        }
     }
 
     /// Waits until this node has applied everything that the cluster has committed. An earlier
@@ -245,14 +275,27 @@ impl Backups {
         newest.as_ref().map_or(signed.is_empty(), |it| signed.is_subset(&it.contents.transactions))
     }
 
-    async fn create(&self) -> Result<CreatedBackup, String> {
-        let request = BackupRequest {
+    async fn request(&self, origin: Origin) -> BackupRequest {
+        let database_bytes = {
+            let status = self.raft.status();
+            status.log.database_bytes + status.state.database_bytes
+        };
+        let (data, backups) = (self.data_directory.clone(), self.directory.clone());
+        let disk = spawn_blocking(move || shared_disk(&data, &backups, database_bytes));
+        let shared_disk = disk.await.ok().flatten();
+        BackupRequest {
             directory: self.directory.clone(),
             created_at_ms: now_ms(),
             program: env!("CARGO_PKG_VERSION").to_owned(),
             kept_max: self.section.keep as usize,
             attachments: self.attachments.clone(),
-        };
+            is_manual: origin == Origin::Operator,
+            shared_disk,
+        }
+    }
+
+    async fn create(&self, origin: Origin) -> Result<CreatedBackup, String> {
+        let request = self.request(origin).await;
         // Read first, so that the backup is certain to contain them.
         let transactions = Payouts::read(&*self.raft).unwrap_or_default().signed;
         let created = self.raft.back_up(request).await;
@@ -288,7 +331,7 @@ impl Backups {
 
 impl BackupControl for Backups {
     fn back_up(&self) -> BoxFuture<'_, Result<CreatedBackup, String>> {
-        Box::pin(self.create())
+        Box::pin(self.create(Origin::Operator))
     }
 }
 

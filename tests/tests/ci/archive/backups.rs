@@ -143,6 +143,8 @@ impl Pool {
             program: "test".into(),
             kept_max: 2,
             attachments: vec![archive_in(self.root.path())],
+            is_manual: false,
+            shared_disk: None,
         };
         let path = self.node.back_up(request).await?.path;
         let (info, ()) = verify_backup(&path, |_| Ok(()))?;

@@ -100,13 +100,17 @@ async fn backups_run_on_schedule_and_after_payouts_and_are_rotated() -> Result<(
         node.run_cli(&["backup", "verify"], &[&elsewhere.join(newest).display().to_string()])
     })
     .await?;
+    let mut manual = Vec::new();
     for _ in 0..3 {
         pool.network.produce_blocks(1).await?;
-        pool.node.run_cli(&["backup", "create"], &[])?;
+        let created = pool.node.run_cli(&["backup", "create"], &[])?;
+        manual.push(created.split(':').next().context("no name")?.to_owned());
     }
     let kept = complete_backups(&pool.node)?;
-    // The last backup of the previous hour is retained if the test has crossed into a new one.
-    ensure!((2..=3).contains(&kept.len()), "keep = 2, but there are {kept:?}");
+    ensure!(manual.iter().all(|name| kept.contains(name)), "{kept:?} lacks one of {manual:?}");
+    // The last backup of the previous hour is retained if the test has crossed into a new one,
+    // and that of the final payout if it came late.
+    ensure!(kept.len() <= manual.len() + 2, "keep = 2, but there are {kept:?}");
     for backup in &kept {
         let verified = pool.node.run_cli(&["backup", "verify"], &[backup])?;
         ensure_contains(&verified, "every invariant holds")?;

@@ -112,6 +112,8 @@ async fn backup_that_is_ahead_of_the_log_does_not_hide_an_older_one() {
             program: "test".to_owned(),
             kept_max: 2,
             attachments: Vec::new(),
+            is_manual: false,
+            shared_disk: None,
         };
         node.back_up(request).await.unwrap();
         node

@@ -175,6 +175,8 @@ async fn short_retention_stores_at_most_five_times_the_ledger() -> Result<()> {
                 program: "bench".into(),
                 kept_max: 1,
                 attachments: Vec::new(),
+                is_manual: false,
+                shared_disk: None,
             });
             let created = created.await?;
             let files = backup_files(&created.path)?.1.into_iter();
