@@ -17,7 +17,7 @@ use raftpool_ledger::testing::{
 use raftpool_ledger::view::{LedgerView, Miner, Payout, PayoutStatus};
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError, compose};
 use raftpool_payout::testing::{BlockSettler, PayoutDriver, Scanner};
-use raftpool_payout::{BackedUp, CrashPoint, PayoutConfig, PayoutDeps, StepHook};
+use raftpool_payout::{BackedUp, BackupWatch, CrashPoint, PayoutConfig, PayoutDeps, StepHook};
 use raftpool_testkit::TestClock;
 use tokio::sync::watch;
 
@@ -39,6 +39,8 @@ pub struct TestPool<N = ()> {
     /// The configuration of new control loops. It has no delays, and every observation counts.
     pub config: PayoutConfig,
     pub backups: Option<watch::Receiver<BackedUp>>,
+    /// Whether new control loops believe that another trusted node has the ledger.
+    pub is_replicated: bool,
     pub network: N,
     coin_id: CoinId,
 }
@@ -61,6 +63,7 @@ impl<N> TestPool<N> {
             clock: TestClock::at(now_ms),
             config,
             backups: None,
+            is_replicated: true,
             network,
             coin_id: CoinId::DEFAULT,
         }
@@ -164,12 +167,15 @@ impl<N> TestPool<N> {
 
     /// Returns the dependencies of a node with these daemons and wallets.
     pub fn deps_with(&self, coin: PayoutCoin) -> PayoutDeps {
+        let is_replicated = self.is_replicated;
+        let with_replica =
+            |copied| BackupWatch { copied, is_replicated: Arc::new(move || is_replicated) };
         PayoutDeps {
             cluster: self.cluster(),
             clock: self.clock.clone(),
             coin,
             registry: Registry::new(),
-            backups: self.backups.clone(),
+            backups: self.backups.clone().map(with_replica),
             step_hook: None,
         }
     }

@@ -36,11 +36,10 @@ use raftpool_ledger::cluster::BoxFuture;
 use raftpool_ledger::coin::{Coin, CoinParams};
 use raftpool_ledger::command::Provider;
 use raftpool_ledger::{Clock, Cluster};
-use raftpool_payout::{BackedUp, PayoutService, StepHook};
+use raftpool_payout::{BackupWatch, PayoutService, StepHook};
 use raftpool_proto::node::node_request::Request;
 use raftpool_proto::node::node_response::Response;
 use raftpool_stratum::{Availability, NodeIdentity, StratumConfig, StratumServer};
-use tokio::sync::watch;
 
 use clock::ChainClock;
 use config::ChainConfig;
@@ -282,8 +281,8 @@ pub struct PayoutStartDeps {
     /// The coin's ledger.
     pub cluster: Arc<dyn Cluster>,
     pub registry: Registry,
-    /// The newest backup that has reached every destination, or `None` if payouts wait for none.
-    pub backups: Option<watch::Receiver<BackedUp>>,
+    /// The backups for which payouts wait, if they wait for any.
+    pub backups: Option<BackupWatch>,
     /// Called at each step of a payout, in tests.
     pub step_hook: Option<StepHook>,
     /// The providers whose miners are paid on chain, because this node must not sell through them.

@@ -19,7 +19,7 @@ use raftpool_api::{BackupControl, CreatedBackup};
 use raftpool_leader::time::Timer;
 use raftpool_ledger::cluster::{BoxFuture, Cluster, read};
 use raftpool_ledger::view::LedgerView;
-use raftpool_payout::BackedUp;
+use raftpool_payout::{BackedUp, BackupWatch};
 use raftpool_raft::RaftNode;
 use raftpool_store::{Attachment, BackupRequest, list_backups};
 use tokio::sync::watch;
@@ -129,8 +129,12 @@ impl Backups {
     }
 
     /// Returns the backups for which payouts wait, or `None` if this node creates none for them.
-    pub(super) fn for_payouts(&self) -> Option<watch::Receiver<BackedUp>> {
-        self.section.after_payouts.then(|| self.copied.clone())
+    pub(super) fn for_payouts(&self) -> Option<BackupWatch> {
+        let raft = self.raft.clone();
+        self.section.after_payouts.then(|| BackupWatch {
+            copied: self.copied.clone(),
+            is_replicated: Arc::new(move || !raft.trusted_members().is_empty()),
+        })
     }
 
     fn new(

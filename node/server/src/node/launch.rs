@@ -21,10 +21,10 @@ use raftpool_ledger::coin::{CoinCluster, CoinParams};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AddCoin, Settings};
 use raftpool_ledger::{Cluster, Outcome};
-use raftpool_payout::BackedUp;
+use raftpool_payout::BackupWatch;
 use raftpool_raft::RaftNode;
 use raftpool_stratum::Availability;
-use tokio::sync::{Notify, watch};
+use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 
 use super::bootstrap::{self, BootstrapError};
@@ -56,7 +56,7 @@ pub(super) struct Launcher {
     zone: Option<String>,
     hooks: TestHooks,
     drain: DrainState,
-    backups: Option<watch::Receiver<BackedUp>>,
+    backups: Option<BackupWatch>,
     /// Notified when a non-default coin has opened its listeners, or any coin has closed them.
     pub(super) listening: Arc<Notify>,
 }
@@ -67,7 +67,7 @@ impl Launcher {
         raft: Arc<RaftNode>,
         hooks: TestHooks,
         drain: DrainState,
-        backups: Option<watch::Receiver<BackedUp>>,
+        backups: Option<BackupWatch>,
     ) -> Self {
         Self {
             raft,

@@ -38,7 +38,8 @@ pub struct PayoutConfig {
     /// orphaned.
     pub orphan_margin_heights: u64,
     /// How long a signed payout waits for a backup and its copies off the host. It is then sent
-    /// anyway, with an alarm. Applies only with `backup.after_payouts`.
+    /// anyway, with an alarm, except that a Monero payout keeps waiting without a second trusted
+    /// node. Applies only with `backup.after_payouts`.
     #[serde(rename = "backup_timeout_ms", with = "milliseconds")]
     #[schemars(with = "u64")]
     pub backup_timeout: Duration,

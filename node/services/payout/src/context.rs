@@ -10,13 +10,12 @@ use raftpool_ledger::cluster::{Committed, ReadError, read};
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, Outcome, StateError};
-use tokio::sync::watch;
 
 use crate::alarm::{AlarmKind, Alarms};
 use crate::chain::{Chain, Tip};
 use crate::metrics::Metrics;
 use crate::wait_reason::WaitReason;
-use crate::{BackedUp, CrashPoint, PayoutConfig, StepHook, WalletCheck};
+use crate::{BackupWatch, CrashPoint, PayoutConfig, StepHook, WalletCheck};
 
 /// State shared by the control loops.
 pub struct Context {
@@ -24,7 +23,7 @@ pub struct Context {
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) chain: Arc<Chain>,
-    pub(crate) backups: Option<watch::Receiver<BackedUp>>,
+    pub(crate) backups: Option<BackupWatch>,
     pub(crate) hook: Option<StepHook>,
     pub(crate) metrics: Metrics,
     /// The topoheight up to which the scanner has searched for pool blocks. Set only on the leader.

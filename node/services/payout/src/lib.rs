@@ -109,7 +109,7 @@ pub use alarm::{Alarm, AlarmKind};
 pub use chain::slots::NonceInfo;
 pub use config::PayoutConfig;
 pub use crash_point::{CrashPoint, StepHook, UnknownCrashPoint};
-pub use driver::backup::BackedUp;
+pub use driver::backup::{BackedUp, BackupWatch};
 pub use luck::luck_probability;
 pub use past_recipients::{PastPayments, PastRecipient};
 pub use plan::simulation::{LeftOut, LeftOutReason, Simulation};

@@ -19,7 +19,7 @@ use crate::queries::PayoutQueries;
 use crate::scanner::Scanner;
 use crate::settler::BlockSettler;
 use crate::status::{BlockStep, PayoutStep, ScanStep, ServiceStatus};
-use crate::{BackedUp, PayoutConfig, StepHook};
+use crate::{BackupWatch, PayoutConfig, StepHook};
 
 /// Dependencies of the payout service.
 pub struct PayoutDeps {
@@ -30,8 +30,8 @@ pub struct PayoutDeps {
     /// The chain and the wallets.
     pub coin: PayoutCoin,
     pub registry: Registry,
-    /// The newest backup that has reached every destination, or `None` if payouts wait for none.
-    pub backups: Option<watch::Receiver<BackedUp>>,
+    /// The backups for which payouts wait, if they wait for any.
+    pub backups: Option<BackupWatch>,
     /// Called around every externally visible action.
     pub step_hook: Option<StepHook>,
 }

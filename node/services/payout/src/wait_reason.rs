@@ -75,6 +75,11 @@ pub(crate) enum WaitReason {
     AwaitApproval { payout_id: u64 },
     #[error("payout {payout_id} is signed, and is sent once it is in a backup")]
     AwaitBackup { payout_id: u64 },
+    #[error(
+        "payout {payout_id} waits for a backup, without which the loss of this node's disk would \
+         pay it twice: repair the backup storage, then run `raftpool backup create`"
+    )]
+    BackupOverdue { payout_id: u64 },
     #[error("this node has no wallet")]
     NoWallet,
     #[error("cannot read the ledger: {0}")]

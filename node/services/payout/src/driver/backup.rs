@@ -8,9 +8,11 @@
 //! signed. Its earlier times serve only after a restart, because a payout can stay unsigned for days.
 
 use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
 use std::time::Duration;
 
 use raftpool_ledger::view::Payout;
+use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::PayoutDriver;
@@ -20,6 +22,15 @@ use crate::wait_reason::WaitReason;
 /// A node that has just started waits for at least the timeout divided by this, because the
 /// transaction may have been signed a moment earlier.
 const RESTART_DIVISOR: u32 = 5;
+
+/// The copies of the ledger for which a signed payout waits.
+#[derive(Clone)]
+pub struct BackupWatch {
+    /// The newest backup that has reached every destination.
+    pub copied: watch::Receiver<BackedUp>,
+    /// Returns whether another trusted node has the ledger.
+    pub is_replicated: Arc<dyn Fn() -> bool + Send + Sync>,
+}
 
 /// What a backup of the ledger contains.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -65,20 +76,26 @@ impl PayoutDriver {
     }
 
     /// Fails until a backup contains the variant. After the timeout it raises an alarm instead,
-    /// because failed storage must not stop payouts (guarantee P10).
+    /// because failed storage must not stop payouts (guarantee P10). A chain of outputs hides the
+    /// payees, so there the wait lasts for as long as no other node has the transaction either.
     pub(super) fn check_backed_up(
         &mut self,
         payout: &Payout,
         variant: usize,
     ) -> Result<(), WaitReason> {
         let tx_hash = payout.variants[variant].tx_hash;
-        let backups = self.ctx.backups.as_ref();
-        if backups.is_none_or(|backups| backups.borrow().transactions.contains(&tx_hash)) {
+        let Some(backups) = &self.ctx.backups else {
+            return Ok(());
+        };
+        if backups.copied.borrow().transactions.contains(&tx_hash) {
             return Ok(());
         }
         let deadline = self.backup_deadlines.as_ref().and_then(|known| known.get(&tx_hash));
         if deadline.is_none_or(|deadline| Instant::now() < *deadline) {
             return Err(WaitReason::AwaitBackup { payout_id: payout.id });
+        }
+        if self.ctx.chain.has_outputs() && !(backups.is_replicated)() {
+            return Err(WaitReason::BackupOverdue { payout_id: payout.id });
         }
         let index = self.ctx.read(|view| view.index())?;
         self.state.missing_backup = Some(MissingBackup { tx_hash, index });
@@ -98,7 +115,7 @@ impl PayoutDriver {
             return;
         };
         let resolved = self.state.missing_backup.take_if(|missing| {
-            let backup = backups.borrow();
+            let backup = backups.copied.borrow();
             backup.index >= missing.index || backup.transactions.contains(&missing.tx_hash)
         });
         if resolved.is_some() {

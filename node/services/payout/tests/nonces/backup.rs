@@ -17,6 +17,8 @@ use super::harness::{PayoutFixture, assert_waiting};
 async fn wait_for_backup(backups: &watch::Sender<BackedUp>) -> (PayoutFixture, Node<PayoutDriver>) {
     let mut fixture = PayoutFixture::new();
     fixture.backups = Some(backups.subscribe());
+    // The chain shows the payees, so even the only node sends after the timeout.
+    fixture.is_replicated = false;
     fixture.credit(&miner(1), 1_000_000);
     let mut driver = fixture.driver();
     driver.run_steps(3).await;

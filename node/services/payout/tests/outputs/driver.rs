@@ -67,6 +67,32 @@ async fn alarm_for_a_missing_backup_outlasts_its_payout() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn only_node_sends_no_payout_without_a_backup_and_says_why() {
+    let mut fixture = PayoutFixture::with_miners(1);
+    let backups = watch::Sender::new(BackedUp::default());
+    fixture.backups = Some(backups.subscribe());
+    fixture.is_replicated = false;
+    let mut leader = fixture.driver();
+    leader.run_until_idle().await;
+    for _ in 0..2 {
+        advance(HOUR).await;
+        fixture.run(&mut leader, STABILITY).await;
+    }
+    let step = leader.step().await;
+    assert!(
+        matches!(&step, PayoutStep::Waiting(text) if text.contains("waits for a backup")),
+        "{step:?}"
+    );
+    assert_eq!(leader.alarms(), [AlarmKind::Stalled]);
+
+    let tx_hash = fixture.open_payouts()[0].variants[0].tx_hash;
+    backups.send_modify(|backup| backup.transactions.extend([tx_hash]));
+    fixture.run(&mut leader, 2 * STABILITY).await;
+    fixture.assert_paid_once();
+    assert_eq!(leader.alarms(), []);
+}
+
+#[tokio::test(start_paused = true)]
 async fn payout_that_exceeded_its_fee_budget_is_planned_again_only_after_a_delay() {
     let mut fixture = PayoutFixture::with_miners(1);
     fixture.config.retry_interval = HOUR;
