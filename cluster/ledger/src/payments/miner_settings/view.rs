@@ -10,7 +10,7 @@ use crate::storage::reader::{LedgerView, Result};
 use crate::storage::record::text;
 
 /// A miner's payout settings.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Default)]
 pub struct MinerSettings {
     /// The miner's own threshold, or 0 to use the pool's.
     pub own_threshold_atomic: u64,
@@ -27,7 +27,7 @@ pub struct MinerSettings {
 }
 
 /// The holds on an address.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct Hold {
     pub miner: String,
     /// Never empty.
