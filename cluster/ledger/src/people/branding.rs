@@ -65,7 +65,7 @@ pub(crate) fn set(draft: &mut Draft<'_>, command: &SetBranding) -> Result<Outcom
     }
     if after != before {
         draft.put(key::branding(), &after);
-        notify_operators(draft, &before, &after)?;
+        announce_change(draft, &before, &after)?;
         let change = row::audit::Change::BrandingChanged(BrandingChanged {
             before: Some(Box::new(before)),
             after: Some(Box::new(after)),
@@ -77,7 +77,7 @@ pub(crate) fn set(draft: &mut Draft<'_>, command: &SetBranding) -> Result<Outcom
 
 /// One owner could otherwise send the miners elsewhere unnoticed. The notification omits the new
 /// texts, so that it cannot be used to mislead the other operators as well.
-fn notify_operators(
+fn announce_change(
     draft: &mut Draft<'_>,
     before: &Branding,
     after: &Branding,
