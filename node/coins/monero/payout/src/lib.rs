@@ -10,7 +10,7 @@
 //! | `local` | Makes this node's wallet spend a payout's inputs |
 //! | `unspent` | Lists that wallet's outputs regardless of the mempool |
 //! | `limit` | Keeps that wallet within its host's daily limit |
-//! | `saver` | Saves that wallet between payouts |
+//! | `saver` | Freezes that wallet's smaller outputs, and saves it, between payouts |
 //! | `server` | Lends that wallet to the leader |
 //! | `wallet` | Checks a transaction against its payout |
 //!
@@ -21,7 +21,7 @@
 //!   its bytes.
 //! - An output counts as the pool's until a block spends it, whatever the wallet has seen in a
 //!   mempool.
-//! - Nothing depends on which outputs an earlier build left frozen.
+//! - Which outputs are frozen before a build affects only how long it takes.
 //! - A wallet shared with peers returns a signed transaction only for an open payout in its own
 //!   node's ledger, and only to the leader.
 

@@ -57,7 +57,7 @@ pub(crate) enum Call {
     Transfers(u64),
     /// Returns `Option<Allowance>`, for a payout with a new anchor or with this one.
     Allowance(Option<KeyImage>),
-    /// Returns `()`.
+    /// Returns `()`, and has no effect. A leader of 0.11.0 sends it before each build and audit.
     Thaw,
     /// Returns [`BuiltTransaction`].
     Build(BuildOrder),

@@ -1,8 +1,10 @@
 //! This node's wallet. It is forced to spend a payout's inputs by freezing all other outputs.
 //!
-//! Nothing relies on leftover frozen flags: they are reset before each build, and balances include
-//! frozen outputs. A wallet that crashes or hangs during a build therefore needs no cleanup.
+//! Each flag takes a call, so all but the largest outputs stay frozen between builds. Nothing else
+//! relies on the flags: a build corrects them first, and balances include frozen outputs. A wallet
+//! that crashes or hangs during a build therefore needs no cleanup.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -19,6 +21,12 @@ use crate::limit::{Limiter, Release};
 use crate::link::{BuildOrder, BuiltTransaction, Call};
 use crate::rules::own_transfers_atomic;
 use crate::unspent::UnspentOutputs;
+
+/// Number of outputs that are thawed between builds. A wallet with no more shows its whole balance.
+pub(crate) const THAWED_OUTPUTS: usize = 16;
+/// Maximum number of flags that a build changes first, so that it is not taken for one that hangs on
+/// a payee. It leaves room for the inputs of two payouts, and for new outputs.
+const BUILD_FLAGS_MAX: usize = 300;
 
 /// A pool wallet used only by this process. Clones share their state.
 #[derive(Clone)]
@@ -67,6 +75,24 @@ impl LocalWallet {
         self.build_lock.try_lock().is_ok().then_some(&self.client)
     }
 
+    /// Thaws the `count` largest outputs and freezes all others, as long as `is_wanted`. Builds take
+    /// their turn between any two changes.
+    pub(crate) async fn thaw_only_largest(
+        &self,
+        count: usize,
+        is_wanted: impl Fn() -> bool,
+    ) -> Result<(), ChainError> {
+        let listed = self.listed().await?;
+        for (key_image, is_frozen) in flag_changes(&listed, &largest(&listed, count)) {
+            let _lock = self.build_lock.lock().await;
+            if !is_wanted() {
+                break;
+            }
+            self.set_frozen(key_image, is_frozen).await?;
+        }
+        Ok(())
+    }
+
     pub(crate) fn name(&self) -> String {
         format!("wallet {}", self.client.name())
     }
@@ -97,13 +123,9 @@ impl LocalWallet {
                 Some(limiter) => return limiter.allowance(anchor).await.map(|it| json!(it)),
                 None => Ok(Value::Null),
             },
-            Call::Thaw => {
-                let thaw =
-                    |wallet: Self| async move { thaw(&wallet.client, BTreeSet::new()).await };
-                self.exclusively(thaw).await?.map(|()| Value::Null)
-            }
+            Call::Thaw => Ok(Value::Null),
             Call::Build(order) => {
-                return self.build_and_thaw(order, Purpose::Payout).await.map(|it| json!(it));
+                return self.build_exclusively(order, Purpose::Payout).await.map(|it| json!(it));
             }
             Call::Probe(order) => return self.probe(order).await.map(|_| Value::Null),
         };
@@ -112,7 +134,7 @@ impl LocalWallet {
 
     /// Builds a transaction regardless of the daily limit. The caller must discard it.
     pub(crate) async fn probe(&self, order: BuildOrder) -> Result<BuiltTransaction, WalletError> {
-        self.build_and_thaw(order, Purpose::Probe).await
+        self.build_exclusively(order, Purpose::Probe).await
     }
 
     /// Returns those of these outputs, which the daemons report as unspent, that the wallet still
@@ -120,7 +142,7 @@ impl LocalWallet {
     pub(crate) async fn release(&self, outputs: &[KeyImage]) -> Result<Vec<KeyImage>, WalletError> {
         let client = &self.client;
         let released = async {
-            if unlisted(client, outputs).await?.is_empty() {
+            if unlisted(&self.listed().await?, outputs).is_empty() {
                 return Ok(Vec::new());
             }
             client.reload_mempool().await?;
@@ -130,7 +152,7 @@ impl LocalWallet {
                 Err(error) => tracing::debug!(%error, "the wallet releases outputs only later"),
                 Ok(()) => {}
             }
-            unlisted(client, outputs).await
+            self.listed().await.map(|listed| unlisted(&listed, outputs))
         };
         released.await.map_err(wallet_error)
     }
@@ -143,50 +165,60 @@ impl LocalWallet {
         result.map_err(|error| WalletError::other(error.to_string()))?
     }
 
-    /// Holds the build lock during `work`. Runs in a spawned task so that it completes even if the
-    /// caller is cancelled.
-    async fn exclusively<F>(&self, work: impl FnOnce(Self) -> F) -> Result<F::Output, WalletError>
-    where
-        F: Future<Output: Send> + Send + 'static,
-    {
-        let lock = self.build_lock.clone().lock_owned().await;
-        let work = work(self.clone());
-        let task = tokio::spawn(async move {
-            let _lock = lock;
-            work.await
-        });
-        task.await.map_err(|error| WalletError::other(error.to_string()))
+    async fn listed(&self) -> Result<Vec<Output>, ChainError> {
+        self.unspent.lock().await.listed().await
     }
 
-    async fn build_and_thaw(
+    async fn set_frozen(&self, key_image: KeyImage, is_frozen: bool) -> Result<(), ChainError> {
+        self.unspent.lock().await.set_frozen(key_image, is_frozen).await
+    }
+
+    /// Holds the build lock in a spawned task, so that the build completes even if the caller is
+    /// cancelled.
+    async fn build_exclusively(
         &self,
         order: BuildOrder,
         purpose: Purpose,
     ) -> Result<BuiltTransaction, WalletError> {
-        let build = |wallet: Self| async move {
-            let mut frozen = BTreeSet::new();
-            let built = wallet.build(&order, purpose, &mut frozen).await;
-            if let Err(error) = thaw(&wallet.client, frozen).await {
-                tracing::warn!(%error, "cannot thaw the wallet's outputs; the next payout will");
-            }
-            built
-        };
-        self.exclusively(build).await?
+        let (lock, wallet) = (self.build_lock.clone().lock_owned().await, self.clone());
+        let task = tokio::spawn(async move {
+            let _lock = lock;
+            wallet.build(&order, purpose).await
+        });
+        task.await.map_err(|error| WalletError::other(error.to_string()))?
     }
 
-    /// Adds the outputs that it freezes to `frozen`.
     async fn build(
         &self,
         order: &BuildOrder,
         purpose: Purpose,
-        frozen: &mut BTreeSet<KeyImage>,
     ) -> Result<BuiltTransaction, WalletError> {
         let client = &self.client;
         let payees = order.payees(client.network())?;
         let outputs = self.outputs().await?;
-        self.release_inputs(order, &outputs).await?;
-        freeze_others(client, order, frozen).await.map_err(wallet_error)?;
-        let transaction = sign(client, order, &payees, &outputs).await.map_err(wallet_error)?;
+        let listed = self.release_inputs(order, &outputs).await?;
+        let inputs = BTreeSet::from_iter(order.inputs.iter().copied());
+        let changes = flag_changes(&listed, &inputs);
+        if changes.len() > BUILD_FLAGS_MAX {
+            return Err(unavailable(format!(
+                "the node must first freeze {} more of the wallet's outputs, which it does by itself",
+                changes.len()
+            )));
+        }
+        let signed = async {
+            for (key_image, is_frozen) in changes {
+                self.set_frozen(key_image, is_frozen).await?;
+            }
+            sign(client, order, &payees, &outputs).await
+        };
+        let signed = signed.await;
+        for key_image in &largest(&listed, THAWED_OUTPUTS) - &inputs {
+            if let Err(error) = self.set_frozen(key_image, false).await {
+                tracing::warn!(%error, "cannot thaw the wallet's outputs; that is tried again");
+                break;
+            }
+        }
+        let transaction = signed.map_err(wallet_error)?;
         if let Some(limiter) = self.limiter.as_ref().filter(|_| purpose == Purpose::Payout) {
             limiter.admit(release_of(order, &transaction)?).await?;
         }
@@ -198,12 +230,12 @@ impl LocalWallet {
         })
     }
 
-    /// Fails unless the wallet is willing to spend each of the order's inputs.
+    /// Returns the wallet's own list, or fails unless it has each of the order's inputs.
     async fn release_inputs(
         &self,
         order: &BuildOrder,
         outputs: &[Output],
-    ) -> Result<(), WalletError> {
+    ) -> Result<Vec<Output>, WalletError> {
         let is_usable =
             |input: &KeyImage| outputs.iter().any(|it| it.key_image == *input && it.is_unlocked);
         if let Some(input) = order.inputs.iter().find(|input| !is_usable(input)) {
@@ -211,9 +243,10 @@ impl LocalWallet {
                 "the wallet has no spendable output with the key image {input}"
             )));
         }
-        let mut withheld = unlisted(&self.client, &order.inputs).await.map_err(wallet_error)?;
+        let listed = self.listed().await.map_err(wallet_error)?;
+        let mut withheld = unlisted(&listed, &order.inputs);
         if withheld.is_empty() {
-            return Ok(());
+            return Ok(listed);
         }
         let inputs = withheld.as_slice();
         let query = |daemon: Daemon| async move { daemon.is_key_image_spent(inputs).await };
@@ -221,13 +254,14 @@ impl LocalWallet {
         if statuses.iter().all(|status| *status == KeyImageStatus::Unspent) {
             withheld = self.release(&withheld).await?;
         }
-        withheld.first().map_or(Ok(()), |input| {
-            Err(WalletError::other(format!(
+        if let Some(input) = withheld.first() {
+            return Err(WalletError::other(format!(
                 "the wallet withholds the output with the key image {input} for a transaction \
                  that it saw in a mempool: it is released within 10 minutes after that \
                  transaction has left the wallet's daemon"
-            )))
-        })
+            )));
+        }
+        self.listed().await.map_err(wallet_error)
     }
 }
 
@@ -243,39 +277,24 @@ fn release_of(order: &BuildOrder, transaction: &SignedTransaction) -> Result<Rel
 }
 
 /// Returns those of the outputs that the wallet considers spent.
-async fn unlisted(client: &Wallet, outputs: &[KeyImage]) -> Result<Vec<KeyImage>, ChainError> {
-    let listed = client.unspent_outputs().await?;
+fn unlisted(listed: &[Output], outputs: &[KeyImage]) -> Vec<KeyImage> {
     let listed = BTreeSet::from_iter(listed.iter().map(|output| output.key_image));
-    Ok(outputs.iter().copied().filter(|output| !listed.contains(output)).collect())
+    outputs.iter().copied().filter(|output| !listed.contains(output)).collect()
 }
 
-/// Thaws the wallet's unspent outputs, and those in `frozen`, which it may have stopped listing.
-async fn thaw(client: &Wallet, mut frozen: BTreeSet<KeyImage>) -> Result<(), ChainError> {
-    let listed = client.unspent_outputs().await?;
-    frozen.extend(listed.iter().filter(|output| output.is_frozen).map(|it| it.key_image));
-    for key_image in frozen {
-        client.thaw(key_image).await?;
-    }
-    Ok(())
+/// Breaks ties as the selection of inputs does.
+fn largest(listed: &[Output], count: usize) -> BTreeSet<KeyImage> {
+    let mut sorted =
+        Vec::from_iter(listed.iter().map(|it| (Reverse(it.amount_atomic), it.key_image)));
+    sorted.sort_unstable();
+    sorted.into_iter().take(count).map(|(_, key_image)| key_image).collect()
 }
 
-/// Leaves the wallet only the order's inputs to choose from.
-async fn freeze_others(
-    client: &Wallet,
-    order: &BuildOrder,
-    frozen: &mut BTreeSet<KeyImage>,
-) -> Result<(), ChainError> {
-    for output in client.unspent_outputs().await? {
-        match (order.inputs.contains(&output.key_image), output.is_frozen) {
-            (true, true) => client.thaw(output.key_image).await?,
-            (false, false) => {
-                frozen.insert(output.key_image);
-                client.freeze(output.key_image).await?;
-            }
-            _ => {}
-        }
-    }
-    Ok(())
+/// Returns the outputs whose flag must change so that exactly `thawed` are usable, and whether each
+/// must be frozen.
+fn flag_changes(listed: &[Output], thawed: &BTreeSet<KeyImage>) -> Vec<(KeyImage, bool)> {
+    let wrong = listed.iter().filter(|it| it.is_frozen == thawed.contains(&it.key_image));
+    wrong.map(|output| (output.key_image, !output.is_frozen)).collect()
 }
 
 async fn sign(

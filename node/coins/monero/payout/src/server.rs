@@ -41,7 +41,7 @@ impl WalletServer {
         let mut call: Call =
             serde_json::from_slice(request).map_err(|_| "cannot decode the request")?;
         let _permit = self.permits.try_acquire().map_err(|_| "the wallet is busy")?;
-        let is_leader_only = matches!(call, Call::Build(_) | Call::Probe(_) | Call::Thaw);
+        let is_leader_only = matches!(call, Call::Build(_) | Call::Probe(_));
         if is_leader_only && self.cluster.leadership().leader_id != Some(from_node) {
             return Err(format!("node {from_node} is not the leader"));
         }

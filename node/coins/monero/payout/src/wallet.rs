@@ -104,8 +104,9 @@ impl Wallet for MoneroWallet {
         })
     }
 
+    /// The wallet reserves nothing for a transaction that it has built.
     fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>> {
-        Box::pin(self.link.call::<()>(Call::Thaw))
+        Box::pin(async { Ok(()) })
     }
 
     fn spends(&self, from: u64) -> BoxFuture<'_, Result<Vec<WalletSpend>, WalletError>> {

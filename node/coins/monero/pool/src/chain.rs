@@ -90,12 +90,15 @@ impl MoneroChain {
         if !own.is_empty() {
             tasks.spawn(announce_daemons(daemons.clone(), peers.clone()));
         }
-        if let Some(wallet) = &wallet {
-            tasks.spawn(WalletSaver::new(wallet.clone(), cluster.clone(), clock.clone()).run());
+        let pool_address = config::pool_address_of(&config)?;
+        if let Some(wallet) = wallet.clone() {
+            let saver =
+                WalletSaver::new(wallet, pool_address.clone(), cluster.clone(), clock.clone());
+            tasks.spawn(saver.run());
         }
         Ok(Self {
             network,
-            pool_address: config::pool_address_of(&config)?,
+            pool_address,
             clock,
             now_ms,
             launcher,

@@ -7,7 +7,7 @@ use raftpool_config::ConfigError;
 use raftpool_ledger::text::{ago, pluralize};
 use raftpool_monero_chain::daemon::Info;
 use raftpool_monero_chain::daemon_set::{Health, LAG_BLOCKS_MAX, MemberStatus, STALL_TIMEOUT};
-use raftpool_monero_chain::wallet::code::NOT_OPEN;
+use raftpool_monero_chain::wallet::{Balance, Output, code::NOT_OPEN};
 use raftpool_monero_chain::{
     Address, ChainError, Daemon, DaemonSet, Failure, TransportError, Wallet,
 };
@@ -166,19 +166,15 @@ async fn check_wallet(
     }
     client.check_can_sign().await?;
     client.view_key().await?;
-    client.unspent_outputs().await?;
     if let Err(error) = refresh(client).await {
         let advice = "check the wallet's --daemon-address and --daemon-login, and that its version \
                       is as new as the daemon's";
         return Ok(Finding::problem("wallet", error.to_string(), advice));
     }
-    let currency = raftpool_monero_chain::coin().params.currency;
     let balance = client.balance().await?;
-    let summary = format!(
-        "{name}: {}, of which {} is unlocked",
-        currency.amount(balance.total_atomic),
-        currency.amount(balance.unlocked_atomic)
-    );
+    let mut frozen = client.unspent_outputs().await?;
+    frozen.retain(|output| output.is_frozen);
+    let summary = format!("{name}: {}", describe_funds(balance, &frozen));
     let scanned = client.tip_height().await?;
     let behind = tip.map_or(0, |tip| tip.saturating_sub(scanned));
     Ok(if behind > LAG_BLOCKS_MAX {
@@ -193,6 +189,23 @@ async fn check_wallet(
     } else {
         Finding::fine("wallet", summary)
     })
+}
+
+/// The wallet's own balance omits its frozen outputs.
+fn describe_funds(mut balance: Balance, frozen: &[Output]) -> String {
+    let currency = raftpool_monero_chain::coin().params.currency;
+    for output in frozen {
+        let unlocked_atomic = if output.is_unlocked { output.amount_atomic } else { 0 };
+        balance.total_atomic = balance.total_atomic.saturating_add(output.amount_atomic);
+        balance.unlocked_atomic = balance.unlocked_atomic.saturating_add(unlocked_atomic);
+    }
+    let total = currency.amount(balance.total_atomic);
+    let funds =
+        format!("{total}, of which {} is unlocked", currency.amount(balance.unlocked_atomic));
+    match frozen.len() {
+        0 => funds,
+        count => format!("{funds} (frozen outputs, which its own balance omits: {count})"),
+    }
 }
 
 /// Retries once, because a wallet's first call to a restarted daemon fails.
@@ -232,6 +245,24 @@ mod tests {
     use raftpool_adapter::finding::format_findings;
 
     use super::*;
+
+    #[test]
+    fn funds_include_frozen_outputs() {
+        use raftpool_monero_chain::{Hash, KeyImage};
+        const XMR: u64 = 1_000_000_000_000;
+        let output = |amount_atomic, is_unlocked| Output {
+            key_image: KeyImage([0; 32]),
+            amount_atomic,
+            tx_hash: Hash([0; 32]),
+            height: 1,
+            is_unlocked,
+            is_frozen: true,
+        };
+        let balance = Balance { total_atomic: 2 * XMR, unlocked_atomic: XMR, blocks_to_unlock: 0 };
+        let text = describe_funds(balance, &[output(3 * XMR, true), output(4 * XMR, false)]);
+        assert!(text.starts_with('9') && text.contains("of which 4"), "{text}");
+        assert!(text.ends_with("omits: 2)"), "{text}");
+    }
 
     #[test]
     fn daemon_is_fine_only_if_it_is_level_with_its_peers() {

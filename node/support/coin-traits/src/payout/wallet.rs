@@ -28,7 +28,7 @@ pub trait Wallet: Send + Sync + 'static {
     /// mempool.
     fn balance_atomic(&self) -> BoxFuture<'_, Result<u64, WalletError>>;
 
-    /// Undoes the effects of earlier builds, such as cached transactions or frozen outputs.
+    /// Undoes the effects of earlier builds, such as cached transactions.
     fn forget_unsent(&self) -> BoxFuture<'_, Result<(), WalletError>>;
 
     /// Returns the executed outgoing transactions starting at nonce `from`, or at topoheight `from`

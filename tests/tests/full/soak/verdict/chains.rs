@@ -50,8 +50,9 @@ impl ChainFunds {
         let mut sent = wallet.transfers(0..=wallet.tip_height().await?).await?;
         sent.retain(|transfer| transfer.kind == TransferKind::Out);
         let received = stage.monero.payees.received().await?.into_iter();
+        let outputs = wallet.unspent_outputs().await?;
         Ok(Self {
-            wallet: wallet.balance().await?.total_atomic.into(),
+            wallet: outputs.iter().map(|output| u128::from(output.amount_atomic)).sum(),
             received: received.map(|(address, amount)| (address, amount.into())).collect(),
             transactions: sent.iter().map(|transfer| transfer.id.to_string()).collect(),
             network_fees: sent.iter().map(|transfer| u128::from(transfer.fee_atomic)).sum(),

@@ -22,6 +22,7 @@ use tokio::time::{Instant, sleep};
 
 use super::ledger::Ledger;
 use super::lending::Lender;
+use crate::local::THAWED_OUTPUTS;
 use crate::{LocalWallet, MoneroPayouts, Priority, WalletPeers, WalletServer};
 
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -322,7 +323,8 @@ impl PayoutFixture {
         self.pool.client().refresh().await?;
         let wallet = self.wallet.execute(crate::link::Call::Spends(0)).await?;
         assert_eq!(wallet.as_array().map(Vec::len), Some(confirmed.count()));
-        assert!(!self.has_frozen_outputs().await?);
+        let is_small = self.pool.client().all_outputs().await?.len() <= THAWED_OUTPUTS;
+        assert!(!(is_small && self.has_frozen_outputs().await?));
         Ok(())
     }
 

@@ -111,7 +111,11 @@ async fn real_wallet_signs_one_limit_a_day_despite_withholding_restarts_and_a_se
     chain.generate(BLOCKS_FOR_RINGS, wallet.address()).await?;
     let (ledger, client) = (Ledger::new(wallet.address()), wallet.client());
     client.refresh().await?;
-    let funds = client.strict_balance_atomic().await?;
+    let funds = async || {
+        let outputs = client.unspent_outputs().await?;
+        anyhow::Ok(outputs.iter().map(|output| output.amount_atomic).sum::<u64>())
+    };
+    let before = funds().await?;
     let [first, second, third] = forge(&ledger, client).await?;
     let daemons = DaemonSet::new(Network::Regtest, vec![chain.client().clone()]);
     daemons.poll().await;
@@ -141,7 +145,7 @@ async fn real_wallet_signs_one_limit_a_day_despite_withholding_restarts_and_a_se
     }
     chain.generate(1, &address(0)).await?;
     client.refresh().await?;
-    let left = LIMIT - (funds - client.strict_balance_atomic().await?);
+    let left = LIMIT - (before - funds().await?);
     let new_host = Host::at(now_ms);
     assert_eq!(left_at_rejection(&start(&new_host, Some(new_host.limit())), &third).await, left);
     // Each payout counts once, with the highest of its fees.

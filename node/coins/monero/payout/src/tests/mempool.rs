@@ -2,6 +2,7 @@
 //! (guarantees P3 and P4).
 
 mod fake;
+mod frozen;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

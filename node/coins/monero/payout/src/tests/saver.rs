@@ -12,8 +12,8 @@ use tokio::sync::Notify;
 
 use super::XMR;
 use super::ledger::Ledger;
-use crate::link::Call;
-use crate::{LocalWallet, WalletSaver};
+use crate::link::{BuildOrder, Call};
+use crate::{LocalWallet, Priority, WalletSaver};
 
 /// A wallet that counts its saves, and hangs in any other call.
 #[derive(Default)]
@@ -45,7 +45,8 @@ impl Transport for FakeWallet {
 
 fn saver_of(client: Wallet, ledger: &Ledger) -> (LocalWallet, WalletSaver) {
     let wallet = LocalWallet::new(client, DaemonSet::new(Network::Regtest, Vec::new()));
-    (wallet.clone(), WalletSaver::new(wallet, ledger.cluster(), ledger.clock.clone()))
+    let (address, clock) = (regtest::address(0), ledger.clock.clone());
+    (wallet.clone(), WalletSaver::new(wallet, address, ledger.cluster(), clock))
 }
 
 #[tokio::test]
@@ -69,7 +70,8 @@ async fn saving_gives_way_to_payouts_but_not_for_more_than_an_hour() {
     assert_eq!(saves_in(40).await, 0, "while a payout is unsigned");
     ledger.pause(true);
     assert_eq!(saves_in(1).await, 1, "while payouts are paused");
-    tokio::spawn(async move { wallet.execute(Call::Thaw).await });
+    let order = BuildOrder::from_payout(&ledger.open_payouts()[0], Priority::Low);
+    tokio::spawn(async move { wallet.execute(Call::Build(order)).await });
     fake.hanging.notified().await;
     assert_eq!(saves_in(100).await, 0, "during a build");
 }

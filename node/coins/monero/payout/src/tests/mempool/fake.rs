@@ -12,6 +12,8 @@ use serde_json::{Value, json};
 
 /// The height of the first block after the wallet's funding.
 const START_HEIGHT: u64 = 100;
+/// The amount of each of [`State::small`].
+pub(super) const SMALL_ATOMIC: u64 = 10_000_000_000;
 
 /// A transaction with one input. Its number is also that of its change.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,6 +55,10 @@ pub(super) struct State {
     /// The outputs that the latest build could spend.
     pub(super) offered: Vec<u8>,
     pub(super) full_listings: usize,
+    /// Further outputs, which all have the number 0 and are never spent, and whether each is frozen.
+    pub(super) small: Vec<bool>,
+    /// The methods that the wallet was called with.
+    pub(super) calls: Vec<String>,
 }
 
 impl State {
@@ -68,6 +74,7 @@ impl State {
             self.outputs.remove(&transaction.number);
             self.mempool.retain(|other| other.input != transaction.number);
             self.mark(transaction.input, Mark::Unspent);
+            self.outputs.entry(transaction.input).and_modify(|output| output.is_frozen = false);
         }
         self.mempool.extend(undone);
         self.blocks.extend([Vec::new(), Vec::new()]);
@@ -112,6 +119,15 @@ impl State {
     pub(super) fn status(&self, number: u8) -> u8 {
         let spends = |block: &Vec<Transaction>| block.iter().any(|it| it.input == number);
         if self.blocks.iter().any(spends) { 1 } else { 2 * u8::from(spends(&self.mempool)) }
+    }
+
+    pub(super) fn frozen_outputs(&self) -> usize {
+        let flags = self.outputs.values().map(|it| it.is_frozen).chain(self.small.iter().copied());
+        flags.filter(|is_frozen| *is_frozen).count()
+    }
+
+    fn thawed_small_outputs(&self) -> usize {
+        self.small.iter().filter(|is_frozen| !**is_frozen).count()
     }
 
     fn receive(&mut self, number: u8, amount_atomic: u64, height: u64) {
@@ -162,6 +178,7 @@ impl State {
     fn respond_as_wallet(&mut self, method: &str, params: &Value) -> Value {
         let error = |code: i64| json!({"error": {"code": code, "message": "denied"}});
         let mut result = json!({});
+        self.calls.push(method.to_owned());
         match method {
             "describe_transfer" => {}
             "get_address" => result["address"] = pool_keys()["pool"].take(),
@@ -175,17 +192,28 @@ impl State {
             "get_balance" => {
                 let counted = self.outputs.values().filter(|it| it.mark != Mark::Spent);
                 let amounts = counted.filter(|it| !it.is_frozen).map(|it| it.amount_atomic);
-                result["balance"] = json!(amounts.sum::<u64>());
+                let small_atomic = self.thawed_small_outputs() as u64 * SMALL_ATOMIC;
+                result["balance"] = json!(amounts.sum::<u64>() + small_atomic);
             }
             "freeze" | "thaw" => {
-                let output = self.outputs.get_mut(&number(&params["key_image"]));
-                output.unwrap().is_frozen = method == "freeze";
+                let Hash(bytes) = params["key_image"].as_str().unwrap().parse::<Hash>().unwrap();
+                let flag = match bytes {
+                    [0, high, low, ..] => {
+                        self.small.get_mut(usize::from(u16::from_be_bytes([high, low])))
+                    }
+                    [number, ..] => self.outputs.get_mut(&number).map(|it| &mut it.is_frozen),
+                };
+                let Some(flag) = flag else {
+                    return error(-1);
+                };
+                *flag = method == "freeze";
             }
             "rescan_spent" if self.distrusts_daemon => return error(-1),
             "rescan_spent" => self.rescan_spent(),
             "transfer" => {
                 let usable = self.outputs.iter().filter(|(_, it)| it.mark == Mark::Unspent);
                 self.offered = usable.filter(|(_, it)| !it.is_frozen).map(|(n, _)| *n).collect();
+                self.offered.extend(vec![0; self.thawed_small_outputs()]);
                 return error(code::NO_DAEMON_CONNECTION);
             }
             _ => panic!("unexpected call {method}"),
@@ -206,13 +234,21 @@ impl State {
     fn list(&mut self, is_full: bool) -> Value {
         self.full_listings += usize::from(is_full);
         let listed = self.outputs.iter().filter(|(_, it)| is_full || it.mark == Mark::Unspent);
-        Value::from_iter(listed.map(|(number, output)| {
+        let entry = |id: [u8; 32], amount_atomic: u64, height: u64, is_frozen: bool| {
+            let id = hex::encode(id);
             json!({
-                "key_image": KeyImage([*number; 32]), "tx_hash": Hash([*number; 32]),
-                "amount": output.amount_atomic, "block_height": output.height,
-                "unlocked": true, "frozen": output.is_frozen,
+                "key_image": id, "tx_hash": id, "amount": amount_atomic, "block_height": height,
+                "unlocked": true, "frozen": is_frozen,
             })
-        }))
+        };
+        let listed =
+            listed.map(|(n, it)| entry([*n; 32], it.amount_atomic, it.height, it.is_frozen));
+        let small = self.small.iter().zip(0_u16..).map(|(is_frozen, index)| {
+            let mut id = [0; 32];
+            id[1..3].copy_from_slice(&index.to_be_bytes());
+            entry(id, SMALL_ATOMIC, 2, *is_frozen)
+        });
+        Value::from_iter(listed.chain(small))
     }
 
     /// The history has the funding, but no mined payouts.
