@@ -11,6 +11,10 @@ use crate::fixtures::health::{run_command, wait_until_serving};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn daemon_with_a_bootstrap_node_counts_as_not_synchronized() -> Result<()> {
+    if !RegtestDaemon::can_bootstrap().await {
+        // The fault cannot occur with this release.
+        return Ok(());
+    }
     let directory = tempfile::tempdir()?;
     let root = directory.path();
     let stranger = RegtestDaemon::start(&root.join("stranger")).await?;

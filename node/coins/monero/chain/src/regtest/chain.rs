@@ -7,7 +7,7 @@ use serde::{Deserialize, de::IgnoredAny};
 use serde_json::json;
 
 use super::RegtestError::{self, Impossible};
-use super::process::{Process, free_port};
+use super::process::{Process, free_port, has_option};
 use super::wait_for;
 use crate::daemon::TransactionStatus;
 use crate::template::{ExtraNonce, Nonce, RawTemplate};
@@ -33,6 +33,11 @@ impl RegtestDaemon {
     pub async fn start(directory: &Path) -> Result<Self, RegtestError> {
         let process = Process::start("monerod", directory, arguments(1)?).await?;
         Ok(Self { client: Daemon::new(process.transport()), process, difficulty: 1 })
+    }
+
+    /// Returns whether [`Self::start_bootstrapping`] works. Monero 0.19 has no bootstrap nodes.
+    pub async fn can_bootstrap() -> bool {
+        has_option("monerod", "--bootstrap-daemon-address").await
     }
 
     /// Starts a daemon that passes calls on to `other`, which must be more than ten blocks ahead. A

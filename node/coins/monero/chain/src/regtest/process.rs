@@ -135,6 +135,12 @@ impl Drop for Process {
     }
 }
 
+/// Returns whether the program's help lists an option. A missing program is reported at its start.
+pub(super) async fn has_option(program: &'static str, option: &str) -> bool {
+    let help = tokio::task::spawn_blocking(move || Command::new(program).arg("--help").output());
+    matches!(help.await, Ok(Ok(help)) if String::from_utf8_lossy(&help.stdout).contains(option))
+}
+
 /// Spawns the child from a dedicated thread that lives as long as the child, because the kernel
 /// sends the parent-death signal when the spawning *thread* exits.
 fn spawn(mut command: Command) -> io::Result<Running> {

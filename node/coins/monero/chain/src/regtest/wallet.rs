@@ -2,12 +2,13 @@
 
 mod variants;
 
-use std::{collections::BTreeMap, fs, path::Path, process::Command, sync::LazyLock};
+use std::{collections::BTreeMap, fs, path::Path};
 
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{RegtestDaemon, RegtestError, process::Process};
+use super::process::{Process, has_option};
+use super::{RegtestDaemon, RegtestError};
 use crate::{Address, Hash, Login, Network, Wallet};
 
 const PROGRAM: &str = "monero-wallet-rpc";
@@ -43,7 +44,10 @@ impl RegtestWallet {
         if process.directory.join(KEYS_FILE).exists() {
             open(&client).await?;
         } else {
-            let params = json!({"filename": FILE, "password": "", "language": "English"});
+            // A wallet that is restored from a Polyseed, the default from 0.19 on, takes the height 0
+            // for a request to estimate one from mainnet's.
+            let params =
+                json!({"filename": FILE, "password": "", "language": "English", "polyseed": false});
             client.command("create_wallet", params).await?;
         }
         Self::new(process, client).await
@@ -203,23 +207,12 @@ async fn launch(
     let mut arguments = fixed.map(String::from).to_vec();
     arguments.push(format!("--daemon-address=127.0.0.1:{}", daemon.port()));
     arguments.push(format!("--daemon-login={username}:{password}"));
-    let has_option = tokio::task::spawn_blocking(has_any_fork_option).await;
-    if has_option.map_err(std::io::Error::other)? {
+    if has_option(PROGRAM, ANY_FORK_OPTION).await {
         arguments.push(ANY_FORK_OPTION.to_owned());
     }
     let process = Process::start(PROGRAM, directory, arguments).await?;
     let client = Wallet::new(process.transport(), Network::Regtest);
     Ok((process, client))
-}
-
-/// Returns whether the wallet supports [`ANY_FORK_OPTION`]. A missing binary is reported later, at
-/// startup.
-fn has_any_fork_option() -> bool {
-    static IS_LISTED: LazyLock<bool> = LazyLock::new(|| {
-        let help = Command::new(PROGRAM).arg("--help").output();
-        help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains(ANY_FORK_OPTION))
-    });
-    *IS_LISTED
 }
 
 async fn open(client: &Wallet) -> Result<(), RegtestError> {

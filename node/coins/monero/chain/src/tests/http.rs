@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode};
-use axum::{Router, routing::post};
+use axum::{Router, response::AppendHeaders, routing::post};
 use tokio::net::{TcpListener, TcpSocket};
 
 use crate::transport::{Bytes, Login, RESPONSE_BYTES_MAX};
@@ -67,6 +67,34 @@ async fn proxy_with_basic_authentication_gets_only_the_login_in_the_url() -> any
     let direct =
         HttpTransport::new(&format!("http://{host}"), Some(login), Duration::from_secs(30))?;
     assert_eq!(direct.post("/", Bytes::new()).await, denied);
+    Ok(())
+}
+
+/// Monero 0.18 offers only MD5, and 0.19 with `--disable-md5` only SHA-256.
+#[tokio::test]
+async fn login_works_with_either_digest() -> anyhow::Result<()> {
+    for (algorithm, expected) in [
+        ("MD5", "534c17765fe287ada5a5e153e13e9e77"),
+        ("SHA-256", "ce4de0cb75435a54777f7d14118f687e3e5f30369dcbe68daa33a8ea463b9bb5"),
+    ] {
+        let server = move |headers: HeaderMap| async move {
+            if let Some(login) = headers.get("authorization") {
+                return Ok(login.to_str().unwrap().to_owned());
+            }
+            let offer = |suffix| {
+                let fields = r#"realm="monero-rpc",nonce="c2FsdA==",stale=false"#;
+                let offer = format!(r#"Digest qop="auth",algorithm={algorithm}{suffix},{fields}"#);
+                ("www-authenticate", offer)
+            };
+            Err((StatusCode::UNAUTHORIZED, AppendHeaders([offer(""), offer("-sess")])))
+        };
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        let url = format!("http://pool:secret@{}", listener.local_addr()?);
+        tokio::spawn(axum::serve(listener, Router::new().route("/", post(server))).into_future());
+        let login = String::from_utf8(call(&url, "/").await?.to_vec())?;
+        assert!(login.contains(&format!("algorithm={algorithm},")), "{login}");
+        assert!(login.ends_with(&format!("response=\"{expected}\"")), "{login}");
+    }
     Ok(())
 }
 
