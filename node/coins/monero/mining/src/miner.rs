@@ -19,7 +19,7 @@ use crate::messages::from_hex;
 use crate::work::NONCE_OFFSET;
 
 const LINE_BYTES_MAX: usize = 16 * 1024;
-/// Matches XMRig's timeout.
+/// Matches XMRig's timeout, which does not work in 6.26 and 6.27.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
 

@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
+use raftpool_ledger::testing::Fault;
 use serde_json::{Value, json};
 
 use crate::harness::{
@@ -175,6 +176,31 @@ async fn a_node_that_cannot_commit_redirects_its_miners_and_rejects_logins() {
     assert_error(&socket.read().await, "cannot store shares");
     assert_eq!(socket.read().await, Value::Null);
     assert_error(&pool.socket().await.read().await, "cannot store shares");
+}
+
+/// Like XMRig 6.26 and 6.27, this rig leaves a node only when its connection ends (guarantee P6).
+#[tokio::test]
+async fn a_rig_without_a_response_timeout_is_disconnected_while_its_share_is_pending() {
+    let pool = Pool::start().await;
+    let mut rig = pool.socket().await;
+    let login = rig.call("login", json!({"login": format!("{MINER}+1")})).await;
+    pool.memory.fail_next(usize::from(u16::MAX), Fault::UnknownLost);
+    let share = json!({"job_id": login["result"]["job"]["job_id"], "nonce": "00000000"});
+    rig.send(&json!({"id": 2, "method": "submit", "params": share}).to_string()).await;
+    assert_eq!(rig.call("keepalived", json!({})).await["result"]["status"], "KEEPALIVED");
+    let no_leader = || std::future::ready(Err("no leader".to_owned()));
+    tokio::select! {
+        () = pool.availability.monitor(no_leader, || Ok(())) => {}
+        _ = pool.availability.until_unavailable() => {}
+    }
+    // XMRig only logs an error, so the rig reads on until the end of the stream.
+    loop {
+        let message = rig.read().await;
+        if message.is_null() {
+            break;
+        }
+        assert!(message["result"].is_null(), "{message}");
+    }
 }
 
 #[tokio::test]
