@@ -43,6 +43,8 @@ pub(crate) struct Login {
     pub(crate) agent: String,
     /// Empty if the miner lists none.
     pub(crate) algorithms: Vec<String>,
+    /// Whether the miner wants to build blocks from its own daemon's templates.
+    pub(crate) is_self_select: bool,
 }
 
 impl Login {
@@ -113,6 +115,7 @@ fn login(params: &Value) -> Login {
             Value::Array(names) => names.iter().filter_map(text).collect(),
             name => text(name).into_iter().collect(),
         },
+        is_self_select: params["mode"] == "self-select",
     }
 }
 

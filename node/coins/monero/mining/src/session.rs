@@ -216,6 +216,12 @@ impl Session {
             let message = format!("unsupported algorithm: Monero requires {name}");
             return Err(RequestRejection::other(message).with_kind(RejectionKind::Algorithm));
         }
+        // In that mode, XMRig rejects an ordinary job with nothing but an error code.
+        if login.is_self_select {
+            return Err(RequestRejection::other(
+                "this pool does not support self-select: remove --self-select from the miner's options",
+            ));
+        }
         let (worker, password) = (login.rig_id.as_deref(), login.password.as_deref());
         if let Some(again) = context.authorize_again(&login.user, worker, password, &self.client) {
             return again;

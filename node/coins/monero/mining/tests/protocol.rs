@@ -99,6 +99,16 @@ async fn rejected_login_reports_cause_and_disconnects() {
 }
 
 #[tokio::test]
+async fn a_self_select_login_is_told_to_remove_the_option_and_can_then_mine() {
+    let pool = Pool::start().await;
+    let mut socket = pool.socket().await;
+    let login = socket.call("login", json!({"login": MINER, "mode": "self-select"})).await;
+    assert_error(&login, "remove --self-select");
+    assert_eq!(socket.read().await, Value::Null);
+    pool.connect(1).await.unwrap().mine_share().await.unwrap();
+}
+
+#[tokio::test]
 async fn an_integrated_address_of_another_wallet_can_mine() {
     let pool = Pool::start_with(|_, monero| {
         let other = raftpool_monero_chain::Address::parse(MINER, monero.network);
