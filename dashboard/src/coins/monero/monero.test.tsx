@@ -103,6 +103,7 @@ test("a password is reset with a Monero wallet", async () => {
   fireEvent.click(screen.getByRole("button", { name: "Get message to sign" }));
   await type("Signature", SIGNATURE);
   expect(document.body.textContent).toContain("printf %s 'Ann'\\''s reset' > message.txt");
+  expect(document.body.textContent).toMatch(/Trezor.*cannot sign.*ask the pool operator/);
   fireEvent.submit(screen.getByLabelText("Signature"));
   await type("New password", "kettle marble orbit seventeen");
   fireEvent.submit(screen.getByLabelText("New password"));

@@ -17,6 +17,7 @@ function Steps({ text, options, form }: SigningProps) {
       <div className="flex flex-col gap-3">
         {options}
         <p className="text-sm text-muted">{setup.gui}</p>
+        <p className="text-sm text-muted">{setup.hardware}</p>
         <Disclosure title={signing.onCommandLine}>
           <div className="flex flex-col gap-3">
             <p className="text-sm text-muted">{setup.file}</p>

@@ -23,9 +23,10 @@ pub enum SignatureError {
          spend key"
     )]
     ViewKey,
-    /// Signed for a different message or address.
+    /// Signed for a different message or address, or by a wallet whose spend key is on a device.
     #[error(
-        "the signature does not match this message and address; a subaddress must sign for itself"
+        "the signature does not match this message and address; a subaddress must sign for itself, \
+         and a hardware wallet such as Trezor cannot sign: in that case, ask the pool operator"
     )]
     Mismatch,
 }

@@ -75,6 +75,7 @@ fn only_the_spend_key_proves_ownership() {
             assert_eq!(verify_signature(&integrated, message, signature), expected);
         }
         let mismatch = Err(SignatureError::Mismatch);
+        assert!(SignatureError::Mismatch.to_string().contains("Trezor cannot sign"));
         assert_eq!(verify_signature(&address, b"other", signature), mismatch);
         assert_eq!(verify_signature(&regtest::address(1), message, signature), mismatch);
         let malformed = Err(SignatureError::Malformed);
