@@ -219,7 +219,7 @@ impl Session {
         // In that mode, XMRig rejects an ordinary job with nothing but an error code.
         if login.is_self_select {
             return Err(RequestRejection::other(
-                "this pool does not support self-select: remove --self-select from the miner's options",
+                "this pool does not support self-select: remove --self-select from the miner",
             ));
         }
         let (worker, password) = (login.rig_id.as_deref(), login.password.as_deref());

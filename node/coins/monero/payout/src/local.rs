@@ -24,8 +24,8 @@ use crate::unspent::UnspentOutputs;
 
 /// Number of outputs that are thawed between builds. A wallet with no more shows its whole balance.
 pub(crate) const THAWED_OUTPUTS: usize = 16;
-/// Maximum number of flags that a build changes first, so that it is not taken for one that hangs on
-/// a payee. It leaves room for the inputs of two payouts, and for new outputs.
+/// Maximum number of flags that a build changes first, so that it is not taken for one that hangs
+/// on a payee. It leaves room for the inputs of two payouts, and for new outputs.
 const BUILD_FLAGS_MAX: usize = 300;
 
 /// A pool wallet used only by this process. Clones share their state.
@@ -75,8 +75,8 @@ impl LocalWallet {
         self.build_lock.try_lock().is_ok().then_some(&self.client)
     }
 
-    /// Thaws the `count` largest outputs and freezes all others, as long as `is_wanted`. Builds take
-    /// their turn between any two changes.
+    /// Thaws the `count` largest outputs and freezes all others, as long as `is_wanted`. Builds
+    /// take their turn between any two changes.
     pub(crate) async fn thaw_only_largest(
         &self,
         count: usize,
@@ -201,7 +201,7 @@ impl LocalWallet {
         let changes = flag_changes(&listed, &inputs);
         if changes.len() > BUILD_FLAGS_MAX {
             return Err(unavailable(format!(
-                "the node must first freeze {} more of the wallet's outputs, which it does by itself",
+                "the node must first freeze {} more of the wallet's outputs, and does so by itself",
                 changes.len()
             )));
         }

@@ -3,8 +3,8 @@
 //!
 //! A wallet serves one call at a time, so it is saved while no payout needs it.
 //!
-//! Its smaller outputs are frozen ahead of time, so that no payout waits for that, not even the first
-//! one of a new leader. They are thawed during a pause, in which the operator may send the funds.
+//! Its smaller outputs are frozen ahead of time, so that no payout waits for that, not even the
+//! first of a new leader. They are thawed during a pause, in which the operator may send the funds.
 
 use std::sync::Arc;
 use std::time::Duration;

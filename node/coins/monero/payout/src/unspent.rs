@@ -103,7 +103,7 @@ impl UnspentOutputs {
         Ok(())
     }
 
-    /// Brings `previous` up to date, or returns `false` if the responses do not belong to one height.
+    /// Brings `previous` up to date, or returns `false` if the responses are of different heights.
     async fn update(&mut self) -> Result<bool, WalletError> {
         let height = self.client.tip_height().await.map_err(wallet_error)?;
         if let Some(state) = self.reusable_at

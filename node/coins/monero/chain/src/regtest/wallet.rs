@@ -44,8 +44,8 @@ impl RegtestWallet {
         if process.directory.join(KEYS_FILE).exists() {
             open(&client).await?;
         } else {
-            // A wallet that is restored from a Polyseed, the default from 0.19 on, takes the height 0
-            // for a request to estimate one from mainnet's.
+            // A wallet that is restored from a Polyseed, the default from 0.19 on, takes the
+            // height 0 for a request to estimate one from mainnet's.
             let params =
                 json!({"filename": FILE, "password": "", "language": "English", "polyseed": false});
             client.command("create_wallet", params).await?;

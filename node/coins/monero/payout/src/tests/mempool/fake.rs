@@ -55,7 +55,7 @@ pub(super) struct State {
     /// The outputs that the latest build could spend.
     pub(super) offered: Vec<u8>,
     pub(super) full_listings: usize,
-    /// Further outputs, which all have the number 0 and are never spent, and whether each is frozen.
+    /// Further outputs, which have the number 0 and are never spent, and whether each is frozen.
     pub(super) small: Vec<bool>,
     /// The methods that the wallet was called with.
     pub(super) calls: Vec<String>,
