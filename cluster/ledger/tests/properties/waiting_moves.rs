@@ -56,7 +56,8 @@ struct Model {
 impl Model {
     fn new() -> Self {
         let fee_recipients_bps = [("company".to_owned(), 10_000)].into();
-        let settings = Settings { fee_recipients_bps, ..sample_settings() };
+        let settings =
+            Settings { fee_recipients_bps, payout_threshold_atomic: 1, ..sample_settings() };
         let mut pool = with_operators(COMMAND_VERSION, settings);
         pool.apply_ok(create_user(12, "carol", Role::Owner));
         pool.apply_ok(move_funds(Account::Deposits, Account::Reserve, 100 * COIN));
@@ -136,7 +137,8 @@ impl Model {
     }
 
     fn pay(&mut self) {
-        let due = self.pool.view().payable(1, 10).unwrap();
+        // A payout's unused fee budget is too small for another one.
+        let due = self.pool.view().payable(1_000, 10).unwrap();
         if due.is_empty() {
             return;
         }

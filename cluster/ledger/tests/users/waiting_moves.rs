@@ -28,7 +28,7 @@ fn new_pool() -> TestLedger {
 
 /// Returns what the next payout may take from an address.
 fn payable(pool: &TestLedger, address: &str) -> u64 {
-    let due = pool.view().payable(1, 100).unwrap();
+    let due = pool.view().in_coin(pool.coin, |view| view.payable(1, 100)).unwrap();
     due.into_iter().find(|it| it.0 == address).map_or(0, |it| it.1)
 }
 
@@ -327,7 +327,7 @@ fn an_operator_cannot_be_removed_unnoticed() {
 fn a_restore_starts_the_wait_again() {
     let mut pool = new_pool();
     give(&mut pool, "own", COIN);
-    pool.advance(WAIT_MS);
+    pool.now_ms += WAIT_MS;
     let restore =
         RecordRestore { version: COMMAND_VERSION, reason: "test".into(), ..Default::default() };
     pool.apply_ok(Body::RecordRestore(restore));

@@ -141,5 +141,8 @@ fn an_approval_does_not_cover_funds_that_an_operator_has_moved_since() {
     ledger.apply_ok(log_in(3, CredentialKind::PanelSession, "panel"));
     let movement = move_miner_funds(Account::Reserve, Account::Mature, "a", COIN);
     ledger.apply_ok(as_operator("panel", movement));
+    let confirmation = confirm_move(ledger.index);
+    assert!(!awaits_approval(&next_sale(&mut ledger.clone())), "waiting funds are not sold");
+    ledger.apply_ok(confirmation);
     assert!(awaits_approval(&next_sale(&mut ledger)));
 }
