@@ -32,8 +32,13 @@ fn solo_block(number: u8, miner: &str) -> Body {
 }
 
 fn payable(ledger: &TestLedger) -> BTreeMap<String, u64> {
-    let threshold_atomic = ledger.view().settings().unwrap().unwrap().payout_threshold_atomic;
-    ledger.view().payable(threshold_atomic, 10_000).unwrap().into_iter().collect()
+    let threshold_atomic = in_effect(ledger).payout_threshold_atomic;
+    let payable = ledger.view().in_coin(ledger.coin, |view| view.payable(threshold_atomic, 10_000));
+    payable.unwrap().into_iter().collect()
+}
+
+fn in_effect(ledger: &TestLedger) -> Settings {
+    ledger.view().in_coin(ledger.coin, |view| view.settings()).unwrap().unwrap()
 }
 
 /// Pays whole balances in a transaction without a fee.
@@ -144,7 +149,8 @@ fn settings_of_a_closed_coin_take_effect_when_it_reopens() {
     let mut ledger = TestLedger::new();
     ledger.apply_ok(change_settings(open_settings()));
     ledger.apply_ok(deposit("a", 10));
-    ledger.apply_ok(move_funds(Account::Deposits, Account::FeesPplns, 500));
+    ledger.apply_ok(deposit("b", 500));
+    ledger.apply_ok(move_miner_funds(Account::Mature, Account::FeesPplns, "b", 500));
     ledger.apply_ok(close_coin(true));
     let recipients = [("heir".to_owned(), 10_000)].into();
     let mut chosen = Settings { fee_recipients_bps: recipients, ..open_settings() };
@@ -178,7 +184,7 @@ fn finalization_repairs_each_coin_that_was_closed_before() {
         let chosen = Settings {
             payout_threshold_atomic: THRESHOLD,
             fee_recipients_bps: open_settings().fee_recipients_bps,
-            ..ledger.view().settings().unwrap().unwrap()
+            ..in_effect(&ledger)
         };
         ledger.apply_ok(change_settings(chosen.clone()));
         ledger.apply_ok(deposit("a", 10));
@@ -189,10 +195,11 @@ fn finalization_repairs_each_coin_that_was_closed_before() {
         }
         ledger.apply_ok(finalize_at(version, 1));
         assert_eq!(payable(&ledger), [("a".to_owned(), 10)].into());
-        assert_eq!(ledger.view().stored_settings().unwrap(), Some(chosen.clone()));
+        let stored = ledger.view().in_coin(coin, |view| view.stored_settings());
+        assert_eq!(stored.unwrap(), Some(chosen.clone()));
         assert_eq!(verify(&ledger.state).unwrap(), []);
         ledger.apply_ok(close_coin(false));
-        assert_eq!(ledger.view().settings().unwrap(), Some(chosen));
+        assert_eq!(in_effect(&ledger), chosen);
     }
 }
 

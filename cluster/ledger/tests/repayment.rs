@@ -65,7 +65,12 @@ impl Pool {
     }
 
     fn pause_at(&self, time_ms: u64, paused: bool) {
-        self.done_at(time_ms, set_paused(paused, "test"));
+        if paused {
+            return self.done_at(time_ms, set_paused(true, "test"));
+        }
+        for pause in self.view(|view| view.pauses()) {
+            self.done_at(time_ms, end_pause(pause.id));
+        }
     }
 
     /// Pays a balance with a payout of the ledger's own.

@@ -22,7 +22,7 @@ impl TestLedger {
             reason: "restored".into(),
             ..RecordRestore::default()
         }));
-        self.apply_ok(pause(true));
+        self.apply_ok(pause_for_restore());
     }
 
     /// Reconciles one lost payout without a fee.
@@ -44,14 +44,14 @@ impl TestLedger {
             stable_height: 0,
             reason: "test".into(),
         }));
-        self.apply_ok(pause(false));
+        self.resume();
     }
 }
 
-fn pause(paused: bool) -> Body {
+fn pause_for_restore() -> Body {
     Body::PausePayouts(PausePayouts {
-        paused,
-        until_reconciled: paused,
+        paused: true,
+        until_reconciled: true,
         reason: "test".into(),
         ..PausePayouts::default()
     })

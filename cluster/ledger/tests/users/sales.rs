@@ -104,7 +104,7 @@ fn reconcile_and_resume(ledger: &mut TestLedger) {
         ledger.apply_ok(reconcile_gateway(provider, ledger.now_ms, &[]));
         ledger.apply_ok(pause_gateway(provider, false));
     }
-    ledger.apply_ok(resume_payouts());
+    ledger.resume();
 }
 
 #[test]
@@ -342,7 +342,7 @@ fn waiver_unblocks_only_payouts_and_restore_drops_pending_destinations() {
     ledger.apply_ok(waive_reconciliation(Paypal));
     ledger.assert_invalid(resume_payouts(), "paused");
     ledger.apply_ok(waive_reconciliation(Stripe));
-    ledger.apply_ok(resume_payouts());
+    ledger.resume();
     ledger.assert_invalid(pause_gateway(Paypal, false), "paused");
 }
 

@@ -51,7 +51,7 @@ fn a_balance_that_was_paid_again_after_a_waiver_is_owed() {
     ledger.apply_ok(waive_reconciliation(Paypal));
     ledger.apply_ok(reconcile_gateway(Stripe, ledger.now_ms, &[]));
     ledger.apply_ok(pause_gateway(Stripe, false));
-    ledger.apply_ok(resume_payouts());
+    ledger.resume();
     ledger.log_in("v");
     ledger.apply_ok(sample_destination("v", "a", Stripe, 8));
     ledger.apply_ok(sign_destination("a", 8));
