@@ -7,7 +7,7 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use raftpool_monero_chain::transport::{BoxFuture, Bytes};
 use raftpool_monero_chain::wallet::code;
-use raftpool_monero_chain::{Daemon, Hash, KeyImage, Network, Transport, TransportError, Wallet};
+use raftpool_monero_chain::{Daemon, Hash, Network, Transport, TransportError, Wallet};
 use serde_json::{Value, json};
 
 /// The height of the first block after the wallet's funding.
