@@ -373,14 +373,15 @@ pub fn named_stops(first: u64) -> Vec<Body> {
 /// Two credits in the panel, of which the first is confirmed. Requires command version 20.
 /// `first_index` is the log index of the first of these commands.
 pub fn waiting_moves(first_index: u64) -> Vec<Body> {
-    let credit = |amount_atomic| {
+    let credit = |session, amount_atomic| {
         let moved = move_miner_funds(Account::Deposits, Account::Mature, "waiting", amount_atomic);
-        as_operator("crediting", moved)
+        as_operator(session, moved)
     };
     vec![
         log_in(2, CredentialKind::PanelSession, "crediting"),
-        credit(5),
-        credit(7),
+        credit("crediting", 5),
+        log_in(2, CredentialKind::PanelSession, "crediting again"),
+        credit("crediting again", 7),
         confirm_move(first_index + 1),
     ]
 }
