@@ -105,7 +105,7 @@ pub struct MinerDetail {
 
 /// Funds that one operator has credited in the admin panel. They wait 48 hours, unless another
 /// operator confirms them. Earnings are paid meanwhile.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct WaitingFunds {
     /// The amount. It exceeds the balance if it has repaid a debt.
     pub amount_atomic: Decimal,
