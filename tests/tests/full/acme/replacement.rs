@@ -61,13 +61,10 @@ async fn every_unexpired_certificate_is_revoked_and_listed() -> Result<()> {
     let printed = node.run_cli(RENEW, &["--new-account", "--revoke"])?;
     ensure_revoked(&fixture, &printed, 3).await?;
 
-    // Pebble lets no other account revoke the certificate of a deactivated one.
-    let stranded = fixture.ca.serials().pop().context("no certificate")?;
+    // The operator forgets `--revoke`, so a valid certificate's account is deactivated.
     node.run_cli(RENEW, &["--new-account"])?;
-    let error = node.cli_error(RENEW, &["--revoke"])?;
-    ensure_contains(&error, &format!("cannot revoke {stranded} for "))?;
-    ensure!(fixture.ca.is_serial_revoked(&fixture.ca.serials()[4]).await?);
-    Ok(())
+    let printed = node.run_cli(RENEW, &["--revoke"])?;
+    ensure_revoked(&fixture, &printed, 5).await
 }
 
 /// Checks that the CA has issued `count` certificates before the current one, and that exactly these
