@@ -71,7 +71,8 @@ async fn wallet_calls_of_a_payout_do_not_grow_with_the_outputs() -> Result<()> {
         let calls = fixture.pay().await;
         let listings = calls.iter().filter(|method| *method == "incoming_transfers").count();
         println!("{small_outputs} outputs: {} calls, {listings} listings", calls.len());
-        assert!(small_outputs == 10 || listings <= 2, "{calls:?}");
+        // For the plan, the build, and the audit that follows it.
+        assert!(small_outputs == 10 || listings <= 3, "{calls:?}");
         totals.push(calls.len());
     }
     assert!(totals[1] == totals[2] && totals[2] < totals[0] * 3 / 2, "{totals:?}");
