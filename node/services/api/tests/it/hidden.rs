@@ -371,7 +371,7 @@ fn amounts_by_path(mut text: &str) -> BTreeMap<String, Value> {
 }
 
 #[tokio::test]
-async fn amount_of_a_hidden_pool_is_true_or_null_in_every_response() -> Result<()> {
+async fn amount_of_a_hidden_pool_is_true_or_missing_in_every_response() -> Result<()> {
     let mut responses = Vec::new();
     for is_hidden in [false, true] {
         let pool = pool_with_alice_everywhere().await?;
@@ -388,14 +388,16 @@ async fn amount_of_a_hidden_pool_is_true_or_null_in_every_response() -> Result<(
     let mut withholding = BTreeSet::new();
     for (endpoint, text) in &responses[1] {
         for (text, truth) in text.split(PATH_END).zip(responses[0][endpoint].split(PATH_END)) {
-            let truth = amounts_by_path(truth);
-            for (path, shown) in amounts_by_path(text) {
+            let shown = amounts_by_path(text);
+            for (path, expected) in amounts_by_path(truth) {
                 // Only a hidden pool has `accounts.miners_atomic`.
-                let Some(expected) = truth.get(&path).filter(|it| !it.is_null()) else { continue };
-                if shown.is_null() {
-                    withholding.insert(endpoint.as_str());
+                if expected.is_null() {
+                    continue;
+                }
+                if let Some(amount) = shown.get(&path).filter(|amount| !amount.is_null()) {
+                    assert_eq!(amount, &expected, "{endpoint} {path}");
                 } else {
-                    assert_eq!(&shown, expected, "{endpoint} {path}");
+                    withholding.insert(endpoint.as_str());
                 }
             }
         }
