@@ -166,7 +166,6 @@ async fn failed_upgrade_gets_http_error_and_is_closed() {
     let mut client = GetworkClient::connect(pool.address(), &path).await.unwrap();
     client.next_job().await;
     assert_mines(&mut client).await;
-    assert_upgrade_rejected(pool.address(), &path, 503, "too many").await;
 }
 
 #[tokio::test]

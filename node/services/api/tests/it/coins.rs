@@ -235,7 +235,8 @@ async fn coin_prefix_does_not_bypass_limits_or_cors() -> Result<()> {
     assert_eq!(stream.status(), 200);
     pool.problem("/api/v1/events?topics=blocks", 429).await?;
     for (rest, status, is_shared) in [("account", 401, false), ("pool", 200, true)] {
-        let response = pool.get(&format!("{MONERO}/{rest}")).await?;
+        let headers = [("x-forwarded-proto", "https")];
+        let response = pool.get_with(&format!("{MONERO}/{rest}"), &headers).await?;
         assert_eq!(response.status(), status);
         let origin = response.headers().get("access-control-allow-origin");
         assert_eq!(origin.is_some(), is_shared, "{rest}");
