@@ -41,10 +41,9 @@ test("the finance page lists how the ledger differs from the wallet", async () =
 });
 
 test("the finance page lists a move that waits, and confirms it by its index", async () => {
-  const status = recorded("/admin/v1/status");
-  const entry = { ...status.changes[0], index: 41, change: "funds_moved" };
+  const entry = { ...recorded("/admin/v1/changes").items[0], index: 41, change: "funds_moved" };
   const waiting_moves = [{ entry, text: "the next bonus", amount_atomic: "0", until_ms: 1 }];
-  const send = renderAsOwner(<Money />, { "/admin/v1/status": { ...status, waiting_moves } });
+  const send = renderAsOwner(<Money />, { "/admin/v1/status": { waiting_moves } });
   await screen.findByText("the next bonus");
   screen.getByText("Reverse");
   fireEvent.click(screen.getByText("Confirm"));
