@@ -72,3 +72,24 @@ async fn query_once(
         Err(_) => Ok(None),
     }
 }
+
+/// Sends twice the limit per second without waiting, so that the rate does not depend on the round-trip
+/// time, and returns the truncated responses.
+pub async fn truncated_in_burst(source: IpAddr, server: SocketAddr) -> Result<Vec<Message>> {
+    let socket = UdpSocket::bind((source, 0)).await?;
+    let query = encode_query("pool.example.", RecordType::A)?;
+    for _ in 0..200 {
+        socket.send_to(&query, server).await?;
+    }
+    let (mut truncated, mut buffer) = (Vec::new(), [0; 2_048]);
+    loop {
+        let received = socket.recv_from(&mut buffer);
+        let Ok(received) = tokio::time::timeout(Duration::from_millis(200), received).await else {
+            return Ok(truncated);
+        };
+        let message = Message::from_vec(&buffer[..received?.0])?;
+        if message.metadata.truncation {
+            truncated.push(message);
+        }
+    }
+}

@@ -3,6 +3,7 @@
 mod certificates;
 mod clocks;
 mod damaged_ca;
+mod dns_limit;
 mod downtime;
 mod failover_by_dns;
 mod links;

@@ -4,17 +4,17 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use hickory_proto::op::{Message, ResponseCode};
 use hickory_proto::rr::RecordType;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::dns_client::{encode_query, query, texts};
+use raftpool_tests::dns_client::{encode_query, query, texts, truncated_in_burst};
 use raftpool_tests::processes::{DEADLINE, PoolOptions};
 use raftpool_tests::wait;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpStream, UdpSocket};
+use tokio::net::TcpStream;
 
 const ALL: [&str; 3] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"];
 
@@ -48,27 +48,6 @@ async fn all_over_tcp(server: SocketAddr, kind: RecordType) -> Result<Message> {
         Ok((texts(&response).len() == ALL.len()).then_some(response))
     })
     .await
-}
-
-/// Sends twice the limit per second without waiting, so that the rate does not depend on the round-trip
-/// time, and returns the truncated responses.
-async fn truncated_in_burst(server: SocketAddr) -> Result<Vec<Message>> {
-    let socket = UdpSocket::bind("127.0.0.1:0").await?;
-    let query = encode_query("pool.example.", RecordType::A)?;
-    for _ in 0..200 {
-        socket.send_to(&query, server).await?;
-    }
-    let (mut truncated, mut buffer) = (Vec::new(), [0; 2_048]);
-    loop {
-        let received = socket.recv_from(&mut buffer);
-        let Ok(received) = tokio::time::timeout(Duration::from_millis(200), received).await else {
-            return Ok(truncated);
-        };
-        let message = Message::from_vec(&buffer[..received?.0])?;
-        if message.metadata.truncation {
-            truncated.push(message);
-        }
-    }
 }
 
 async fn wait_for_addresses(server: SocketAddr, expected: &[&str]) -> Result<()> {
@@ -110,7 +89,7 @@ async fn name_resolves_to_live_undrained_nodes() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn responses_conform_to_dns_and_are_rate_limited() -> Result<()> {
+async fn responses_conform_to_dns_and_loopback_has_no_rate_limit() -> Result<()> {
     let pool = three_nodes().await?;
     let server = server(&pool, 1)?;
     wait_for_addresses(server, &ALL).await?;
@@ -132,12 +111,7 @@ async fn responses_conform_to_dns_and_are_rate_limited() -> Result<()> {
     let authority = authority.context("no response")?;
     ensure!(authority.answers.len() == 2 && authority.additionals.len() == 4);
 
-    // Far above the per-source rate limit, some responses are truncated. TCP keeps working.
-    let truncated = wait::until("responses are truncated", DEADLINE, || async {
-        let truncated = truncated_in_burst(server).await?;
-        Ok((truncated.len() > 3).then_some(truncated))
-    })
-    .await?;
-    ensure!(truncated.iter().all(|message| message.answers.is_empty()));
-    all_over_tcp(server, RecordType::A).await.map(drop)
+    let truncated = truncated_in_burst(server.ip(), server).await?;
+    ensure!(truncated.is_empty(), "a forwarder on loopback is limited like one resolver");
+    Ok(())
 }
