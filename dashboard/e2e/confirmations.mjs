@@ -233,6 +233,10 @@ async function funds() {
   await race(move, /^This move or another one was made/);
   const withdraw = opening("/money", "Withdraw fees", { Address: ALICE, "Amount (XEL)": "1" });
   await race(withdraw, /^Another withdrawal was made/);
+  const waiting = (page) =>
+    region(page, "Waiting for confirmation").getByRole("listitem").filter({ hasText: "balance" });
+  const onWaiting = (label) => opening("/money", label, {}, waiting);
+  await race(onWaiting("Confirm"), /awaits no confirmation/, onWaiting("Reverse"));
   const moved = (page) => row(page, /(?<![\d.])3\sXEL/);
   await operate("pool move", "--from=reserve", "--to=fees_pps", "--amount=1XEL");
   await race(opening("/audit", "Reverse", {}, moved), /reversed/i);
