@@ -1,9 +1,10 @@
 //! The name server's rate limit, which applies only to a public source.
 
 use anyhow::{Context, Result, ensure};
+use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::dns_client::truncated_in_burst;
 use raftpool_tests::hosts::{Hosts, in_namespace};
-use raftpool_tests::processes::{DEADLINE, Pool, PoolOptions};
+use raftpool_tests::processes::{DEADLINE, PoolOptions};
 use raftpool_tests::wait;
 
 #[test]
@@ -12,8 +13,11 @@ fn flood_from_a_public_source_gets_empty_truncated_responses() -> Result<()> {
         "full::cluster::dns_limit::flood_from_a_public_source_gets_empty_truncated_responses";
     in_namespace(test, 1, |hosts| async move {
         hosts.add_public_ips()?;
-        let pool = Pool::start(PoolOptions { has_dns: true, ..PoolOptions::default() }).await?;
-        let server = pool.node.addresses().and_then(|it| it.dns).context("no name server")?;
+        let options = PoolOptions { has_dns: true, ..PoolOptions::default() };
+        let pool = ClusterPool::start(ClusterOptions { pool: options, ..ClusterOptions::plain() });
+        let pool = pool.await?;
+        let addresses = pool.member(1)?.process.addresses();
+        let server = addresses.and_then(|it| it.dns).context("no name server")?;
         let truncated = wait::until("responses are truncated", DEADLINE, || async {
             let truncated = truncated_in_burst(Hosts::public_ip(254), server).await?;
             Ok((truncated.len() > 3).then_some(truncated))
