@@ -11,6 +11,7 @@ use raftpool_ledger::COMMAND_VERSION;
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::files::repository;
 use raftpool_tests::hosts::{Hosts, in_namespace};
+use raftpool_tests::remote::PASSPHRASE;
 use raftpool_tests::upgrade::Release;
 use raftpool_tests::{environment, wait};
 use serde_json::{Value, json};
@@ -45,10 +46,10 @@ fn six_pages_lead_from_empty_hosts_to_a_payout_and_an_alarm() -> Result<()> {
     })
 }
 
-/// Such a pool meets none of the conditions of the changelog's required actions.
+/// Of the changelog's required actions, only the one for remote backups concerns such a pool.
 #[test]
-fn pool_from_the_previous_pages_upgrades_with_unchanged_files() -> Result<()> {
-    let name = "pool_from_the_previous_pages_upgrades_with_unchanged_files";
+fn pool_from_the_previous_pages_upgrades_once_it_has_a_passphrase() -> Result<()> {
+    let name = "pool_from_the_previous_pages_upgrades_once_it_has_a_passphrase";
     run(name, Some(Release::Previous), async |operator, mail| {
         let password = follow_the_pages(operator, mail).await?;
         operator.mine_until_paid(2, 1).await?;
@@ -56,7 +57,7 @@ fn pool_from_the_previous_pages_upgrades_with_unchanged_files() -> Result<()> {
         operator.host(1).run("raftpool backup create").await?;
         operator.version = env!("CARGO_PKG_VERSION").to_owned();
         for host in [3, 2, 1] {
-            operator.upgrade(host).await?;
+            upgrade_with_a_passphrase(operator, host).await?;
         }
         operator.wait_for_voters(&[1, 2, 3]).await?;
         let finalized = operator.host(1).until("raftpool cluster finalize").await?;
@@ -67,6 +68,18 @@ fn pool_from_the_previous_pages_upgrades_with_unchanged_files() -> Result<()> {
         println!("{}", operator.host(1).until("raftpool status").await?);
         add_channel(operator.host(2), &password, mail).await
     })
+}
+
+/// Takes the upgrade guide's steps for remote backups.
+async fn upgrade_with_a_passphrase(operator: &mut Operator, host: u64) -> Result<()> {
+    let file = "/etc/raftpool/secrets/backup-passphrase";
+    let store = format!("echo '{PASSPHRASE}' | install -m 0600 /dev/stdin {file}");
+    operator.host(host).run(&store).await?;
+    let stopped = operator.upgrade(host).await.err().context("the upgrade needs no passphrase")?;
+    ensure_contains(&format!("{stopped:#}"), "passphrase_file")?;
+    let add = format!(r#"sed -i '/^\[backup\.remote\]/a passphrase_file = "{file}"' {CONFIG}"#);
+    operator.host(host).run(&add).await?;
+    operator.host(host).run("dpkg --configure raftpool").await.map(drop)
 }
 
 /// Runs the steps of the test `name` among empty hosts. The operator begins with the `previous`
