@@ -4,13 +4,16 @@ use raftpool_api::input::{NumberError, ParsedNumber, number, trimmed};
 use raftpool_base::decimal::Decimal;
 use raftpool_ledger::coin::Currency;
 
-/// A whole number of atomic units, or a number of coins with a symbol. Conversion is deferred
+/// The unit of an amount that counts atomic units.
+const ATOMIC: &str = "atomic";
+
+/// A number of coins with their symbol, or a whole number followed by `atomic`. Conversion is deferred
 /// because the command line is parsed before the coin is known.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct AmountInput {
     text: String,
     number: ParsedNumber,
-    symbol: Option<String>,
+    unit: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -27,15 +30,14 @@ impl AmountInput {
     /// Parses an amount. Fails if it is not valid in any currency.
     pub(crate) fn parse(input: &str) -> Result<Self, AmountError> {
         let text = trimmed(input);
-        let (digits, symbol) = match text.find(|character: char| character.is_ascii_alphabetic()) {
-            Some(start) if start > 0 => (&text[..start], Some(text[start..].to_owned())),
-            _ => (text, None),
+        let (digits, unit) = match text.find(|character: char| character.is_ascii_alphabetic()) {
+            Some(start) if start > 0 => text.split_at(start),
+            _ => (text, ""),
         };
-        let amount = Self { text: text.to_owned(), number: number(digits)?, symbol };
-        if amount.symbol.is_none() && !amount.number.fraction.is_empty() {
+        let amount = Self { text: text.to_owned(), number: number(digits)?, unit: unit.to_owned() };
+        if unit.is_empty() {
             return Err(amount.invalid(
-                "expected a whole number of atomic units, or an amount with its unit, the coin's \
-                 symbol",
+                "expected an amount with its unit: the coin's symbol, as in \"2.5 XEL\", or `atomic`",
             ));
         }
         Ok(amount)
@@ -46,18 +48,18 @@ impl AmountInput {
     pub(crate) fn atomic(&self, currency: Currency) -> Result<u64, AmountError> {
         let ParsedNumber { whole, fraction } = &self.number;
         let (expected, decimals) = (currency.symbol(), currency.decimals());
-        let places = match &self.symbol {
-            None => 0,
-            Some(symbol) if !symbol.eq_ignore_ascii_case(expected) => {
-                return Err(self.invalid(&format!(
-                    "expected {expected}, the unit of the selected coin; correct the unit or --coin"
-                )));
-            }
-            Some(_) if fraction.len() > decimals as usize => {
-                return Err(self.invalid(&format!("expected at most {decimals} decimal places")));
-            }
-            Some(_) => decimals,
+        let places = if self.unit.eq_ignore_ascii_case(ATOMIC) {
+            0
+        } else if self.unit.eq_ignore_ascii_case(expected) {
+            decimals
+        } else {
+            return Err(self.invalid(&format!(
+                "expected {expected}, the unit of the selected coin; correct the unit or --coin"
+            )));
         };
+        if fraction.len() > places as usize {
+            return Err(self.invalid(&format!("expected at most {places} decimal places")));
+        }
         let atomic = Decimal::from_parts(whole, fraction).and_then(|number| number.exact(places));
         atomic.ok_or_else(|| self.invalid("the number is too large"))
     }
@@ -84,8 +86,8 @@ mod tests {
     #[test]
     fn parses_atomic_units_and_amounts_with_symbol() {
         for (input, currency, expected) in [
-            ("150000000", XEL, 150_000_000),
-            (" 150,000,000 ", XMR, 150_000_000),
+            ("150000000atomic", XEL, 150_000_000),
+            (" 150,000,000 Atomic ", XMR, 150_000_000),
             ("1.5 XEL", XEL, 150_000_000),
             ("1,5xel", XEL, 150_000_000),
             ("0.00000001 Xel", XEL, 1),
@@ -101,11 +103,13 @@ mod tests {
     fn invalid_amount_is_rejected_with_cause() {
         for (input, currency, expected) in [
             ("1.5", XEL, "an amount with its unit"),
+            ("25", XEL, "an amount with its unit"),
+            ("1.5 atomic", XEL, "0 decimal places"),
             ("1,000 XEL", XEL, "write 1000 or 1.0"),
             ("1,000", XEL, "write 1000 or 1.0"),
             ("0.000000001 XEL", XEL, "8 decimal places"),
             ("0.0000000000001 XMR", XMR, "12 decimal places"),
-            ("99999999999999999999", XEL, "too large"),
+            ("99999999999999999999 atomic", XEL, "too large"),
             ("20000000 XMR", XMR, "too large"),
             ("2 XEL", XMR, "expected XMR"),
             ("2 XMR", XEL, "expected XEL"),

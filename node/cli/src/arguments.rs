@@ -7,7 +7,6 @@ use std::time::Duration;
 use clap::Args;
 use raftpool_api::input::{first_invisible, trimmed, without_whitespace};
 use raftpool_client::admin_client::AdminClient;
-pub(crate) use raftpool_client::admin_client::OutputFormat;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_raft::PeerAddress;
 
@@ -19,16 +18,6 @@ pub(crate) const DURATION: &str = "a duration such as 30m, 1h30m or 7d";
 pub(crate) struct ConfigArgs {
     /// Configuration file of the node
     pub(crate) config: PathBuf,
-}
-
-/// Arguments of a command that prints a report.
-#[derive(Debug, Args)]
-pub(crate) struct QueryArgs {
-    #[command(flatten)]
-    pub(crate) node: ConfigArgs,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
-    pub(crate) output: OutputFormat,
 }
 
 /// Arguments of a change that needs no other input.

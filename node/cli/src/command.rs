@@ -1,7 +1,7 @@
 //! Parses and dispatches the command line.
 //!
 //! Each command has a module with its arguments, help text, implementation and output. A command
-//! returns an exit code, or an error that is printed once.
+//! returns a report or an error, which `contract` prints.
 
 mod account;
 mod backup;
@@ -11,6 +11,7 @@ mod branding;
 mod certificate;
 mod cluster;
 mod coin;
+mod coin_argument;
 mod completions;
 mod config;
 mod config_argument;
@@ -34,24 +35,19 @@ mod sandbox;
 mod status;
 mod support_dump;
 mod token;
+mod worker;
 
 use std::process::ExitCode;
 
 use raftpool_client::coin_option::CoinOption;
 use raftpool_demo::{demo, devnet, loadgen};
-use raftpool_server::config::ConfigError;
 use raftpool_server::embedded::{self, Embedded};
-use raftpool_server::host::unix_user::NotOwner;
-use raftpool_server::node::{BootstrapError, TestHooks};
+use raftpool_server::node::TestHooks;
 use raftpool_server::system::runtime;
-use raftpool_server::terminal::formatting::error_chain;
-use raftpool_server::terminal::output;
 
-use anyhow::{Context, ensure};
 use clap::{Parser, Subcommand};
 
-/// Exit code for an invalid configuration or command line (`EX_USAGE` in sysexits).
-const EXIT_USAGE: u8 = 64;
+use crate::contract::{self, Report};
 
 /// Returns the faults to inject into a starting node. Called after logging is initialized.
 pub type TestHooksLoader = fn() -> anyhow::Result<TestHooks>;
@@ -61,6 +57,7 @@ pub type TestHooksLoader = fn() -> anyhow::Result<TestHooks>;
 #[command(name = "raftpool", version = embedded::full_version())]
 #[command(max_term_width = 100, disable_help_subcommand = true)]
 #[command(help_template = help::groups::template(), after_help = examples::FIRST_STEPS)]
+#[command(mut_subcommands = contract::with_output)]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -98,6 +95,8 @@ enum Command {
     #[command(subcommand)]
     Branding(branding::BrandingCommand),
     #[command(subcommand)]
+    Worker(worker::WorkerCommand),
+    #[command(subcommand)]
     Token(token::TokenCommand),
     #[command(subcommand)]
     Account(account::AccountCommand),
@@ -127,62 +126,34 @@ enum Command {
     Man(man::ManArgs),
 }
 
-impl Command {
-    /// Returns whether `--coin` applies to this command.
-    fn is_coin_scoped(&self) -> bool {
-        match self {
-            Self::Pool(pool::PoolCommand::Create(_)) => false,
-            Self::Payout(_)
-            | Self::Gateway(_)
-            | Self::Pool(_)
-            | Self::Price(_)
-            | Self::Branding(_)
-            | Self::Token(_)
-            | Self::Ban(_)
-            | Self::Block(_)
-            | Self::Import(_)
-            | Self::Coin(coin::CoinCommand::Close(_))
-            | Self::Ledger(ledger::LedgerCommand::Export(_)) => true,
-            Self::Miner(command) => command.is_admin_command(),
-            _ => false,
-        }
-    }
-}
-
 /// Runs the command given on the command line, and prints any error.
 pub fn main(embedded: Embedded, load_hooks: TestHooksLoader) -> ExitCode {
     embedded::install(embedded);
     let args = help::move_help_first(std::env::args_os().collect());
+    contract::begin(&args);
     let default = config_argument::default_file();
-    let cli = config_argument::parse(&args, default.as_deref()).unwrap_or_else(|it| it.exit());
-    let result = execute(&cli, load_hooks);
-    let printed = output::finish().context("cannot write to standard output");
-    let code = match result.and_then(|code| printed.map(|()| code)) {
-        Ok(code) => code,
-        Err(error) => {
-            eprintln!("raftpool: {}", error_chain(&error));
-            exit_code(&error)
-        }
+    let code = match config_argument::parse(&args, default.as_deref()) {
+        Ok(cli) => contract::finish(execute(&cli, load_hooks), &args),
+        Err(error) => return contract::finish_parsing(&error),
     };
     config_argument::note_other_file(&args, default.as_deref());
     raftpool_server::log_queue::flush();
     code
 }
 
-fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
-    // Ignoring the option would suggest that a restore, for example, leaves the other coins alone.
-    ensure!(
-        cli.coin.is_none() || cli.command.is_coin_scoped(),
-        "--coin does not apply to this command; see `raftpool help coins`"
-    );
+fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<Report> {
     let option = &CoinOption::or_environment(cli.coin.as_deref());
     match &cli.command {
         Command::Status(args) => runtime()?.block_on(status::execute(args)),
-        Command::Run(args) => run::execute(args, load_hooks),
-        Command::Demo(args) => runtime()?.block_on(demo::execute(args)),
+        Command::Run(args) => run::execute(args, load_hooks).map(|()| Report::none()),
+        Command::Demo(args) => runtime()?.block_on(demo::execute(args)).map(|()| Report::none()),
         Command::Miner(args) => runtime()?.block_on(miner::execute(args, option)),
-        Command::Loadgen(args) => loadgen::execute(args),
-        Command::Devnet(args) => runtime()?.block_on(devnet::execute(args)),
+        Command::Loadgen(args) => {
+            loadgen::execute(args).map(|(text, json)| Report::new(text, json))
+        }
+        Command::Devnet(args) => {
+            runtime()?.block_on(devnet::execute(args)).map(|()| Report::none())
+        }
         Command::Cluster(args) => cluster::execute(args, load_hooks),
         Command::Node(args) => runtime()?.block_on(node::execute(args)),
         Command::Certificate(args) => runtime()?.block_on(certificate::execute(args)),
@@ -192,6 +163,7 @@ fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
         Command::Pool(args) => runtime()?.block_on(pool::execute(args, option)),
         Command::Price(args) => runtime()?.block_on(price::execute(args, option)),
         Command::Branding(args) => runtime()?.block_on(branding::execute(args, option)),
+        Command::Worker(args) => runtime()?.block_on(worker::execute(args, option)),
         Command::Token(args) => runtime()?.block_on(token::execute(args, option)),
         Command::Account(args) => runtime()?.block_on(account::execute(args)),
         Command::Notification(args) => runtime()?.block_on(notification::execute(args)),
@@ -204,32 +176,12 @@ fn execute(cli: &Cli, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
         Command::Doctor(args) => runtime()?.block_on(doctor::execute(args)),
         Command::SupportDump(args) => runtime()?.block_on(support_dump::execute(args)),
         Command::Pow(args) => pow::execute(args),
-        Command::Hasher(args) => hasher::execute(args),
+        Command::Hasher(args) => hasher::execute(args).map(|()| Report::none()),
         Command::Sandbox(args) => sandbox::execute(args),
         Command::Completions(args) => Ok(completions::execute(args)),
-        Command::Help(args) => help::execute(args),
-        Command::Man(args) => man::execute(args),
+        Command::Help(args) => help::execute(args).map(|()| Report::none()),
+        Command::Man(args) => man::execute(args).map(|()| Report::none()),
     }
-}
-
-/// Returns 64 for invalid operator input and 1 for all other errors.
-fn exit_code(error: &anyhow::Error) -> ExitCode {
-    let is_usage =
-        error.is::<ConfigError>() || error.is::<BootstrapError>() || error.is::<NotOwner>();
-    // systemd does not restart after 64, but a volume or the right daemon may yet appear.
-    let can_heal = error.is::<NotOwner>()
-        || matches!(
-            error.downcast_ref(),
-            Some(
-                BootstrapError::LostLedger(_)
-                    | BootstrapError::NewPool(_)
-                    | BootstrapError::WrongNetwork { .. }
-            )
-        );
-    if is_usage && !(can_heal && raftpool_server::host::service::is_this_process()) {
-        return ExitCode::from(EXIT_USAGE);
-    }
-    ExitCode::FAILURE
 }
 
 #[cfg(test)]
@@ -279,12 +231,21 @@ mod tests {
             ("raftpool miner show c address --coin xmr", true),
             ("raftpool ledger export c --coin xmr", true),
             ("raftpool ledger verify c --coin xmr", false),
-            ("raftpool backup restore c name --coin xmr", false),
+            ("raftpool backup restore c.toml name --coin xmr", false),
             ("raftpool miner -o pool:1 -a address --coin xmr", false),
         ] {
-            let cli = Cli::try_parse_from(line.split(' ')).unwrap();
-            assert_eq!(cli.coin.as_deref(), Some("xmr"), "{line}");
-            assert_eq!(cli.command.is_coin_scoped(), applies, "{line}");
+            let coin = config_argument::parse_installed(line.split(' ')).map(|cli| cli.coin);
+            let coin = coin.map_err(|error| error.to_string().contains("--coin does not apply"));
+            assert_eq!(coin, if applies { Ok(Some("xmr".into())) } else { Err(true) }, "{line}");
+        }
+    }
+
+    #[test]
+    fn help_offers_coin_only_where_it_applies() {
+        for (command, applies) in [("payout status", true), ("backup restore", false)] {
+            let line = format!("raftpool {command} --help");
+            let help = config_argument::parse_installed(line.split(' ')).unwrap_err().to_string();
+            assert_eq!(help.contains("--coin <NAME>"), applies, "{help}");
         }
     }
 }

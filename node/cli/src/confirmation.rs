@@ -4,15 +4,18 @@ use std::io::{BufRead, IsTerminal, Write};
 
 use anyhow::{Context, ensure};
 
+use crate::contract::UsageError;
+
 /// Fails unless the operator agrees, or has agreed in advance with `--yes`.
 pub(crate) fn confirm(question: &str, is_agreed: bool) -> anyhow::Result<()> {
     if is_agreed {
         return Ok(());
     }
-    let response = ask(&format!("{question} [y/N]"))?.context(
-        "nothing was changed: cannot prompt for confirmation without a terminal; pass --yes",
-    )?;
-    ensure!(matches!(response.as_str(), "y" | "Y" | "yes"), "nothing was changed");
+    let response = ask(&format!("{question} [y/N]"))?.ok_or_else(|| {
+        let cause = "cannot prompt for confirmation without a terminal";
+        UsageError(format!("nothing was changed: {cause}; pass --yes"))
+    })?;
+    ensure!(matches!(response.to_lowercase().as_str(), "y" | "yes"), "nothing was changed");
     Ok(())
 }
 

@@ -6,7 +6,8 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `arguments`, `amount`, `confirmation` | Arguments, parsers and the prompt that several commands share |
+//! | `contract` | Prints a command's result or error, and derives its exit code |
+//! | `arguments`, `amount`, `period`, `operation_id`, `output_file`, `confirmation` | Arguments, parsers and the prompt that several commands share |
 //! | `doctor` | Checks a host and a node from outside |
 //! | `wording` | Today's terms for released names |
 
@@ -20,8 +21,12 @@ mod amount;
 mod arguments;
 pub mod command;
 mod confirmation;
+mod contract;
 mod doctor;
+mod operation_id;
+mod output_file;
 mod own_address;
+mod period;
 #[cfg(test)]
 mod testing;
 mod wording;

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context;
-use clap::ValueEnum;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use raftpool_api::ProblemBody;
 use raftpool_api::cluster::types::MemberRequest;
@@ -20,7 +19,7 @@ use raftpool_ledger::command::Settings;
 use raftpool_server::config::{Config, environment};
 use raftpool_server::node::LastStop;
 use raftpool_server::system::user_name;
-use reqwest::{RequestBuilder, Response, Url};
+use reqwest::{Method, RequestBuilder, Response, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -38,17 +37,14 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout for requests that scan the whole ledger, or a wallet's whole history.
 const SLOW_TIMEOUT: Duration = Duration::from_secs(3_600);
 
+/// While a response is pending, the client checks at this interval that the node is alive.
+const PROBE_INTERVAL: Duration = Duration::from_secs(2);
+
+/// A node that takes longer to respond to a probe is hung, and the pending request fails.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(8);
+
 /// Interval between checks of whether a new node has caught up.
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(500);
-
-/// The format in which a response is printed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum OutputFormat {
-    /// Human-readable text
-    Text,
-    /// JSON, for scripts
-    Json,
-}
 
 /// A client for a node's admin socket, scoped to one coin. It uses the default coin until another
 /// is selected.
@@ -76,11 +72,12 @@ pub enum AdminClientError {
     PermissionDenied(PathBuf),
     /// The request may have reached the node, but the connection broke or timed out.
     #[error(
-        "no response from {}: if you requested a change, its outcome is unknown; check the status \
-         before you retry", socket.display()
+        "no response from {}{}", socket.display(),
+        if *is_change { ", so the outcome of the change is unknown" } else { "" }
     )]
     NoResponse {
         socket: PathBuf,
+        is_change: bool,
         #[source]
         source: reqwest::Error,
     },
@@ -102,6 +99,24 @@ pub enum AdminClientError {
         title: String,
         detail: String,
     },
+}
+
+impl AdminClientError {
+    /// Returns whether a change may have been applied despite the error.
+    pub fn is_outcome_unknown(&self) -> bool {
+        matches!(
+            self,
+            Self::NoResponse { is_change: true, .. } | Self::Rejected { status: 504, .. }
+        )
+    }
+
+    /// Returns whether the node could not be reached, or did not respond.
+    pub fn is_unreachable(&self) -> bool {
+        matches!(
+            self,
+            Self::NotRunning { .. } | Self::PermissionDenied(_) | Self::NoResponse { .. }
+        )
+    }
 }
 
 impl AdminClient {
@@ -129,7 +144,7 @@ impl AdminClient {
         let is_default = option.is_default(access);
         let coins = match self.coins().await {
             // The command's own request will report the failure, unless it works without a node.
-            Err(_) if is_default => vec![self.coin.clone()],
+            Err(error) if is_default && !is_unresponsive(&error) => vec![self.coin.clone()],
             coins => coins?,
         };
         let coin = option.select(&coins, access)?;
@@ -189,32 +204,13 @@ impl AdminClient {
         endpoint: Get<T>,
     ) -> anyhow::Result<T> {
         let request = self.http.get(self.url_for(&endpoint)?).timeout(SLOW_TIMEOUT);
-        Ok(parse_response(endpoint.path(), self.response(request).await?)?)
+        Ok(parse_response(endpoint.path(), self.response(request, false).await?)?)
     }
 
     /// Sends a GET request and returns the raw JSON, which preserves fields added by newer nodes.
     pub async fn get_raw<T>(&self, endpoint: &Get<T>) -> anyhow::Result<Value> {
         let request = self.http.get(self.url_for(endpoint)?);
-        Ok(self.response(request).await?)
-    }
-
-    /// Sends a GET request and prints the response, either formatted by `text` or as raw JSON.
-    pub async fn show<T: DeserializeOwned>(
-        &self,
-        endpoint: Get<T>,
-        output: OutputFormat,
-        text: impl FnOnce(&T) -> String,
-    ) -> anyhow::Result<()> {
-        match output {
-            OutputFormat::Text => self.print_report(&text(&self.get(endpoint).await?)),
-            OutputFormat::Json => println!("{:#}", self.get_raw(&endpoint).await?),
-        }
-        Ok(())
-    }
-
-    /// Prints a text report about this client's coin.
-    pub fn print_report(&self, text: &str) {
-        print!("{}{text}", self.coin.heading());
+        Ok(self.response(request, false).await?)
     }
 
     /// Sends a POST request and parses the response.
@@ -242,7 +238,7 @@ impl AdminClient {
         body: &B,
     ) -> anyhow::Result<T> {
         let url = format!("{SERVER}{}", self.coin.path(endpoint.path()));
-        let response = self.response(self.http.post(url).timeout(timeout).json(body)).await?;
+        let response = self.response(self.http.post(url).timeout(timeout).json(body), true).await?;
         parse_response(endpoint.path(), response)
             .context("the node accepted the request, so the change is applied or in progress")
     }
@@ -279,11 +275,11 @@ impl AdminClient {
     ) -> anyhow::Result<()> {
         const STALLED: &str = "the node has stopped sending its response";
         let request = self.http.get(self.url_for(endpoint)?).timeout(Duration::MAX);
-        let mut response = timeout(TIMEOUT, self.send(request)).await.context(STALLED)??;
+        let mut response = timeout(TIMEOUT, self.send(request, false)).await.context(STALLED)??;
         let mut buffer = Vec::new();
         loop {
-            let chunk = timeout(SLOW_TIMEOUT, response.chunk()).await.context(STALLED)?;
-            let Some(chunk) = chunk.map_err(|error| self.classify_error(error))? else {
+            let chunk = timeout(SLOW_TIMEOUT, self.watch(response.chunk(), false));
+            let Some(chunk) = chunk.await.context(STALLED)?? else {
                 return Ok(());
             };
             buffer.extend_from_slice(&chunk);
@@ -303,25 +299,59 @@ impl AdminClient {
         Ok(url)
     }
 
-    async fn response(&self, request: RequestBuilder) -> Result<Value, AdminClientError> {
-        let response = self.send(request).await?;
-        response.json().await.map_err(|error| self.classify_error(error))
+    async fn response(
+        &self,
+        request: RequestBuilder,
+        is_change: bool,
+    ) -> Result<Value, AdminClientError> {
+        let response = self.send(request, is_change).await?;
+        self.watch(response.json(), is_change).await
     }
 
     /// Sends a request and returns the response with its body unread. An error status becomes an
     /// error.
-    async fn send(&self, request: RequestBuilder) -> Result<Response, AdminClientError> {
-        let response = request.send().await.map_err(|error| self.classify_error(error))?;
+    async fn send(
+        &self,
+        request: RequestBuilder,
+        is_change: bool,
+    ) -> Result<Response, AdminClientError> {
+        let response = self.watch(request.send(), is_change).await?;
         if response.status().is_success() {
             return Ok(response);
         }
-        let problem: ProblemBody =
-            response.json().await.map_err(|error| self.classify_error(error))?;
+        let problem: ProblemBody = self.watch(response.json(), is_change).await?;
         Err(AdminClientError::Rejected {
             status: problem.status,
             title: problem.title,
             detail: self.coin.qualify_commands(&problem.detail),
         })
+    }
+
+    /// Awaits a step of a request, unless the node hangs. A slow request thus keeps its long timeout,
+    /// but no command waits long for a node that responds to nothing.
+    async fn watch<T>(
+        &self,
+        step: impl Future<Output = reqwest::Result<T>>,
+        is_change: bool,
+    ) -> Result<T, AdminClientError> {
+        let hang = async {
+            loop {
+                tokio::time::sleep(PROBE_INTERVAL).await;
+                // Any response will do, even "not found".
+                let probe = self.http.request(Method::HEAD, SERVER).timeout(PROBE_TIMEOUT);
+                if let Err(source) = probe.send().await
+                    && source.is_timeout()
+                {
+                    let socket = self.socket.clone();
+                    return AdminClientError::NoResponse { socket, is_change, source };
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            result = step => result.map_err(|error| self.classify_error(error, is_change)),
+            error = hang => Err(error),
+        }
     }
 
     /// Returns advice on getting the node running.
@@ -336,19 +366,23 @@ impl AdminClient {
         }
     }
 
-    fn classify_error(&self, error: reqwest::Error) -> AdminClientError {
+    fn classify_error(&self, error: reqwest::Error, is_change: bool) -> AdminClientError {
         let socket = self.socket.clone();
         match connect_failure(&error) {
             Some(ErrorKind::NotFound | ErrorKind::ConnectionRefused) => {
                 AdminClientError::NotRunning { advice: self.advice(), socket }
             }
             Some(ErrorKind::PermissionDenied) => AdminClientError::PermissionDenied(socket),
-            _ => AdminClientError::NoResponse { socket, source: error },
+            _ => AdminClientError::NoResponse { socket, is_change, source: error },
         }
     }
 }
 
-fn parse_response<T: DeserializeOwned>(path: &str, response: Value) -> Result<T, AdminClientError> {
+/// Parses the response to a request for `path`.
+pub fn parse_response<T: DeserializeOwned>(
+    path: &str,
+    response: Value,
+) -> Result<T, AdminClientError> {
     serde_json::from_value(response)
         .map_err(|source| AdminClientError::InvalidResponse { path: path.to_owned(), source })
 }
@@ -356,6 +390,11 @@ fn parse_response<T: DeserializeOwned>(path: &str, response: Value) -> Result<T,
 /// Returns whether a request failed because the node is not running.
 pub fn is_not_running(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref::<AdminClientError>(), Some(AdminClientError::NotRunning { .. }))
+}
+
+/// Returns whether a request failed because the node did not respond.
+pub fn is_unresponsive(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref::<AdminClientError>(), Some(AdminClientError::NoResponse { .. }))
 }
 
 /// Returns whether the node could not reach a leader or is busy.
@@ -424,10 +463,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let socket = directory.path().join("admin.sock");
         let listener = tokio::net::UnixListener::bind(&socket).unwrap();
-        let http = reqwest::Client::builder().unix_socket(socket.as_path()).timeout(TIMEOUT);
-        let (http, config_file, coin) =
-            (http.build().unwrap(), PathBuf::new(), PoolCoin::default());
-        let client = AdminClient { http, socket, config_file, coin };
+        let client = client_of(socket);
         let (sender, mut received) = tokio::sync::mpsc::unbounded_channel();
         let serve = async {
             let (mut stream, _) = listener.accept().await.unwrap();
@@ -449,6 +485,26 @@ mod tests {
             client.get_lines(&paths::EXPORT, &mut on_line).await.unwrap();
         };
         tokio::join!(serve, read);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn hung_node_fails_even_a_long_request_after_one_probe() {
+        let directory = tempfile::tempdir().unwrap();
+        let socket = directory.path().join("admin.sock");
+        let _never_accepts = tokio::net::UnixListener::bind(&socket).unwrap();
+        let client = client_of(socket);
+        let started = tokio::time::Instant::now();
+        let error = client.response(client.http.post(SERVER).timeout(SLOW_TIMEOUT), true).await;
+        assert!(error.unwrap_err().is_outcome_unknown());
+        assert!(started.elapsed() < 2 * (PROBE_INTERVAL + PROBE_TIMEOUT));
+        let error = client.response(client.http.get(SERVER), false).await.unwrap_err();
+        assert!(error.is_unreachable() && !error.is_outcome_unknown());
+    }
+
+    fn client_of(socket: PathBuf) -> AdminClient {
+        let http = reqwest::Client::builder().unix_socket(socket.as_path()).timeout(TIMEOUT);
+        let (config_file, coin) = (PathBuf::new(), PoolCoin::default());
+        AdminClient { http: http.build().unwrap(), socket, config_file, coin }
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use anyhow::{Context, bail};
 use raftpool_api::input::trimmed;
 
+use crate::UsageError;
 use crate::pool_coin::PoolCoin;
 
 /// The environment variable equivalent of `--coin`.
@@ -53,7 +54,9 @@ impl CoinOption {
         let names = names.join(", ");
         let Some(input) = self.0.as_deref() else {
             if access == Access::Financial && coins.len() > 1 {
-                bail!("this command requires --coin because the pool has several coins: {names}");
+                bail!(UsageError(format!(
+                    "this command requires --coin because the pool has several coins: {names}"
+                )));
             }
             let default = coins.iter().find(|coin| coin.is_default);
             return Ok(default.cloned().unwrap_or_default());
@@ -64,7 +67,9 @@ impl CoinOption {
         let found = found.or_else(|| coins.iter().find(has_symbol));
         found.cloned().with_context(|| {
             let input = input.escape_debug();
-            format!("unknown coin `{input}` in --coin or {VARIABLE}: the pool has {names}")
+            UsageError(format!(
+                "unknown coin `{input}` in --coin or {VARIABLE}: the pool has {names}"
+            ))
         })
     }
 }

@@ -12,3 +12,8 @@ extern crate raftpool_server;
 pub mod admin_client;
 pub mod coin_option;
 pub mod pool_coin;
+
+/// A command line that cannot be run as it stands. Nothing was changed.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct UsageError(pub String);

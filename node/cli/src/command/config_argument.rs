@@ -14,8 +14,8 @@ use raftpool_ledger::bans::IpNetwork;
 use raftpool_server::host::service::CONFIG_FILE;
 use raftpool_server::terminal::output;
 
-use super::Cli;
 use super::pool::is_setting;
+use super::{Cli, coin_argument};
 
 const VARIABLE: &str = "RAFTPOOL_CONFIG";
 
@@ -50,13 +50,18 @@ pub(super) fn parse(args: &[OsString], default: Option<&Path>) -> Result<Cli, cl
         );
         return Err(line.documented().error(ErrorKind::MissingRequiredArgument, message));
     }
+    // Ignoring the option would suggest that a restore, for example, leaves the other coins alone.
+    if cli.coin.is_some() && !coin_argument::applies_to(&line.names) {
+        let message = "--coin does not apply to this command; see `raftpool help coins`";
+        return Err(line.documented().error(ErrorKind::ArgumentConflict, message));
+    }
     Ok(cli)
 }
 
 /// Returns the commands as the help, the man pages and the completions show them. This tree must
 /// not parse arguments.
 pub(super) fn documented() -> Command {
-    with_optional_config(Cli::command())
+    with_optional_config(coin_argument::documented(Cli::command()))
 }
 
 /// Tells an operator who passed another file that the suggested commands need it too. Scripts are

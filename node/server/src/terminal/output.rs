@@ -7,6 +7,7 @@
 
 use std::fmt::Arguments;
 use std::io::{self, ErrorKind, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock};
 
 use tokio::sync::watch;
@@ -15,6 +16,8 @@ use tokio::sync::watch;
 static FIRST_ERROR: OnceLock<io::Error> = OnceLock::new();
 /// Whether the reader of standard output has closed it.
 static CLOSED: OnceLock<watch::Sender<bool>> = OnceLock::new();
+/// Whether standard output is reserved for a JSON value.
+static IS_DIVERTED: AtomicBool = AtomicBool::new(false);
 /// The `raftpool` commands that the output has named.
 static SUGGESTED: Mutex<Vec<String>> = Mutex::new(Vec::new());
 const SUGGESTED_MAX: usize = 100;
@@ -38,16 +41,28 @@ macro_rules! eprintln {
     ($($text:tt)*) => { $crate::terminal::output::print_error(format_args!($($text)*)) };
 }
 
+/// Sends all that the macros print to standard error. Only [`Output`] then writes standard output.
+pub fn divert_messages() {
+    IS_DIVERTED.store(true, Ordering::Relaxed);
+}
+
 pub fn print(text: Arguments<'_>) {
-    if FIRST_ERROR.get().is_none() {
+    if IS_DIVERTED.load(Ordering::Relaxed) {
+        write_error(text.to_string());
+    } else if FIRST_ERROR.get().is_none() {
         // The error is recorded, and reported by `finish`.
         let _ = Output.write_all(remember_commands(text.to_string()).as_bytes());
     }
 }
 
-/// Prints a line to standard error. Errors are ignored, because there is nowhere to report them.
+/// Prints a line to standard error.
 pub fn print_error(text: Arguments<'_>) {
-    let _ = crate::log_queue::Stderr.write_all(remember_commands(format!("{text}\n")).as_bytes());
+    write_error(format!("{text}\n"));
+}
+
+/// Ignores errors, because there is nowhere to report them.
+fn write_error(text: String) {
+    let _ = crate::log_queue::Stderr.write_all(remember_commands(text).as_bytes());
 }
 
 /// Returns the commands that were printed in backticks or on a line of their own.

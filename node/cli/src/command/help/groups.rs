@@ -9,9 +9,9 @@ use crate::command::Command;
 /// Headings with their commands, in the order in which an operator needs them.
 const GROUPS: [(&str, &[&str]); 7] = [
     ("Set up and run", &["status", "demo", "config", "doctor", "run", "import"]),
-    ("Settings", &["pool", "coin", "price", "branding"]),
+    ("Settings and pool funds", &["pool", "coin", "price", "branding"]),
     ("Payouts and rewards", &["payout", "block", "gateway", "ledger"]),
-    ("Miners and accounts", &["miner", "account", "token", "ban", "notification"]),
+    ("Miners and accounts", &["miner", "worker", "account", "token", "ban", "notification"]),
     ("Cluster and recovery", &["cluster", "node", "certificate", "backup", "support-dump"]),
     ("Testing", &["devnet", "loadgen", "pow"]),
     ("Help", &["help", "man", "completions"]),
@@ -49,7 +49,7 @@ mod tests {
         grouped.sort_unstable();
         assert_eq!(grouped, visible);
         let help = Cli::command().render_help().to_string();
-        assert!(help.contains("\nSettings:\n  pool          Show and change"), "{help}");
+        assert!(help.contains("\nSettings and pool funds:\n  pool          Show and change"), "{help}");
         assert!(help.lines().all(|line| line.len() <= 100), "{help}");
     }
 

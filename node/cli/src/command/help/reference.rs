@@ -14,7 +14,7 @@ This page is generated from the command-line help; do not edit it.
 
 Most commands connect to the running node that the configuration file describes, through the admin socket (`admin.sock` in its data directory).
 Only the node's user and root have access.
-Commands about one coin also take [`--coin NAME`](../setup/coins.md#commands).
+[Scripting](scripting.md) has the rules that all commands keep, such as their exit codes.
 These arguments are common to many commands:
 ";
 
@@ -25,13 +25,19 @@ const SOCKET_NOTE: &str = "These commands connect to the running node that the c
 
 /// The form and description of each argument that only the introduction describes. An argument with
 /// another description keeps its row.
-const COMMON_ARGUMENTS: [(&str, &str); 3] = [
+const COMMON_ARGUMENTS: [(&str, &str); 5] = [
     (
         "[CONFIG]",
         "Configuration file of the node; defaults to $RAFTPOOL_CONFIG, or to \
          /etc/raftpool/raftpool.toml",
     ),
     ("--output OUTPUT", "Output format; `text`, `json`; default `text`"),
+    ("--json", "Print JSON"),
+    (
+        "--coin NAME",
+        "Name or symbol of the coin, for commands about one coin; defaults to $RAFTPOOL_COIN, or \
+         to the pool's default coin",
+    ),
     ("--reason TEXT", "Reason for the change: one line, stored permanently in the ledger"),
 ];
 
@@ -74,7 +80,6 @@ fn write_command(text: &mut String, parent: &str, command: &Command) {
 fn write_arguments(text: &mut String, command: &Command) {
     let (common, own): (Vec<_>, Vec<_>) = command
         .get_arguments()
-        .filter(|argument| !argument.is_global_set())
         .filter(|argument| !argument.is_hide_set() && argument.get_id() != "help")
         .map(describe)
         .partition(|(form, about)| is_common(form, about));
