@@ -61,7 +61,7 @@ pub use backups::{BackupControl, CreatedBackup};
 pub use bans::LocalBans;
 pub use cluster::drain::DrainControl;
 pub use foundation::At;
-pub use foundation::admin::{ManualCredit, Undone};
+pub use foundation::admin::{Changed, ManualCredit, Undone};
 pub use foundation::issuer::TokenIssuer;
 pub use foundation::node::control;
 pub use foundation::node::control::{ClusterControl, MemberChangeError, MemberChangeStatus};

@@ -31,6 +31,7 @@ use crate::bans::types::{BanImposed, BanRequest, Bans, Blockers, LiftRequest};
 use crate::blocks::stray_types::{
     AcknowledgeRequest, ConfirmRequest, DistributeRequest, Distribution, StrayBlocks, StrayPlan,
 };
+use crate::blocks::types::Block;
 use crate::branding::types::{BrandingRequest, BrandingSettings};
 use crate::cluster::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use crate::cluster::types::{ClusterStatus, MemberChangeResponse, MemberRequest, NodeInvitations};
@@ -364,6 +365,9 @@ endpoints! {
     /// Distributes a stray block.
     DISTRIBUTE_BLOCK: Post<DistributeRequest, Changed> = "/admin/v1/blocks/distribution"
         => blocks::distribution::distribute, change("AdoptBlock");
+    /// One recorded block.
+    RECORDED_BLOCK: Get<At<Block>> = "/admin/v1/blocks/by-hash/{hash}"
+        => blocks::admin::show, socket_only();
     /// Orphans a recorded block that cannot be settled.
     DISCARD_BLOCK: Post<AcknowledgeRequest, Changed> = "/admin/v1/blocks/discard"
         => blocks::admin::discard, socket_change("OrphanBlock");

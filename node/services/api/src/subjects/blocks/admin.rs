@@ -8,11 +8,12 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, SettleBlock};
 
 use super::stray_types::{AcknowledgeRequest, ConfirmRequest, StrayBlocks};
+use super::types::Block;
 use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::parse_hash;
 use crate::foundation::input::shorten;
-use crate::foundation::{At, Problem, QueryParams, problem};
+use crate::foundation::{At, OfBlock, PathParams, Problem, QueryParams, problem, unknown_block};
 use crate::payouts::PayoutInspector;
 
 change_requests!(AcknowledgeRequest, ConfirmRequest);
@@ -31,6 +32,17 @@ pub(crate) async fn list(
             StrayBlocks::read(view, source, scanned_up_to, stable_topoheight)
         })
         .await
+}
+
+/// Catches up first, because a client decides from the response whether a change is still needed.
+pub(crate) async fn show(
+    admin: Admin,
+    PathParams(hash): PathParams<OfBlock>,
+    params: QueryParams,
+) -> AdminResult<At<Block>> {
+    admin.catch_up().await?;
+    let found = admin.reader.read(params.min_index, move |view| view.block(&hash)).await?;
+    Ok(found.or_not_found(|| unknown_block(&hash))?.map(Block::from))
 }
 
 pub(crate) async fn acknowledge(
