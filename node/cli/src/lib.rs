@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `contract` | Prints a command's result or error, and derives its exit code |
 //! | `arguments`, `amount`, `period`, `operation_id`, `output_file`, `confirmation` | Arguments, parsers and the prompt that several commands share |
+//! | `change` | Tells whether the ledger has applied a change or ignored it |
 //! | `doctor` | Checks a host and a node from outside |
 //! | `wording` | Today's terms for released names |
 
@@ -19,6 +20,7 @@ extern crate raftpool_server;
 
 mod amount;
 mod arguments;
+mod change;
 pub mod command;
 mod confirmation;
 mod contract;

@@ -1,29 +1,35 @@
 //! `raftpool block`
 
 pub(super) mod distribute;
+mod list;
 
 use std::fmt::Write;
-use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use raftpool_api::blocks::stray_types::{
     AcknowledgeRequest, ConfirmRequest, StrayBlock, StrayBlocks,
 };
+use raftpool_api::blocks::types::Block;
+use raftpool_api::dto::Decimal;
+use raftpool_api::dto::enums::BlockState;
 use raftpool_api::ledger::types::BlockProof;
 use raftpool_api::{At, paths};
+use raftpool_client::admin_client::{AdminClient, encode_path_segment};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::system::{now_ms, user_name};
 use raftpool_server::terminal::formatting::{ago, pluralize, sanitize};
 
 use crate::amount::AmountInput;
-use crate::arguments::{ConfigArgs, QueryArgs};
+use crate::arguments::ConfigArgs;
+use crate::contract::Report;
+use crate::{change, operation_id};
 
 /// Number of unscanned blocks up to which the scan counts as complete. They may have become stable
 /// since the last scan.
 const SCAN_LAG_MAX: u64 = 5;
 
-/// List, distribute and acknowledge blocks that are not in the pool's ledger
+/// List the pool's blocks, and review those that are not in its ledger
 ///
 /// The leader scans all stable blocks of the chain for blocks that pay the pool. A block that is
 /// missing from the ledger is reported as a stray block, and its alarm stays active until the block
@@ -33,13 +39,15 @@ const SCAN_LAG_MAX: u64 = 5;
 /// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BlockCommand {
+    /// List the blocks that the pool has found, with status, finder and reward, newest first
+    List(list::ListArgs),
     /// List the blocks that pay the pool but are not in its ledger
     ///
     /// Their rewards are in the wallet but are not credited to any miner. Such a block was found by
     /// a node that crashed before recording it, before a restore, or by other software that mines
     /// to the same address. The output also shows how far the chain has been scanned; the leader
     /// has the most recent results.
-    ListStray(QueryArgs),
+    ListStray(ConfigArgs),
     /// Credit one or all stray blocks to the miners, with a preview
     ///
     /// Uses the PPLNS weights nearest to the time at which the block was mined: those of another
@@ -89,7 +97,7 @@ pub(crate) struct ConfirmArgs {
     node: ConfigArgs,
     /// Block hash, as shown by the alarm
     hash: String,
-    /// Block reward including fees, with the coin's symbol ("2.5 XEL") or in atomic units
+    /// Block reward including fees, with its unit, such as "2.5 XEL"
     #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
     amount: AmountInput,
     /// How you verified the amount: one line, stored permanently in the ledger
@@ -100,9 +108,9 @@ pub(crate) struct ConfirmArgs {
 #[derive(Debug, Args)]
 pub(crate) struct SimulateArgs {
     #[command(flatten)]
-    query: QueryArgs,
-    /// Block reward, in atomic units or with the coin's symbol, such as "2.5 XEL";
-    /// defaults to the next block's reward with the average fees
+    node: ConfigArgs,
+    /// Block reward, with its unit, such as "2.5 XEL"; defaults to the next block's reward with the
+    /// average fees
     #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
     amount: Option<AmountInput>,
     /// Maximum number of miners to show, in the order they joined the pool
@@ -110,26 +118,23 @@ pub(crate) struct SimulateArgs {
     limit: u8,
 }
 
-pub(super) async fn execute(
-    command: &BlockCommand,
-    option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &BlockCommand, option: &CoinOption) -> anyhow::Result<Report> {
     match command {
-        BlockCommand::ListStray(args) => list(args, option).await?,
-        BlockCommand::Acknowledge(args) => acknowledge(args, option).await?,
-        BlockCommand::Distribute(args) => distribute::execute(args, option).await?,
-        BlockCommand::Discard(args) => discard(args, option).await?,
-        BlockCommand::Confirm(args) => confirm(args, option).await?,
-        BlockCommand::Simulate(args) => simulate(args, option).await?,
+        BlockCommand::List(args) => list::execute(args, option).await,
+        BlockCommand::ListStray(args) => list_stray(args, option).await,
+        BlockCommand::Acknowledge(args) => acknowledge(args, option).await,
+        BlockCommand::Distribute(args) => distribute::execute(args, option).await,
+        BlockCommand::Discard(args) => discard(args, option).await,
+        BlockCommand::Confirm(args) => confirm(args, option).await,
+        BlockCommand::Simulate(args) => simulate(args, option).await,
     }
-    Ok(ExitCode::SUCCESS)
 }
 
-async fn list(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.node.coin_client(option, Access::Ordinary).await?;
+async fn list_stray(args: &ConfigArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let client = args.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let text = |response: &At<StrayBlocks>| stray_listing(&response.value, now_ms(), coin);
-    client.show(paths::STRAY_BLOCKS, args.output, text).await
+    Report::fetch(&client, paths::STRAY_BLOCKS, text).await
 }
 
 impl AcknowledgeArgs {
@@ -142,45 +147,61 @@ impl AcknowledgeArgs {
     }
 }
 
-async fn acknowledge(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<()> {
+async fn acknowledge(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Financial).await?;
-    client.post(paths::ACKNOWLEDGE_BLOCK, &args.request()).await?;
-    println!("acknowledged block {}; no funds were credited", args.hash);
-    Ok(())
+    let changed = change::apply(&client, paths::ACKNOWLEDGE_BLOCK, &args.request()).await?;
+    let done = format!("acknowledged block {}; no funds were credited", args.hash);
+    Ok(change::report(changed, &done, "the block is already acknowledged"))
 }
 
-async fn discard(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<()> {
+async fn discard(args: &AcknowledgeArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Financial).await?;
-    client.post(paths::DISCARD_BLOCK, &args.request()).await?;
-    println!("marked block {} as orphaned; no miner is credited for it", args.hash);
-    Ok(())
+    if recorded(&client, &args.hash).await.is_some_and(|it| it.status == BlockState::Orphaned) {
+        return Ok(Report::unchanged("the block is already orphaned", ()));
+    }
+    let changed = client.post(paths::DISCARD_BLOCK, &args.request()).await?;
+    let text = format!("marked block {} as orphaned; no miner is credited for it", args.hash);
+    Ok(Report::changed(text, changed))
 }
 
-async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<()> {
+async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Financial).await?;
     let coin = client.coin();
-    let amount_atomic = args.amount.atomic(coin.currency)?;
+    let amount_atomic = Decimal::from(args.amount.atomic(coin.currency)?);
+    let paid = coin.amount(amount_atomic);
+    let block = recorded(&client, &args.hash).await;
+    if block.is_some_and(|block| block.amount_atomic == Some(amount_atomic)) {
+        let report = Report::unchanged(&format!("the block is already settled with {paid}"), ());
+        return Ok(report.with_field("amount_atomic", amount_atomic));
+    }
     let request = ConfirmRequest {
         author: user_name(),
         reason: args.reason.clone(),
         hash: args.hash.clone(),
-        amount_atomic: amount_atomic.into(),
+        amount_atomic,
     };
-    client.post(paths::CONFIRM_BLOCK, &request).await?;
-    let paid = coin.amount(amount_atomic);
-    println!("settled block {} and distributed {paid}", args.hash);
-    Ok(())
+    let changed = client.post(paths::CONFIRM_BLOCK, &request).await?;
+    let text = format!("settled block {} and distributed {paid}", args.hash);
+    Ok(Report::changed(text, changed).with_field("amount_atomic", amount_atomic))
 }
 
-async fn simulate(args: &SimulateArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.query.node.coin_client(option, Access::Ordinary).await?;
+/// Returns the ledger's record of the block that a command is about to change. If the read fails,
+/// the change itself reports the cause.
+async fn recorded(client: &AdminClient, hash: &str) -> Option<Block> {
+    operation_id::name_target(None);
+    let path = paths::RECORDED_BLOCK.with_segment(&encode_path_segment(hash));
+    Some(client.get(path).await.ok()?.value)
+}
+
+async fn simulate(args: &SimulateArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let mut request = paths::BLOCK_SIMULATION.with("limit", args.limit);
     if let Some(amount) = &args.amount {
         request = request.with("amount_atomic", amount.atomic(coin.currency)?);
     }
     let text = |response: &At<BlockProof>| block_simulation(&response.value, coin);
-    client.show(request, args.query.output, text).await
+    Report::fetch(&client, request, text).await
 }
 
 /// Formats the stray blocks for display.

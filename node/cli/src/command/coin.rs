@@ -1,18 +1,17 @@
 //! `raftpool coin`
 
-use std::process::ExitCode;
-
 use clap::{Args, Subcommand};
 use raftpool_api::coins::types::{ClosureRequest, CoinList, CoinSummary};
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::user_name;
 use raftpool_server::terminal::formatting::table;
-use serde_json::json;
 
 use super::examples;
-use crate::arguments::{ConfigArgs, OutputFormat, QueryArgs, RequiredReason};
+use crate::arguments::{ConfigArgs, RequiredReason};
+use crate::change;
 use crate::confirmation::confirm;
+use crate::contract::Report;
 
 /// List the pool's coins, or close one
 ///
@@ -22,7 +21,7 @@ use crate::confirmation::confirm;
 pub(crate) enum CoinCommand {
     /// List the coins that the node serves, with their symbols and decimal places
     #[command(after_help = examples::COIN_LIST)]
-    List(QueryArgs),
+    List(ConfigArgs),
     /// Stop mining a coin and pay every balance, or reopen it
     ///
     /// Every node disconnects the coin's miners and rejects logins with the reason, which the site
@@ -47,18 +46,14 @@ pub(crate) struct CloseArgs {
     reason: RequiredReason,
 }
 
-pub(super) async fn execute(
-    command: &CoinCommand,
-    option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &CoinCommand, option: &CoinOption) -> anyhow::Result<Report> {
     match command {
-        CoinCommand::List(args) => list(args).await?,
-        CoinCommand::Close(args) => close(args, option).await?,
+        CoinCommand::List(args) => list(args).await,
+        CoinCommand::Close(args) => close(args, option).await,
     }
-    Ok(ExitCode::SUCCESS)
 }
 
-async fn close(args: &CloseArgs, option: &CoinOption) -> anyhow::Result<()> {
+async fn close(args: &CloseArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Financial).await?;
     let name = &client.coin().name;
     let request =
@@ -67,24 +62,22 @@ async fn close(args: &CloseArgs, option: &CoinOption) -> anyhow::Result<()> {
         let question = format!("Disconnect all {name} miners, and publish the reason?");
         confirm(&question, args.yes)?;
     }
-    let index = client.post(paths::CLOSE_COIN, &request).await?.index;
-    if request.is_closed {
-        println!("closed {name} at log index {index}");
-        println!("keep its daemon and wallet until `raftpool status` shows nothing outstanding");
+    let Some(changed) = change::apply(&client, paths::CLOSE_COIN, &request).await? else {
+        let state = if args.undo { "open" } else { "already closed for this reason" };
+        return Ok(Report::unchanged(&format!("{name} is {state}"), ()));
+    };
+    let (action, next_step) = if args.undo {
+        ("reopened", "nodes with its daemon admit miners again; check them with `raftpool status`")
     } else {
-        println!("reopened {name} at log index {index}");
-        println!("nodes with its daemon admit miners again; check them with `raftpool status`");
-    }
-    Ok(())
+        ("closed", "keep its daemon and wallet until `raftpool status` shows nothing outstanding")
+    };
+    let text = format!("{action} {name} at log index {}\n{next_step}", changed.index);
+    Ok(Report::changed(text, changed))
 }
 
-async fn list(args: &QueryArgs) -> anyhow::Result<()> {
-    let coins = args.node.client()?.coin_summaries().await?;
-    match args.output {
-        OutputFormat::Text => print!("{}", listing(&coins)),
-        OutputFormat::Json => println!("{:#}", json!(CoinList { coins })),
-    }
-    Ok(())
+async fn list(args: &ConfigArgs) -> anyhow::Result<Report> {
+    let coins = args.client()?.coin_summaries().await?;
+    Ok(Report::new(listing(&coins), CoinList { coins }))
 }
 
 fn listing(coins: &[CoinSummary]) -> String {

@@ -3,14 +3,13 @@
 mod changes;
 mod reports;
 
-use std::process::ExitCode;
-
 use clap::Subcommand;
 use raftpool_client::coin_option::CoinOption;
 
 pub(super) use self::reports::provider_fees_text;
 use super::examples;
-use crate::arguments::QueryArgs;
+use crate::arguments::ConfigArgs;
+use crate::contract::Report;
 
 /// Manage payouts through PayPal and Stripe
 ///
@@ -20,10 +19,12 @@ use crate::arguments::QueryArgs;
 pub(crate) enum GatewayCommand {
     /// Show the state of each gateway, the open sales and the approvals that can still pay
     #[command(after_help = examples::GATEWAY_STATUS)]
-    Status(QueryArgs),
+    Status(ConfigArgs),
     /// Show the terms, how much of today's limit is used, and what the providers charged
-    Budget(QueryArgs),
+    Budget(ConfigArgs),
     /// List sales, newest first
+    ///
+    /// --since and --until select sales by the time at which their coins were reserved.
     List(reports::ListArgs),
     /// Approve a sale, so that it is sent to the provider
     ///
@@ -67,21 +68,20 @@ pub(crate) enum GatewayCommand {
 pub(super) async fn execute(
     command: &GatewayCommand,
     option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<Report> {
     match command {
-        GatewayCommand::Status(args) => reports::status(args, option).await?,
-        GatewayCommand::Budget(args) => reports::budget(args, option).await?,
-        GatewayCommand::List(args) => reports::list(args, option).await?,
-        GatewayCommand::Export(args) => reports::export(args, option).await?,
-        GatewayCommand::Approve(args) => changes::approve(args, option).await?,
-        GatewayCommand::Reject(args) => changes::reject(args, option).await?,
-        GatewayCommand::Resolve(args) => changes::resolve(args, option).await?,
-        GatewayCommand::Settle(args) => changes::settle(args, option).await?,
-        GatewayCommand::Pause(args) => changes::pause(args, option).await?,
-        GatewayCommand::Resume(args) => changes::resume(args, option).await?,
-        GatewayCommand::Record(args) => changes::record(args, option).await?,
-        GatewayCommand::ConfirmDestination(args) => changes::confirm(args, option).await?,
-        GatewayCommand::Reconcile(args) => return changes::reconcile(args, option).await,
+        GatewayCommand::Status(args) => reports::status(args, option).await,
+        GatewayCommand::Budget(args) => reports::budget(args, option).await,
+        GatewayCommand::List(args) => reports::list(args, option).await,
+        GatewayCommand::Export(args) => reports::export(args, option).await,
+        GatewayCommand::Approve(args) => changes::approve(args, option).await,
+        GatewayCommand::Reject(args) => changes::reject(args, option).await,
+        GatewayCommand::Resolve(args) => changes::resolve(args, option).await,
+        GatewayCommand::Settle(args) => changes::settle(args, option).await,
+        GatewayCommand::Pause(args) => changes::pause(args, option).await,
+        GatewayCommand::Resume(args) => changes::resume(args, option).await,
+        GatewayCommand::Record(args) => changes::record(args, option).await,
+        GatewayCommand::ConfirmDestination(args) => changes::confirm(args, option).await,
+        GatewayCommand::Reconcile(args) => changes::reconcile(args, option).await,
     }
-    Ok(ExitCode::SUCCESS)
 }

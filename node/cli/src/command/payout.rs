@@ -10,15 +10,16 @@ mod recover;
 mod simulation;
 mod status;
 
-use std::process::ExitCode;
-
 use clap::Subcommand;
 use raftpool_api::payouts::types::PayoutSummary;
 use raftpool_client::coin_option::CoinOption;
 use raftpool_client::pool_coin::PoolCoin;
+use serde::Serialize;
+use serde_json::{Value, json};
 
 use super::examples;
-use crate::arguments::{ChangeArgs, QueryArgs};
+use crate::arguments::{ChangeArgs, ConfigArgs};
+use crate::contract::Report;
 use crate::wording::payout_status;
 use decisions::{AbandonArgs, DecideArgs};
 use history::HistoryArgs;
@@ -32,15 +33,14 @@ use recover::RecoverArgs;
 ///
 /// These commands connect to the running node that the configuration file describes, through the
 /// admin socket (`admin.sock` in its data directory). Only the node's user and root have access.
-/// Every change is recorded in the ledger with its author and reason. Exit code 1 means that the
-/// change was not applied or that its outcome is unknown; the error message says which.
+/// Every change is recorded in the ledger with its author and reason.
 ///
 /// In a pool with several coins, every change requires --coin.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PayoutCommand {
     /// Show whether payouts are running, the open payouts and recent manual changes
     #[command(after_help = examples::PAYOUT_STATUS)]
-    Status(QueryArgs),
+    Status(ConfigArgs),
     /// Pause payouts: create no new payout and send no new transaction
     ///
     /// A transaction that was already sent may still execute, and is tracked until it is final. The
@@ -86,7 +86,7 @@ pub(crate) enum PayoutCommand {
     /// and you have none, or several. `raftpool payout holds` lists the holds.
     Unhold(UnholdArgs),
     /// List the addresses on hold
-    Holds(QueryArgs),
+    Holds(ConfigArgs),
     /// Abandon a signed payout that another transaction has permanently superseded
     ///
     /// Payouts must be paused, and the leader must have observed on the chain that another
@@ -117,6 +117,8 @@ pub(crate) enum PayoutCommand {
     /// payouts. It is safe to interrupt and repeat.
     Recover(RecoverArgs),
     /// List payouts with their transaction, fee and confirmations, newest first
+    ///
+    /// --since and --until select payouts by the time at which they were reserved.
     History(HistoryArgs),
     /// Show the transaction key that proves a confirmed Monero payout
     ///
@@ -128,31 +130,39 @@ pub(crate) enum PayoutCommand {
     ///
     /// Uses the same code that plans real payouts, and changes nothing. The fee is estimated by the
     /// wallet of the node that receives the request.
-    Simulate(QueryArgs),
+    Simulate(ConfigArgs),
 }
 
 pub(super) async fn execute(
     command: &PayoutCommand,
     option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<Report> {
     match command {
-        PayoutCommand::Status(args) => status::execute(args, option).await?,
-        PayoutCommand::Pause(args) => pauses::pause(args, option).await?,
-        PayoutCommand::Resume(args) => pauses::resume(args, option).await?,
-        PayoutCommand::Cancel(args) => decisions::release(args, option).await?,
-        PayoutCommand::Approve(args) => decisions::approve(args, option).await?,
-        PayoutCommand::Reject(args) => decisions::reject(args, option).await?,
-        PayoutCommand::Hold(args) => holds::hold(args, option).await?,
-        PayoutCommand::Unhold(args) => holds::unhold(args, option).await?,
-        PayoutCommand::Holds(args) => holds::show(args, option).await?,
-        PayoutCommand::Reconcile(args) => return reconcile::execute(args, option).await,
-        PayoutCommand::Recover(args) => recover::execute(args, option).await?,
-        PayoutCommand::Abandon(args) => decisions::abandon(args, option).await?,
-        PayoutCommand::History(args) => history::execute(args, option).await?,
-        PayoutCommand::Proof(args) => proof::execute(args, option).await?,
-        PayoutCommand::Simulate(args) => simulation::execute(args, option).await?,
+        PayoutCommand::Status(args) => status::execute(args, option).await,
+        PayoutCommand::Pause(args) => pauses::pause(args, option).await,
+        PayoutCommand::Resume(args) => pauses::resume(args, option).await,
+        PayoutCommand::Cancel(args) => decisions::release(args, option).await,
+        PayoutCommand::Approve(args) => decisions::approve(args, option).await,
+        PayoutCommand::Reject(args) => decisions::reject(args, option).await,
+        PayoutCommand::Hold(args) => holds::hold(args, option).await,
+        PayoutCommand::Unhold(args) => holds::unhold(args, option).await,
+        PayoutCommand::Holds(args) => holds::show(args, option).await,
+        PayoutCommand::Reconcile(args) => reconcile::execute(args, option).await,
+        PayoutCommand::Recover(args) => recover::execute(args, option).await,
+        PayoutCommand::Abandon(args) => decisions::abandon(args, option).await,
+        PayoutCommand::History(args) => history::execute(args, option).await,
+        PayoutCommand::Proof(args) => proof::execute(args, option).await,
+        PayoutCommand::Simulate(args) => simulation::execute(args, option).await,
     }
-    Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the fields of a list's last page that follow the items, which are already printed.
+fn without_items(page: impl Serialize) -> Value {
+    let mut fields = json!(page);
+    if let Some(fields) = fields.as_object_mut() {
+        fields.remove("items");
+    }
+    fields
 }
 
 /// Formats the prefix of a payout's line, which is the same in all payout listings.

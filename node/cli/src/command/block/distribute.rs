@@ -6,15 +6,19 @@ use std::fmt::Write;
 
 use clap::Args;
 use raftpool_api::blocks::stray_types::{DistributeRequest, Distribution, DistributionPart};
+use raftpool_api::blocks::types::Block;
 use raftpool_api::dto::Decimal;
+use raftpool_api::dto::enums::BlockState;
 use raftpool_api::paths;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::system::user_name;
 use raftpool_server::terminal::formatting::{duration, pluralize};
+use serde_json::json;
 
 use crate::arguments::ConfigArgs;
+use crate::contract::Report;
 
 #[derive(Debug, Args)]
 pub(crate) struct DistributeArgs {
@@ -27,7 +31,7 @@ pub(crate) struct DistributeArgs {
     #[arg(long, conflicts_with_all = ["hash", "miner", "force"])]
     all: bool,
     /// With --all and --apply, do not ask for confirmation
-    #[arg(long, conflicts_with = "hash", requires = "apply")]
+    #[arg(long, short, conflicts_with = "hash", requires = "apply")]
     yes: bool,
     /// Payout scheme under which the block was found; a pps or fpps block is credited to the
     /// reserve. Defaults to the backup's scheme for a lost block, and otherwise to pplns
@@ -47,12 +51,15 @@ pub(crate) struct DistributeArgs {
     force: bool,
 }
 
-pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::financial_if(args.apply)).await?;
     let Some(hash) = &args.hash else {
         return distribute_all(args, &client).await;
     };
-    let coin = client.coin();
+    if let Some(block) = super::recorded(&client, hash).await.filter(|it| args.is_done_for(it)) {
+        let state = format!("the ledger already has the block, as a {} block", block.scheme);
+        return Ok(Report::unchanged(&state, json!({"scheme": block.scheme})));
+    }
     let mut query = paths::DISTRIBUTION.with("hash", hash);
     if let Some(scheme) = &args.scheme {
         query = query.with("scheme", scheme);
@@ -60,10 +67,11 @@ pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyho
     if let Some(miner) = &args.miner {
         query = query.with("miner", miner);
     }
-    print!("{}", preview(&client.get(query).await?.value, coin));
+    let plan = client.get(query).await?.value;
+    print!("{}", preview(&plan, client.coin()));
     let Some(reason) = args.reason.clone().filter(|_| args.apply) else {
-        println!("nothing was changed; to distribute the block, add --apply --reason TEXT");
-        return Ok(());
+        let text = "nothing was changed; to distribute the block, add --apply --reason TEXT";
+        return Ok(Report::preview(text, plan));
     };
     let request = DistributeRequest {
         author: user_name(),
@@ -75,19 +83,37 @@ pub(super) async fn execute(args: &DistributeArgs, option: &CoinOption) -> anyho
         is_forced: args.force,
     };
     let index = client.post(paths::DISTRIBUTE_BLOCK, &request).await?.index;
-    println!("recorded the block at log index {index}; it is credited when the leader settles it");
-    Ok(())
+    let text = format!(
+        "recorded the block at log index {index}; it is credited when the leader settles it"
+    );
+    Ok(Report::changed(text, plan).with_field("index", index))
 }
 
-async fn distribute_all(args: &DistributeArgs, client: &AdminClient) -> anyhow::Result<()> {
+async fn distribute_all(args: &DistributeArgs, client: &AdminClient) -> anyhow::Result<Report> {
     print!("{}", super::scan_progress(&client.get(paths::STRAY_BLOCKS).await?.value));
-    if let Some(reason) = args.reason.as_ref().filter(|_| args.apply) {
-        return all::distribute(client, args.scheme.as_deref(), reason, args.yes).await;
+    let scheme = args.scheme.as_deref();
+    let blocks = if let Some(reason) = args.reason.as_ref().filter(|_| args.apply) {
+        all::distribute(client, scheme, reason, args.yes).await?
+    } else if let Some(plan) = all::preview(client, scheme).await? {
+        let text = "nothing was changed; to distribute these blocks, add --apply --reason TEXT";
+        return Ok(Report::preview(text, plan));
+    } else {
+        0
+    };
+    let details = json!({"distributed_blocks": blocks});
+    Ok(match blocks {
+        0 => Report::unchanged("no stray block awaits distribution", details),
+        _ => Report::changed("", details),
+    })
+}
+
+impl DistributeArgs {
+    /// Returns whether the recorded block is credited as these arguments ask.
+    fn is_done_for(&self, block: &Block) -> bool {
+        block.status != BlockState::Orphaned
+            && self.scheme.iter().all(|scheme| scheme.eq_ignore_ascii_case(block.scheme.as_str()))
+            && (self.miner.is_none() || self.miner == block.miner)
     }
-    if all::preview(client, args.scheme.as_deref()).await?.is_some() {
-        println!("nothing was changed; to distribute these blocks, add --apply --reason TEXT");
-    }
-    Ok(())
 }
 
 fn preview(plan: &Distribution, coin: &PoolCoin) -> String {

@@ -1,22 +1,29 @@
 //! The commands of `raftpool gateway` that change the ledger.
 
-use std::process::ExitCode;
-
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::Args;
+use raftpool_api::dto::Decimal;
+use raftpool_api::gateways::sale_types::SaleReceipt;
 use raftpool_api::gateways::types::{
-    DestinationConfirmation, GatewayRequest, RefundSettlement, SaleDecision, SaleRecord,
-    SaleResolution,
+    DestinationConfirmation, GatewayRequest, RefundSettlement, SaleDecision, SaleDetail,
+    SaleRecord, SaleResolution,
 };
+use raftpool_api::input::trimmed;
 use raftpool_api::paths;
 use raftpool_api::settings::types::Choice;
+use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::command::{Provider, SaleState};
-use raftpool_ledger::sales::{provider_title, state_name};
+use raftpool_ledger::sales::{parse_fiat, provider_title, state_name};
 use raftpool_server::system::{now_ms, user_name};
+use raftpool_server::terminal::formatting::sanitize;
+use serde_json::json;
 
 use super::reports::{APPROVAL_NOTE, price_comparison, reconciliation};
 use crate::arguments::{ConfigArgs, OptionalReason};
+use crate::change;
+use crate::contract::{Exit, Report};
+use crate::operation_id::{self, OperationId};
 
 #[derive(Debug, Args)]
 pub(crate) struct SaleArgs {
@@ -67,6 +74,8 @@ pub(crate) struct SettleArgs {
     /// What you found: one line, stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     reason: String,
+    #[command(flatten)]
+    id: OperationId,
 }
 
 #[derive(Debug, Args)]
@@ -137,37 +146,47 @@ pub(crate) struct ConfirmArgs {
     reason: String,
 }
 
-pub(super) async fn approve(args: &SaleArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn approve(args: &SaleArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let (client, id) = (args.node.coin_client(option, Access::Financial).await?, args.sale);
-    // Once it is approved, the sale may be sent or replaced at any moment.
-    let before = client.get(paths::GATEWAYS).await?.value;
-    if let Some(sale) = before.open_sales.iter().find(|sale| sale.receipt.id == id) {
-        print!("{}{APPROVAL_NOTE}", price_comparison(&sale.receipt, &before, client.coin()));
-    }
     let request = args.request("sale approved");
-    client.post(paths::APPROVE_SALE, &request).await?;
-    let status = client.get(paths::GATEWAYS).await;
-    let status = status
-        .context("your approval was recorded, but it is unknown whether another one is needed")?;
-    let mut open = status.value.open_sales.iter();
-    if open.any(|sale| sale.receipt.id == id && sale.awaits_approval) {
-        println!("recorded your approval; sale {id} is waiting for a second operator's")
-    } else {
-        println!("sale {id} is approved")
+    let sale = find_sale(&client, id).await?;
+    ensure!(!sale.receipt.is_rejected, "cannot approve sale {id}: it was rejected");
+    let is_own = sale.approvals.iter().any(|it| it.author.eq_ignore_ascii_case(&request.author));
+    if sale.awaits_approval && is_own {
+        let state = format!("sale {id} has your approval, and is waiting for another operator's");
+        return Ok(Report::unchanged(&state, ()).with_field("awaits_approval", true));
     }
-    Ok(())
+    if sale.awaits_approval {
+        // Once it is approved, the sale may be sent or replaced at any moment.
+        let status = client.get(paths::GATEWAYS).await?.value;
+        print!("{}{APPROVAL_NOTE}", price_comparison(&sale.receipt, &status, client.coin()));
+    }
+    let changed = change::apply(&client, paths::APPROVE_SALE, &request).await?;
+    // A failed read must not hide that the approval was recorded.
+    let awaits_approval = find_sale(&client, id).await.ok().map(|sale| sale.awaits_approval);
+    let done = match awaits_approval {
+        Some(true) => {
+            format!("recorded your approval; sale {id} is waiting for a second operator's")
+        }
+        Some(false) => format!("sale {id} is approved"),
+        None => format!("recorded your approval; it is unknown whether sale {id} needs another"),
+    };
+    let report = change::report(changed, &done, &format!("sale {id} is already approved"));
+    Ok(report.with_field("awaits_approval", awaits_approval))
 }
 
-pub(super) async fn reject(args: &SaleArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn reject(args: &SaleArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let (client, id) = (args.node.coin_client(option, Access::Financial).await?, args.sale);
     let request = args.request("sale rejected");
-    client.post(paths::REJECT_SALE, &request).await?;
-    println!("rejected sale {id} and returned its coins to the balance");
-    println!("the balance is sold again after 24 hours; hold the address to prevent that");
-    Ok(())
+    let changed = change::apply(&client, paths::REJECT_SALE, &request).await?;
+    let done = format!(
+        "rejected sale {id} and returned its coins to the balance\n\
+         the balance is sold again after 24 hours; hold the address to prevent that"
+    );
+    Ok(change::report(changed, &done, &format!("sale {id} is already rejected")))
 }
 
-pub(super) async fn resolve(args: &ResolveArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn resolve(args: &ResolveArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let request = SaleResolution {
         author: user_name(),
         reason: args.reason.clone(),
@@ -177,77 +196,95 @@ pub(super) async fn resolve(args: &ResolveArgs, option: &CoinOption) -> anyhow::
         provider_id: args.provider_id.clone(),
     };
     let client = args.node.coin_client(option, Access::Financial).await?;
-    client.post(paths::RESOLVE_SALE, &request).await?;
-    println!("sale {} is now {}", args.sale, state_name(args.to));
-    Ok(())
+    let (id, state) = (args.sale, state_name(args.to));
+    let changed = change::apply(&client, paths::RESOLVE_SALE, &request).await?;
+    if let Some(given) = args.provider_id.as_deref().filter(|_| changed.is_none()) {
+        let stored = find_sale(&client, id).await?.receipt.provider_id;
+        ensure!(
+            stored.as_deref() == Some(trimmed(given)),
+            "cannot change the provider's ID: sale {id} is already {state}, with {}",
+            sanitize(stored.as_deref().unwrap_or("no ID"))
+        );
+    }
+    let done = format!("sale {id} is now {state}");
+    Ok(change::report(changed, &done, &format!("sale {id} is already {state}")))
 }
 
-pub(super) async fn settle(args: &SettleArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn settle(args: &SettleArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let (client, id) = (args.node.coin_client(option, Access::Financial).await?, args.sale);
+    let before = find_sale(&client, id).await?.receipt;
+    if let Some(credited) = args.earlier_credit(&before) {
+        let amount = client.coin().amount(credited);
+        let state = format!("the refund of sale {id} is already settled, with {amount}");
+        return Ok(Report::unchanged(&state, ()).with_field("credited_atomic", credited));
+    }
     let request = RefundSettlement {
         author: user_name(),
         reason: args.reason.clone(),
-        sale_id: args.sale,
+        sale_id: id,
         amount: args.amount.clone(),
         from: (!args.no_credit).then(|| args.from.clone()),
+        // A later refund of the same sale can have the same amount.
+        operation_id: args.id.get(&client).await?,
     };
-    let (client, id) = (args.node.coin_client(option, Access::Financial).await?, args.sale);
-    client.post(paths::SETTLE_REFUND, &request).await?;
-    let page = paths::SALES.with("before", id.saturating_add(1));
-    let page = client.get(page).await;
-    let page = page.context("the refund is settled, but its credit cannot be read")?;
-    let sale = page.value.items.first();
-    let refund = sale.and_then(|sale| sale.receipt.refunds.last());
-    let credited = refund.context("the sale has no refund")?.credited_atomic;
-    let credited = client.coin().amount(credited);
-    println!("settled the refund of sale {id}, and credited {credited}");
-    Ok(())
+    let changed = client.post(paths::SETTLE_REFUND, &request).await?;
+    // A failed read must not hide that the refund is settled.
+    let after = find_sale(&client, id).await.ok();
+    let refund = after.as_ref().and_then(|sale| {
+        sale.receipt.refunds.iter().rfind(|refund| refund.settled_at_ms.is_some())
+    });
+    let credited = refund.map(|refund| refund.credited_atomic);
+    let amount =
+        credited.map_or_else(|| client.coin().unknown_amount(), |it| client.coin().amount(it));
+    let done = format!("settled the refund of sale {id}, and credited {amount}");
+    Ok(operation_id::report(&changed, &done, json!({"credited_atomic": credited}), client.coin()))
 }
 
-pub(super) async fn pause(args: &PauseArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn pause(args: &PauseArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let request = GatewayRequest {
         until_reconciled: Some(args.until_reconciled),
         ..args.gateway.request("gateway paused")
     };
     let client = args.gateway.node.coin_client(option, Access::Financial).await?;
-    client.post(paths::PAUSE_GATEWAY, &request).await?;
+    let changed = change::apply(&client, paths::PAUSE_GATEWAY, &request).await?;
     let provider = provider_title(args.gateway.provider);
-    println!("paused {provider}; payments that were already sent are still tracked");
-    Ok(())
+    let done = format!("paused {provider}; payments that were already sent are still tracked");
+    Ok(change::report(changed, &done, &format!("{provider} is already paused")))
 }
 
-pub(super) async fn resume(args: &ProviderArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn resume(args: &ProviderArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Financial).await?;
     let request = args.request("gateway resumed");
-    client.post(paths::RESUME_GATEWAY, &request).await?;
-    println!("resumed {}", provider_title(args.provider));
-    Ok(())
+    let changed = change::apply(&client, paths::RESUME_GATEWAY, &request).await?;
+    let provider = provider_title(args.provider);
+    let state = format!("{provider} is not paused");
+    Ok(change::report(changed, &format!("resumed {provider}"), &state))
 }
 
 pub(super) async fn reconcile(
     ReconcileArgs { gateway, waive }: &ReconcileArgs,
     option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<Report> {
     let client = gateway.node.coin_client(option, Access::financial_if(*waive)).await?;
     let provider = provider_title(gateway.provider);
     if *waive {
         let request = gateway.request("reconciliation waived");
-        client.post(paths::WAIVE_RECONCILIATION, &request).await?;
-        println!("on-chain payouts no longer wait for {provider}; the gateway stays paused");
-        return Ok(ExitCode::SUCCESS);
+        let changed = change::apply(&client, paths::WAIVE_RECONCILIATION, &request).await?;
+        let done =
+            format!("on-chain payouts no longer wait for {provider}; the gateway stays paused");
+        let state = format!("on-chain payouts do not wait for {provider}");
+        return Ok(change::report(changed, &done, &state));
     }
     let states = client.get(paths::GATEWAYS).await?.value.gateways;
     let state = states.iter().find(|it| it.provider == gateway.provider);
     let state = state.with_context(|| format!("the pool does not use {provider}"))?;
-    print!("{}", reconciliation(state, now_ms()));
     let is_current = state.reconciled_at_ms.is_some() && !state.must_reconcile;
-    Ok(if is_current && state.differences.is_empty() {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+    let agrees = is_current && state.differences.is_empty();
+    let exit = if agrees { Exit::Success } else { Exit::Failure };
+    Ok(Report::new(reconciliation(state, now_ms()), state).with_exit(exit))
 }
 
-pub(super) async fn record(args: &RecordArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn record(args: &RecordArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let request = SaleRecord {
         author: user_name(),
         reason: args.gateway.reason.text("sale recorded"),
@@ -259,12 +296,14 @@ pub(super) async fn record(args: &RecordArgs, option: &CoinOption) -> anyhow::Re
         provider_id: args.provider_id.clone(),
     };
     let client = args.gateway.node.coin_client(option, Access::Financial).await?;
-    client.post(paths::RECORD_SALE, &request).await?;
-    println!("recorded the payment as a sale of {}", args.address);
-    Ok(())
+    let changed = change::apply(&client, paths::RECORD_SALE, &request).await?;
+    let done = format!("recorded the payment as a sale of {}", args.address);
+    let list = client.coin().command("gateway list");
+    let state = format!("the ledger already has this sale; {list} shows its status");
+    Ok(change::report(changed, &done, &state))
 }
 
-pub(super) async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let request = DestinationConfirmation {
         author: user_name(),
         reason: args.reason.clone(),
@@ -272,11 +311,30 @@ pub(super) async fn confirm(args: &ConfirmArgs, option: &CoinOption) -> anyhow::
         account: args.account.clone(),
     };
     let client = args.node.coin_client(option, Access::Financial).await?;
-    client.post(paths::CONFIRM_DESTINATION, &request).await?;
-    let address = &args.address;
-    println!("the waiting period of the destination of {address} is over");
-    println!("`raftpool miner show` tells whether it still awaits the wallet's signature");
-    Ok(())
+    let changed = change::apply(&client, paths::CONFIRM_DESTINATION, &request).await?;
+    let state = format!(
+        "the waiting period of the destination of {} is over\n\
+         `raftpool miner show` tells whether it still awaits the wallet's signature",
+        args.address
+    );
+    Ok(change::report(changed, &state, &state))
+}
+
+async fn find_sale(client: &AdminClient, id: u64) -> anyhow::Result<SaleDetail> {
+    let page = paths::SALES.with("before", id.saturating_add(1)).with("limit", 1);
+    let sale = client.get(page).await?.value.items.pop();
+    sale.filter(|it| it.receipt.id == id).with_context(|| format!("sale {id} does not exist"))
+}
+
+impl SettleArgs {
+    /// Returns what was credited, if the sale's last refund is settled as these arguments ask.
+    fn earlier_credit(&self, sale: &SaleReceipt) -> Option<Decimal> {
+        let refund = sale.refunds.last().filter(|refund| refund.settled_at_ms.is_some())?;
+        let minor = |amount: &str| parse_fiat(trimmed(amount), &sale.currency);
+        let is_same = minor(&self.amount)? == minor(&refund.amount)?
+            && self.no_credit == (refund.credited_atomic.0 == 0);
+        is_same.then_some(refund.credited_atomic)
+    }
 }
 
 impl SaleArgs {

@@ -11,12 +11,15 @@ use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::command::Provider;
 use raftpool_ledger::price::format_nano;
 use raftpool_server::system::now_ms;
-use raftpool_server::terminal::formatting::{ago, pluralize, sanitize, table};
+use raftpool_server::terminal::formatting::{ago, date_time, pluralize, sanitize, table};
 use serde_json::json;
 
-use crate::arguments::{ConfigArgs, OutputFormat, QueryArgs};
+use crate::arguments::ConfigArgs;
+use crate::contract::Report;
+use crate::period::Period;
 use crate::wording::approval_line;
 
+const DEFAULT_LIMIT: usize = 20;
 const NOT_OFFERED: &str = "no payment gateway is offered\n";
 pub(super) const APPROVAL_NOTE: &str = "an approval bounds the money and the coins; if the price \
     moves by more than the spread,\nthe sale is replaced at the current price, within those bounds;\n\
@@ -25,13 +28,15 @@ pub(super) const APPROVAL_NOTE: &str = "an approval bounds the money and the coi
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
-    query: QueryArgs,
+    node: ConfigArgs,
     /// Show only the sales of this address
     #[arg(long, value_parser = crate::arguments::address)]
     address: Option<String>,
-    /// Maximum number of sales to show
-    #[arg(long, value_name = "COUNT", default_value_t = 20)]
-    limit: usize,
+    #[command(flatten)]
+    period: Period,
+    /// Maximum number of sales to show; defaults to 20, or with --since to all
+    #[arg(long, value_name = "COUNT")]
+    limit: Option<usize>,
 }
 
 #[derive(Debug, Args)]
@@ -42,20 +47,23 @@ pub(crate) struct ExportArgs {
     month: String,
 }
 
-pub(super) async fn status(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.node.coin_client(option, Access::Ordinary).await?;
+pub(super) async fn status(args: &ConfigArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let client = args.coin_client(option, Access::Ordinary).await?;
     let text = |status: &At<GatewayStatus>| status_text(&status.value, client.coin(), now_ms());
-    client.show(paths::GATEWAYS, args.output, text).await
+    Report::fetch(&client, paths::GATEWAYS, text).await
 }
 
-pub(super) async fn budget(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.node.coin_client(option, Access::Ordinary).await?;
+pub(super) async fn budget(args: &ConfigArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let client = args.coin_client(option, Access::Ordinary).await?;
     let text = |status: &At<GatewayStatus>| budget_text(&status.value, client.coin());
-    client.show(paths::GATEWAYS, args.output, text).await
+    Report::fetch(&client, paths::GATEWAYS, text).await
 }
 
-pub(super) async fn list(args: &ListArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.query.node.coin_client(option, Access::Ordinary).await?;
+pub(super) async fn list(args: &ListArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let period = args.period.range_ms()?;
+    let default_limit = if args.period.since.is_some() { usize::MAX } else { DEFAULT_LIMIT };
+    let limit = args.limit.unwrap_or(default_limit);
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     let (mut sales, mut before) = (Vec::new(), None::<u64>);
     loop {
         let mut request = paths::SALES;
@@ -66,22 +74,25 @@ pub(super) async fn list(args: &ListArgs, option: &CoinOption) -> anyhow::Result
             request = request.with("before", before);
         }
         let page = client.get(request).await?.value;
-        sales.extend(page.items);
+        // A single older sale does not end the list, because a restore records lost ones late.
+        let is_older = page.items.iter().all(|it| it.receipt.reserved_at_ms < period.start);
+        let items = page.items.into_iter();
+        sales.extend(items.filter(|it| period.contains(&it.receipt.reserved_at_ms)));
         before = page.next_before;
-        if before.is_none() || sales.len() >= args.limit {
+        if before.is_none() || is_older || sales.len() >= limit {
             break;
         }
     }
-    sales.truncate(args.limit);
-    match args.query.output {
-        OutputFormat::Text if sales.is_empty() => println!("no sales"),
-        OutputFormat::Text => client.print_report(&sales_table(&sales, client.coin(), now_ms())),
-        OutputFormat::Json => println!("{:#}", json!(sales)),
-    }
-    Ok(())
+    sales.truncate(limit);
+    let text = if sales.is_empty() {
+        "no sales".to_owned()
+    } else {
+        sales_table(&sales, client.coin(), "RESERVED", |sale| date_time(sale.reserved_at_ms))
+    };
+    Ok(Report::new(text, sales).about(&client))
 }
 
-pub(super) async fn export(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn export(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
     let request = || paths::EXPORT_SALES.with("month", &args.month);
     let mut part = client.get(request()).await?.value;
@@ -91,8 +102,7 @@ pub(super) async fn export(args: &ExportArgs, option: &CoinOption) -> anyhow::Re
         part = client.get(request().with("before", before)).await?.value;
         csv.push_str(&part.csv);
     }
-    print!("{csv}");
-    Ok(())
+    Ok(Report::new(csv.as_str(), json!({"month": args.month, "csv": csv})))
 }
 
 /// Formats a gateway's latest reconciliation, and the operations that are blocked until the next
@@ -157,6 +167,7 @@ fn price(price_nano: Option<Decimal>, currency: &str) -> Option<String> {
 }
 
 fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
+    let since = |sale: &SaleReceipt| ago(sale.changed_at_ms, now_ms);
     let mut text = match &status.terms {
         None => NOT_OFFERED.to_owned(),
         Some(terms) if terms.price_nano.is_none() => {
@@ -177,7 +188,7 @@ fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
     if status.open_sales.is_empty() {
         text.push_str("no open sales\n")
     } else {
-        text.push_str(&sales_table(&status.open_sales, coin, now_ms))
+        text.push_str(&sales_table(&status.open_sales, coin, "SINCE", since))
     }
     for receipt in status.open_sales.iter().map(|sale| &sale.receipt) {
         if !receipt.reason.is_empty() {
@@ -196,7 +207,7 @@ fn status_text(status: &GatewayStatus, coin: &PoolCoin, now_ms: u64) -> String {
     }
     if !status.refunded_sales.is_empty() {
         text.push_str("refunds to settle:\n");
-        text.push_str(&sales_table(&status.refunded_sales, coin, now_ms));
+        text.push_str(&sales_table(&status.refunded_sales, coin, "SINCE", since));
     }
     for receipt in status.refunded_sales.iter().map(|sale| &sale.receipt) {
         let (id, currency) = (receipt.id, sanitize(&receipt.currency));
@@ -235,8 +246,14 @@ fn budget_text(status: &GatewayStatus, coin: &PoolCoin) -> String {
     table(&Vec::from_iter(rows.into_iter().chain(coins).map(row))) + &provider_fees
 }
 
-fn sales_table(sales: &[SaleDetail], coin: &PoolCoin, now_ms: u64) -> String {
-    let header = ["SALE", "STATUS", "SINCE", "PROVIDER", "AMOUNT", "PAYMENT", "ADDRESS", "KEY"];
+fn sales_table(
+    sales: &[SaleDetail],
+    coin: &PoolCoin,
+    time_heading: &str,
+    time: impl Fn(&SaleReceipt) -> String,
+) -> String {
+    let header =
+        ["SALE", "STATUS", time_heading, "PROVIDER", "AMOUNT", "PAYMENT", "ADDRESS", "KEY"];
     let mut rows = vec![header.map(str::to_owned)];
     for sale in sales {
         let receipt = &sale.receipt;
@@ -250,7 +267,7 @@ fn sales_table(sales: &[SaleDetail], coin: &PoolCoin, now_ms: u64) -> String {
             } else {
                 receipt.status.to_string()
             },
-            ago(receipt.changed_at_ms, now_ms),
+            time(receipt),
             receipt.provider.to_string(),
             coin.amount(receipt.amount_atomic),
             format!("{} {}", receipt.net, sanitize(&receipt.currency)),

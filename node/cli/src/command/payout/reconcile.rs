@@ -1,21 +1,20 @@
 //! `raftpool payout reconcile`
 
-use std::process::ExitCode;
-
-use anyhow::{bail, ensure};
+use anyhow::ensure;
 use clap::Args;
 use raftpool_api::paths;
 use raftpool_api::payouts::reconcile::{ReconcileRequest, Reconciliation, Spend, StatedTransfer};
+use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::system::user_name;
 use raftpool_server::terminal::formatting::sanitize;
+use raftpool_server::terminal::progress::Progress;
 
 use crate::amount::AmountInput;
 use crate::arguments::ConfigArgs;
-
-/// Exit code when the ledger cannot be reconciled yet.
-const EXIT_BLOCKED: u8 = 2;
+use crate::contract::{Exit, Report};
+use crate::operation_id::{self, OperationId};
 
 #[derive(Debug, Args)]
 pub(crate) struct ReconcileArgs {
@@ -33,15 +32,17 @@ pub(crate) struct ReconcileArgs {
     /// Charge a transaction to the pool instead of any miner
     #[arg(long, value_name = "HASH", requires = "apply")]
     write_off: Vec<String>,
-    /// Charge this much of the wallet's shortfall to the pool
+    /// Charge this much of the wallet's shortfall to the pool, such as "2.5 XEL"
     #[arg(long, value_name = "AMOUNT", requires = "apply", value_parser = AmountInput::parse)]
     shortfall: Option<AmountInput>,
-    /// Record this much of the wallet's surplus as a deposit
+    /// Record this much of the wallet's surplus as a deposit, such as "2.5 XEL"
     #[arg(long, value_name = "AMOUNT", requires = "apply", value_parser = AmountInput::parse)]
     surplus: Option<AmountInput>,
     /// Reverse lost blocks and payouts that only one daemon, or not every daemon, reports
     #[arg(long, requires = "apply")]
     trust_daemon: bool,
+    #[command(flatten)]
+    id: OperationId,
 }
 
 /// A value of `--paid`.
@@ -73,62 +74,91 @@ fn transfer(text: &str) -> Result<TransferArg, String> {
     })
 }
 
-pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(args: &ReconcileArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::financial_if(args.apply)).await?;
     let coin = client.coin();
-    let paid = args.paid.iter().map(|transfer| transfer.to_request(coin));
-    let paid = paid.collect::<anyhow::Result<Vec<_>>>()?;
+    let request = args.request(coin)?;
+    let progress = Progress::waiting("comparing the ledger with the wallet");
     let findings = client.get_long_running(paths::RECONCILIATION).await?.value;
+    drop(progress);
     print!("{}", coin.heading());
     print_findings(&findings, coin);
     if !findings.problems.is_empty() {
-        println!(
-            "nothing was changed; run the command again when reconciliation is no longer blocked"
-        );
-        return Ok(ExitCode::from(EXIT_BLOCKED));
+        let text =
+            "nothing was changed; run the command again when reconciliation is no longer blocked";
+        return Ok(Report::preview(text, findings).with_exit(Exit::Critical));
     }
-    let stated = Vec::from_iter(args.write_off.iter().chain(paid.iter().map(|it| &it.tx_hash)));
+    let paid = request.paid.iter().map(|transfer| &transfer.tx_hash);
+    let stated = Vec::from_iter(args.write_off.iter().chain(paid));
     if let Some(advice) = move_advice(&findings, &stated, coin) {
         ensure!(!args.apply, "{advice}");
-        println!("{advice}");
-        return Ok(ExitCode::SUCCESS);
+        return Ok(Report::preview(advice, findings));
     }
     if !args.apply {
         if findings.spends.iter().any(|it| it.unexplained_atomic.is_some()) {
             println!("these transactions cannot be recorded until their unknown payees are stated");
         }
-        println!("{}", next_step(&findings));
-        return Ok(ExitCode::SUCCESS);
+        return Ok(Report::preview(next_step(&findings), findings));
     }
-    let Some(reason) = args.reason.clone() else {
-        bail!("--apply requires --reason");
+    let has_amount = args.shortfall.is_some() || args.surplus.is_some();
+    let is_done = !has_amount && is_reconciled(&findings) && findings.charges.is_empty();
+    if is_done && are_recorded(&client, &stated).await? {
+        return Ok(Report::unchanged("the ledger has every final transaction", findings));
+    }
+    // A transaction is recorded once by its hash, but an amount can be a part of the difference.
+    let operation_id = if has_amount || args.id.is_given() {
+        args.id.get(&client).await?
+    } else {
+        operation_id::name_target(None);
+        None
     };
-    let atomic = |amount: &AmountInput| amount.atomic(coin.currency).map(Into::into);
-    let request = ReconcileRequest {
-        author: user_name(),
-        reason,
-        paid,
-        write_off: args.write_off.clone(),
-        shortfall_atomic: args.shortfall.as_ref().map(atomic).transpose()?,
-        surplus_atomic: args.surplus.as_ref().map(atomic).transpose()?,
-        is_reversal: findings.is_reversal,
-        trusts_daemon: args.trust_daemon,
-    };
+    let request = ReconcileRequest { is_reversal: findings.is_reversal, operation_id, ..request };
     let changed = client.post_long_running(paths::RECONCILE, &request).await?;
-    if findings.is_reversal {
-        println!(
-            "reversed them at log index {}; run {} again to compare the wallet",
-            changed.index,
-            coin.command("payout reconcile")
-        );
-        return Ok(ExitCode::SUCCESS);
+    if changed.is_repeat {
+        return Ok(operation_id::report(&changed, "reconciled the ledger", findings, coin));
     }
-    println!(
-        "reconciled the ledger at log index {}; {} shows how to resume payouts",
-        changed.index,
-        coin.command("payout status")
-    );
-    Ok(ExitCode::SUCCESS)
+    let index = changed.index;
+    let text = if findings.is_reversal {
+        let command = coin.command("payout reconcile");
+        format!("reversed them at log index {index}; run {command} again to compare the wallet")
+    } else {
+        let command = coin.command("payout status");
+        format!("reconciled the ledger at log index {index}; {command} shows how to resume payouts")
+    };
+    Ok(Report::changed(text, findings)
+        .with_field("index", index)
+        .with_field("operation_id", request.operation_id))
+}
+
+impl ReconcileArgs {
+    fn request(&self, coin: &PoolCoin) -> anyhow::Result<ReconcileRequest> {
+        let atomic = |amount: &AmountInput| amount.atomic(coin.currency).map(Into::into);
+        Ok(ReconcileRequest {
+            author: user_name(),
+            // The request is sent only with --apply, which requires a reason.
+            reason: self.reason.clone().unwrap_or_default(),
+            paid: self.paid.iter().map(|it| it.to_request(coin)).collect::<anyhow::Result<_>>()?,
+            write_off: self.write_off.clone(),
+            shortfall_atomic: self.shortfall.as_ref().map(atomic).transpose()?,
+            surplus_atomic: self.surplus.as_ref().map(atomic).transpose()?,
+            is_reversal: false,
+            trusts_daemon: self.trust_daemon,
+            operation_id: None,
+        })
+    }
+}
+
+/// Returns whether nothing is left to record but a shortfall or surplus, which the operator states.
+pub(super) fn is_reconciled(findings: &Reconciliation) -> bool {
+    !findings.is_wanted && !findings.is_reversal && findings.spends.is_empty()
+}
+
+/// Returns whether the newest payouts have these transactions, so that a typo is no second run.
+async fn are_recorded(client: &AdminClient, tx_hashes: &[&String]) -> anyhow::Result<bool> {
+    let payouts = client.get(paths::PAYOUTS.with("limit", 100)).await?.value.payouts.items;
+    let known =
+        Vec::from_iter(payouts.iter().filter_map(|it| Some(it.summary.tx_hash?.to_string())));
+    Ok(tx_hashes.iter().all(|hash| known.contains(&hash.trim().to_ascii_lowercase())))
 }
 
 /// Returns what to do instead if most of the wallet's funds went to no known miner, in transactions

@@ -7,17 +7,22 @@ use anyhow::ensure;
 use clap::Args;
 use raftpool_api::paths;
 use raftpool_api::payouts::reconcile::{ReconcileRequest, Reconciliation};
-use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
+use raftpool_client::admin_client::{
+    AdminClient, is_invalid_response, is_not_running, is_unresponsive,
+};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::user_name;
 use raftpool_server::terminal::formatting::{error_chain, sanitize};
 use raftpool_server::terminal::progress::Progress;
+use serde_json::json;
 
-use super::reconcile::print_findings;
+use super::reconcile::{is_reconciled, print_findings};
 use crate::arguments::ChangeArgs;
 use crate::command::block::distribute::all;
 use crate::command::token;
 use crate::confirmation::confirm;
+use crate::contract::Report;
+use crate::operation_id;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -30,20 +35,22 @@ pub(crate) struct RecoverArgs {
     #[arg(long, value_parser = ["pplns", "pps", "fpps"], ignore_case = true)]
     scheme: Option<String>,
     /// Apply each preview without asking
-    #[arg(long)]
+    #[arg(long, short)]
     yes: bool,
 }
 
-pub(super) async fn execute(args: &RecoverArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &RecoverArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.change.node.coin_client(option, Access::Financial).await?;
     let (coin, reason) = (client.coin(), args.change.reason.text("ledger recovered"));
-    client.print_report(&token::list::describe_restored(&client).await?);
+    print!("{}{}", coin.heading(), token::list::describe_restored(&client).await?);
+    operation_id::name_target(None);
     // Once the ledger is reconciled, the scan skips the blocks that the daemons have pruned.
     wait_for_scan(&client).await?;
-    reconcile(&client, &reason, args.yes).await?;
+    let has_recorded = reconcile(&client, &reason, args.yes).await?;
+    let mut blocks = 0;
     loop {
         let is_scanned = wait_for_scan(&client).await?;
-        all::distribute(&client, args.scheme.as_deref(), &reason, args.yes).await?;
+        blocks += all::distribute(&client, args.scheme.as_deref(), &reason, args.yes).await?;
         if is_scanned {
             break;
         }
@@ -53,25 +60,34 @@ pub(super) async fn execute(args: &RecoverArgs, option: &CoinOption) -> anyhow::
     let accounts = client.get(paths::ACCOUNTS).await?.value.accounts;
     let reconciled = accounts.iter().find(|it| it.account == "reconciled");
     let uncovered = reconciled.and_then(|it| it.amount_atomic.parse::<i128>().ok());
-    if let Some(amount) = uncovered.filter(|amount| *amount != 0) {
-        let amount = coin.amount(amount.unsigned_abs());
+    let uncovered_atomic = uncovered.unwrap_or(0).unsigned_abs();
+    if uncovered_atomic > 0 {
+        let amount = coin.amount(uncovered_atomic);
         println!("{amount} of the lost payouts is not covered; see the `reconciled` account");
     }
-    println!(
+    let next_step = format!(
         "payouts are unchanged: review the next one with {}, then run {}",
         coin.command("payout simulate"),
         coin.command("payout resume --pause restore")
     );
-    Ok(())
+    let details =
+        json!({"distributed_blocks": blocks, "uncovered_atomic": uncovered_atomic.to_string()});
+    Ok(if has_recorded || blocks > 0 {
+        Report::changed(next_step, details)
+    } else {
+        Report::unchanged(&format!("no stray block awaits distribution\n{next_step}"), details)
+    })
 }
 
-/// Repeats, because dropped blocks and payouts are reversed before the wallet is compared.
-async fn reconcile(client: &AdminClient, reason: &str, is_agreed: bool) -> anyhow::Result<()> {
+/// Repeats, because dropped blocks and payouts are reversed before the wallet is compared. Returns
+/// whether anything was recorded.
+async fn reconcile(client: &AdminClient, reason: &str, is_agreed: bool) -> anyhow::Result<bool> {
+    let mut has_recorded = false;
     loop {
         let findings = compare(client).await?;
-        if !findings.is_wanted && !findings.is_reversal && findings.spends.is_empty() {
+        if is_reconciled(&findings) {
             println!("the ledger is reconciled");
-            return Ok(());
+            return Ok(has_recorded);
         }
         print_findings(&findings, client.coin());
         ensure!(
@@ -89,8 +105,10 @@ async fn reconcile(client: &AdminClient, reason: &str, is_agreed: bool) -> anyho
             surplus_atomic: None,
             is_reversal: findings.is_reversal,
             trusts_daemon: false,
+            operation_id: None,
         };
         client.post_long_running(paths::RECONCILE, &request).await?;
+        has_recorded = true;
     }
 }
 
@@ -104,7 +122,11 @@ async fn compare(client: &AdminClient) -> anyhow::Result<Reconciliation> {
         match response {
             Ok(found) if found.value.problems.is_empty() => return Ok(found.value),
             Ok(found) => wait.because(found.value.problems.join("; ")).await,
-            Err(error) if is_not_running(&error) || is_invalid_response(&error) => {
+            Err(error)
+                if is_not_running(&error)
+                    || is_unresponsive(&error)
+                    || is_invalid_response(&error) =>
+            {
                 return Err(error);
             }
             // The daemon and the wallet of a new host may still be starting.

@@ -10,13 +10,14 @@ use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::terminal::formatting::{pluralize, sanitize};
 
-use crate::arguments::QueryArgs;
+use crate::arguments::ConfigArgs;
+use crate::contract::Report;
 
-pub(super) async fn execute(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.node.coin_client(option, Access::Ordinary).await?;
+pub(super) async fn execute(args: &ConfigArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let client = args.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let text = |response: &At<Simulation>| simulation(&response.value, coin);
-    client.show(paths::SIMULATION, args.output, text).await
+    Report::fetch(&client, paths::SIMULATION, text).await
 }
 
 /// Formats a simulated payout run for display.

@@ -13,14 +13,15 @@ use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::{ago, date_time, duration, pluralize, sanitize};
 
 use super::pauses::resume_command;
-use crate::arguments::QueryArgs;
+use crate::arguments::ConfigArgs;
+use crate::contract::Report;
 use crate::wording::{describe_change, stop_line};
 
-pub(super) async fn execute(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.node.coin_client(option, Access::Ordinary).await?;
+pub(super) async fn execute(args: &ConfigArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let client = args.coin_client(option, Access::Ordinary).await?;
     let coin = client.coin();
     let text = |status: &At<Status>| describe(status, now_ms(), coin);
-    client.show(paths::STATUS, args.output, text).await
+    Report::fetch(&client, paths::STATUS, text).await
 }
 
 /// Formats the payout status for display.

@@ -16,6 +16,7 @@ use raftpool_server::terminal::progress::Progress;
 
 use super::credits;
 use crate::confirmation::confirm;
+use crate::operation_id;
 
 /// Prints the preview, and returns it unless there is nothing to distribute.
 pub(crate) async fn preview(
@@ -25,20 +26,22 @@ pub(crate) async fn preview(
     let query = scheme.map_or(paths::STRAY_PLAN, |it| paths::STRAY_PLAN.with("scheme", it));
     let plan = client.get_long_running(query).await?.value;
     if plan.blocks.is_empty() {
-        println!("no stray block awaits distribution");
         return Ok(None);
     }
     print!("{}", describe(&plan, client.coin()));
     Ok(Some(plan))
 }
 
-/// Distributes the blocks of the preview, and no others, with the weights that it showed.
+/// Distributes the blocks of the preview, and no others, with the weights that it showed. Returns
+/// their number.
 pub(crate) async fn distribute(
     client: &AdminClient,
     scheme: Option<&str>,
     reason: &str,
     is_agreed: bool,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<usize> {
+    operation_id::name_target(None);
+    let mut count = 0;
     while let Some(plan) = preview(client, scheme).await? {
         let blocks = pluralize(plan.blocks.len(), "block");
         confirm(&format!("Distribute {blocks} as {}?", plan.scheme), is_agreed)?;
@@ -59,12 +62,13 @@ pub(crate) async fn distribute(
             progress.advance(1);
         }
         drop(progress);
+        count += plan.blocks.len();
         println!("recorded {blocks}; each is credited when the leader settles it");
         if plan.remaining == 0 {
             break;
         }
     }
-    Ok(())
+    Ok(count)
 }
 
 fn describe(plan: &StrayPlan, coin: &PoolCoin) -> String {
