@@ -33,8 +33,12 @@ pub fn run_cli<Arg: AsRef<OsStr> + Debug>(args: &[Arg]) -> Result<String> {
 
 /// Runs a command that must exit with code 1, and returns its stderr.
 pub fn cli_error<Arg: AsRef<OsStr> + Debug>(args: &[Arg]) -> Result<String> {
+    error_with_code(args, 1)
+}
+
+fn error_with_code<Arg: AsRef<OsStr> + Debug>(args: &[Arg], code: i32) -> Result<String> {
     let output = run(args)?;
-    let is_rejected = output.status.code() == Some(1);
+    let is_rejected = output.status.code() == Some(code);
     ensure!(is_rejected, "{}", describe_output(args, &output));
     Ok(String::from_utf8(output.stderr)?)
 }
@@ -66,6 +70,16 @@ impl NodeProcess {
         Ok(serde_json::from_str(&self.run_cli(command, &options)?)?)
     }
 
+    /// Runs a change twice, and checks that only the first run reports a change or is audited.
+    pub fn run_cli_twice(&self, command: &[&str], options: &[&str]) -> Result<()> {
+        let first = self.run_cli_json(command, options)?;
+        let second = self.run_cli_json(command, options)?;
+        ensure!(first["changed"] == true && second["changed"] == false, "{first}, then {second}");
+        let status = self.run_cli_json(&["payout", "status"], &[])?;
+        ensure!(status["changes"][0]["index"] == first["index"], "{first}, then {status}");
+        Ok(())
+    }
+
     /// Ends every pause by its ID. `options` may select a coin.
     pub fn end_pauses(&self, options: &[&str]) -> Result<()> {
         let status = self.run_cli_json(&["payout", "status"], options)?;
@@ -80,6 +94,11 @@ impl NodeProcess {
     /// Runs a command that must exit with code 1, and returns its stderr.
     pub fn cli_error(&self, command: &[&str], options: &[&str]) -> Result<String> {
         cli_error(&self.args(command, options))
+    }
+
+    /// Runs a command that must exit with the code of a usage error, and returns its stderr.
+    pub fn usage_error(&self, command: &[&str], options: &[&str]) -> Result<String> {
+        error_with_code(&self.args(command, options), 64)
     }
 
     /// Adds `lines` to `[settings]` in the node's configuration, runs `pool apply`, and returns its

@@ -45,7 +45,7 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
     ensure!(status.starts_with("payouts   running\n"), "{status}");
 
     let reason = "the wallet moves to another machine";
-    node.run_cli(&["payout", "pause"], &["--reason", reason])?;
+    node.run_cli_twice(&["payout", "pause"], &["--reason", reason])?;
     let hash = find_block(&pool).await?;
     mine_until(&pool, "the block settles", &format!("/api/v1/blocks/{hash}"), |block| {
         (block["status"] == json!("settled")).then_some(())
@@ -73,7 +73,7 @@ async fn paused_payouts_wait_and_resumed_ones_are_paid_once() -> Result<()> {
     let status = node.run_cli(&["payout", "status"], &[])?;
     ensure_contains(&status, &format!("payouts   paused: {reason}\n"))?;
 
-    node.run_cli(&["payout", "resume"], &[])?;
+    node.run_cli_twice(&["payout", "resume"], &[])?;
     mine_until_paid(&pool).await?;
     ensure!(audit_payouts(&pool).await? == 1, "one payout was due");
     let miner = pool.api(&format!("/api/v1/miners/{}", MINERS[0])).await?;
@@ -105,7 +105,7 @@ async fn signed_payout_cannot_be_cancelled_and_shows_its_transaction() -> Result
     pool.control("stall_execution", json!({"on": false})).await?;
     mine_until_paid(&pool).await?;
     audit_payouts(&pool).await?;
-    Ok(())
+    ensure_contains(&node.cli_error(&["payout", "cancel"], &[])?, "no payout is open")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -140,7 +140,7 @@ async fn stray_block_is_reported_until_acknowledged_and_never_credited() -> Resu
     let command = ["block", "acknowledge"];
     let wrong = node.cli_error(&command, &[&"ab".repeat(32), "--reason", "a try"])?;
     ensure_contains(&wrong, "no stray block abab")?;
-    node.run_cli(&command, &[hash, "--reason", "of the old pool"])?;
+    node.run_cli_twice(&command, &[hash, "--reason", "of the old pool"])?;
     let text = node.run_cli(&["block", "list-stray"], &[])?;
     ensure_contains(&text, "acknowledged by otto")?;
     ensure_contains(&text, "of the old pool")?;

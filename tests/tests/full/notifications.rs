@@ -88,7 +88,7 @@ async fn approve_twice(view: PoolView<'_>) -> Result<()> {
     ensure_contains(&status()?, "needs   approval by two operators")?;
     let output = node.run_cli(&["payout", "approve"], &[])?;
     ensure_contains(&output, "is waiting for a second operator's")?;
-    ensure_contains(&node.cli_error(&["payout", "approve"], &[])?, "another operator")?;
+    ensure_contains(&node.run_cli(&["payout", "approve"], &[])?, "another operator")?;
     ensure_contains(&status()?, "needs   a second operator's approval")?;
     let mut cashier = TestBrowser::new(panel(node)?);
     cashier.log_in("cashier", PASSWORD).await?.expect(201)?;

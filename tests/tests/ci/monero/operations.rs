@@ -80,7 +80,7 @@ async fn reconcile(fixture: &MoneroFixture, node: &NodeProcess, payout: &Value) 
     })
     .await?;
     // The wallet does not know the transaction's recipients.
-    let paid = format!("{hash}:{payee}:{amount}");
+    let paid = format!("{hash}:{payee}:{amount}atomic");
     let apply = ["--coin", COIN, "--apply", "--reason", "restored"];
     node.run_cli(&command, &[&apply[..], &["--paid", paid.as_str()]].concat())?;
 

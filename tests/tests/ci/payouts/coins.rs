@@ -231,7 +231,7 @@ fn inspect(node: &NodeProcess) -> Result<()> {
     ensure_contains(&history, " SIM, reserved")?;
     ensure!(!history.contains("nonce") && !history.contains("XEL"), "{history}");
     ensure_contains(&node.run_cli(&["payout", "history"], &[])?, " XEL, reserved")?;
-    let unknown = node.cli_error(&["payout", "status"], &["--coin", "doge"])?;
+    let unknown = node.usage_error(&["payout", "status"], &["--coin", "doge"])?;
     ensure_contains(&unknown, "the pool has xelis, simcoin")?;
 
     // The coin's daemon is down, so these two commands report it and fail.

@@ -41,14 +41,16 @@ async fn payout_waits_for_approval_and_appears_in_history() -> Result<()> {
     ensure_contains(&status, "needs   an operator's approval")?;
 
     // A rejected payout is not planned again until payouts are resumed.
-    node.run_cli(&["payout", "reject"], &["--reason", "a rehearsal"])?;
+    node.run_cli_twice(&["payout", "reject"], &["--reason", "a rehearsal"])?;
+    ensure_contains(&node.run_cli(&["payout", "cancel"], &["1"])?, "is already cancelled")?;
+    ensure_contains(&node.cli_error(&["payout", "cancel"], &["9"])?, "does not exist")?;
     let simulated = node.run_cli(&["payout", "simulate"], &[])?;
     ensure_contains(&simulated, "payout 1 was rejected: a rehearsal")?;
     ensure_contains(&simulated, "the payout would wait for an operator's approval")?;
     ensure_contains(&simulated, &format!("pay {}", MINERS[0]))?;
     node.run_cli(&["payout", "resume"], &[])?;
     mine_until(&pool, "it waits again", "/api/v1/pool", awaits_approval).await?;
-    node.run_cli(&["payout", "approve"], &["--reason", "looked at"])?;
+    node.run_cli_twice(&["payout", "approve"], &["--reason", "looked at"])?;
     let status = node.run_cli(&["payout", "status"], &[])?;
     ensure_contains(&status, "approved by otto")?;
     mine_until_paid(&pool).await?;
@@ -59,6 +61,11 @@ async fn payout_waits_for_approval_and_appears_in_history() -> Result<()> {
     ensure_contains(&history, "stable confirmation")?;
     ensure_contains(&history, &format!("to {}", MINERS[0]))?;
     ensure_contains(&history, "payout 1, cancelled")?;
+    ensure_contains(&history, " UTC\n")?;
+    let listed = |options: &[&str]| node.run_cli_json(&["payout", "history"], options);
+    let (all, early) = (listed(&["--since=2020-01"])?, listed(&["--until=2020-01"])?);
+    ensure!(all["items"][1]["id"] == 1 && all["index"].is_u64(), "{all}");
+    ensure!(early["items"] == json!([]) && listed(&["--limit=1"])?["next_before"] == 2, "{early}");
     Ok(())
 }
 
@@ -70,9 +77,7 @@ async fn held_address_is_not_paid_and_custom_threshold_is_shown() -> Result<()> 
     let unknown = node.cli_error(&["payout", "hold"], &[MINERS[0]])?;
     ensure_contains(&unknown, "has no accepted shares on this pool")?;
     let hash = find_block(&pool).await?;
-    for _ in 0..2 {
-        node.run_cli(&["payout", "hold"], &[MINERS[0], "--reason", "a key was lost"])?;
-    }
+    node.run_cli_twice(&["payout", "hold"], &[MINERS[0], "--reason", "a key was lost"])?;
     node.run_cli(&["payout", "hold"], &[MINERS[0], "--reason", "paperwork"])?;
     ensure_contains(&node.cli_error(&["payout", "unhold"], &[MINERS[0]])?, "placed several")?;
     let holds = node.run_cli_json(&["payout", "holds"], &[])?;
@@ -106,11 +111,26 @@ async fn held_address_is_not_paid_and_custom_threshold_is_shown() -> Result<()> 
     ensure_contains(&shown, "next payout Payouts to this address are on hold: a key was lost.")?;
     let login = format!("{}.rig1", MINERS[0]);
     ensure_contains(&node.cli_error(&["miner", "show"], &[&login])?, "enter the address alone")?;
-    node.run_cli(&["payout", "unhold"], &[MINERS[0]])?;
+    node.run_cli_twice(&["payout", "unhold"], &[MINERS[0]])?;
     mine_until_paid(&pool).await?;
     let paid = pool.api(&miner).await?;
     ensure!(atomic(&paid["paid_atomic"]) > Some(0), "{paid}");
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn second_run_changes_neither_a_closure_nor_a_gateway() -> Result<()> {
+    let pool = Pool::start(hashing_options()).await?;
+    let node = &pool.node;
+    node.run_cli_twice(&["coin", "close"], &["--yes", "--reason=the end"])?;
+    let reworded = node.run_cli_json(&["coin", "close"], &["--yes", "--reason=a fork"])?;
+    ensure!(reworded["changed"] == true, "{reworded}");
+    node.run_cli_twice(&["coin", "close"], &["--undo", "--reason=test"])?;
+    node.run_cli_twice(&["gateway", "pause"], &["paypal"])?;
+    node.run_cli_twice(&["gateway", "resume"], &["paypal"])?;
+    node.run_cli_twice(&["gateway", "pause"], &["paypal", "--until-reconciled"])?;
+    node.run_cli_twice(&["gateway", "reconcile"], &["paypal", "--waive", "--reason=test"])?;
+    ensure_contains(&node.cli_error(&["gateway", "approve"], &["1"])?, "does not exist")
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -113,7 +113,7 @@ async fn five_commands_restore_a_pool_that_lost_paid_and_unpaid_blocks() -> Resu
     ensure!(report.contains("payout recover") && !report.contains("payout resume"), "{report}");
     let early = node.cli_error(&["block", "distribute"], &["--all"])?;
     ensure_contains(&early, "reconcile the ledger first")?;
-    ensure_contains(&node.cli_error(&["payout", "recover"], &[])?, "pass --yes")?;
+    ensure_contains(&node.usage_error(&["payout", "recover"], &[])?, "pass --yes")?;
     ensure_contains(&node.cli_error(&["payout", "resume"], &[])?, "reconcile it with the chain")?;
 
     let recover = format!("{recover} --yes");
@@ -300,7 +300,7 @@ async fn guessed_payees_are_marked_and_ambiguous_ones_must_be_named() -> Result<
         for lost in payouts.filter(|it| it["payout"]["id"].as_u64() > kept) {
             let hash = lost["payout"]["tx_hash"].as_str().context("hash")?;
             let amount = atomic(&lost["transfer_atomic"]).context("amount")?;
-            options.push(format!("--paid={hash}:{address}:{amount}"));
+            options.push(format!("--paid={hash}:{address}:{amount}atomic"));
         }
     }
     let printed = lose_and_restore(&mut pool, &backup).await?;

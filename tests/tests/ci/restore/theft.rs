@@ -95,7 +95,7 @@ async fn steal(old: PoolView<'_>, chain_file: &Path) -> Result<()> {
     find_block(old).await?;
     hold_next_payout(old).await?;
     node.run_cli(&["payout", "pause"], &[])?;
-    node.run_cli(&["payout", "abandon"], &["--force"])?;
+    node.run_cli_twice(&["payout", "abandon"], &["--force"])?;
 
     let early = with_new_wallet(network, chain_file, "early", "new").await?;
     switch_network(node, network, &early)?;

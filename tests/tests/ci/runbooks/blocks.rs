@@ -34,9 +34,9 @@ async fn stray_block_is_distributed_as_previewed() -> Result<()> {
         block["miner"].is_null() && atomic(&block["miners_atomic"]) == Some(credited),
         "{block}"
     );
-    let again =
-        node.cli_error(&["block", "distribute"], &[&hash, "--apply", "--reason", "again"])?;
-    ensure_contains(&again, "no stray block")
+    let again = [&hash, "--apply", "--reason", "again", "--scheme=pps"];
+    ensure_contains(&node.run_cli(&["block", "distribute"], &again[..4])?, "nothing to change")?;
+    ensure_contains(&node.cli_error(&["block", "distribute"], &again)?, "no stray block")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -51,7 +51,7 @@ async fn remaining_stray_blocks_are_distributed_together_except_acknowledged_one
     }
     let distribute = ["block", "distribute"];
     let all = ["--all", "--apply", "--reason", "lost", "--yes"];
-    ensure_contains(&pool.node.cli_error(&distribute, &all[..4])?, "pass --yes")?;
+    ensure_contains(&pool.node.usage_error(&distribute, &all[..4])?, "pass --yes")?;
     ensure_contains(&pool.node.run_cli(&distribute, &all[..1])?, "3 stray blocks paid")?;
     // This is what an interruption after the first block leaves.
     pool.node.run_cli(&distribute, &[&first, "--apply", "--reason", "lost"])?;
@@ -84,6 +84,8 @@ async fn a_discarded_block_is_reopened_when_the_chain_pays_it() -> Result<()> {
     follow_runbook(&pool, "StrayBlocks", "It pays another address", &[("HASH", &hash)]).await?;
     let block = format!("/api/v1/blocks/{hash}");
     ensure!(pool.api(&block).await?["status"] == json!("orphaned"));
+    let again = pool.node.run_cli(&["block", "discard"], &[&hash, "--reason=again"])?;
+    ensure_contains(&again, "nothing to change")?;
     mine_until(&pool, "it is settled", &block, |block| {
         (block["status"] == json!("settled")).then_some(())
     })
@@ -109,5 +111,7 @@ async fn operator_confirms_a_high_reward_reported_by_one_daemon() -> Result<()> 
     let amount = format!("{} XEL", amount.context("amount")?.0);
     let values = [("HASH", hash.context("hash")?), ("AMOUNT", &amount)];
     follow_runbook(&pool, "DaemonsDisagree", "Fix", &values).await?;
+    let again = follow_runbook(&pool, "DaemonsDisagree", "Fix", &values).await?;
+    ensure_contains(&again, "nothing to change")?;
     check_paid_exactly(&pool).await.map(drop)
 }

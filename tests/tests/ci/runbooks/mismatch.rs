@@ -8,7 +8,9 @@ use raftpool_tests::scenario::{find_block, hashing_options};
 use raftpool_tests::wait;
 use serde_json::json;
 
-use crate::fixtures::runbooks::{alarm, check_paid_exactly, follow_runbook, send_coins, start};
+use crate::fixtures::runbooks::{
+    alarm, check_paid_exactly, follow_runbook, run_all, send_coins, start,
+};
 
 const RUNBOOK: &str = "LedgerMismatch";
 
@@ -44,7 +46,13 @@ async fn missed_fork_and_shortfall_are_shown_and_repaired() -> Result<()> {
     pool.node.run_cli(&["payout", "pause"], &["--reason=test"])?;
     let resumed = pool.node.run_cli(&["payout", "resume"], &["--reason=test"])?;
     ensure_contains(&resumed, "still unrecorded: shortfall")?;
-    follow_runbook(&pool, RUNBOOK, "Shortfall", &[("AMOUNT", "900")]).await?;
+    // A part of the shortfall would fit twice, so the rest shows that the retry recorded nothing.
+    let part = "raftpool payout reconcile --apply --shortfall 400atomic --id 1 --reason TEXT";
+    let printed = run_all((&pool).into(), [part, part].into_iter(), &[]).await?;
+    ensure_contains(&printed, "this ID was already used")?;
+    follow_runbook(&pool, RUNBOOK, "Shortfall", &[("AMOUNT", "500atomic")]).await?;
+    let again = ["raftpool payout reconcile --apply --reason TEXT"].into_iter();
+    ensure_contains(&run_all((&pool).into(), again, &[]).await?, "nothing to change")?;
     check_paid_exactly(&pool).await?;
     let export = pool.directory().join("ledger.jsonl").display().to_string();
     pool.node.run_cli(&["ledger", "export"], &["--output", &export])?;

@@ -115,7 +115,7 @@ async fn other_coin_needs_no_sections_once_it_is_closed() -> Result<()> {
     let fixture = MoneroFixture::start().await?;
     fixture.add_coin().await?;
     let node = &fixture.pool.member(2)?.process;
-    ensure_contains(&node.cli_error(&CLOSE, &["--reason", REASON, "--yes"])?, "requires --coin")?;
+    ensure_contains(&node.usage_error(&CLOSE, &["--reason", REASON, "--yes"])?, "requires --coin")?;
     node.retry_cli(&CLOSE, &["--coin", COIN, "--reason", REASON, "--yes"]).await?;
     for id in [1, 3] {
         let node = &fixture.pool.member(id)?.process;

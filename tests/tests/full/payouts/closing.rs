@@ -37,7 +37,7 @@ async fn closing_pays_dust_and_miners_with_own_thresholds() -> Result<()> {
     import(node, &save(pool.directory(), "balances.csv", &rows)?, &["--force"])?;
     follow_runbook(&pool, "PayoutAlarm", "Pool fees too low", &[("AMOUNT", "5XEL")]).await?;
 
-    ensure_contains(&node.cli_error(&CLOSE, &["--reason=the end"])?, "pass --yes")?;
+    ensure_contains(&node.usage_error(&CLOSE, &["--reason=the end"])?, "pass --yes")?;
     node.run_cli(&CLOSE, &["--reason=the end", "--yes"])?;
     mine_until(&pool, "nothing is outstanding", "/api/v1/coins", |list| {
         (list["coins"][0]["closure"]["is_finished"] == true).then_some(())

@@ -101,6 +101,9 @@ async fn the_runbook_settles_refunds_even_after_the_bought_coins_are_gone() -> R
     let values = |sale| [("SALE", sale), ("AMOUNT", amount), ("ACCOUNT", "reserve")];
     follow_runbook(&pool, RUNBOOK, "Refund", &values("1")).await?;
     follow_runbook(&pool, RUNBOOK, "Refund without a credit", &values("2")).await?;
+    let again = ["1", "--amount", amount, "--reason=again", "--no-credit"];
+    ensure_contains(&pool.node.run_cli(&["gateway", "settle"], &again[..4])?, "nothing to change")?;
+    pool.node.cli_error(&["gateway", "settle"], &again)?;
     let left_atomic = account_balance(&pool, "bought").await?;
     ensure!(left_atomic == bought_atomic - credit_atomic);
 

@@ -188,7 +188,8 @@ impl<'a> Operator<'a> {
     async fn reconcile(&mut self, node_id: u64) -> Result<Vec<Command>> {
         let surplus_atomic = self.random.random_range(1..XEL);
         let outcome = self.send_coins(surplus_atomic).await?;
-        let options = format!("--apply --surplus {surplus_atomic} --coin xelis --reason surplus");
+        let options =
+            format!("--apply --surplus {surplus_atomic}atomic --coin xelis --reason surplus");
         let mut commands = vec![Command::new("payout reconcile", options).once(outcome)];
         for coin in COINS {
             // The comparison needs a node with a wallet.
