@@ -138,10 +138,20 @@ check_members() {
   [ "$voters" = "$named" ] || fail "invalid node list: expected the voters $voters, got $named"
 }
 
+undrain() {
+  [ "$must_drain" = yes ] || return 0
+  on "$1" "'$program' node undrain '$config'" </dev/null || fail "node $1: cannot undrain the node"
+}
+
 upgrade() {
   local node=$1 version was_serving
   if is_upgraded "$node"; then
     say "node $node already runs this binary"
+    # A drain outlasts the restart, after which an earlier run may have stopped.
+    if state_of "$node" | jq --exit-status '.drain_phase != null' >/dev/null; then
+      wait_until_clear "node $node is not back" return_blocker "$node" "$(installed_version "$node")" false
+      undrain "$node"
+    fi
     return
   fi
   say "node $node: copying the binary"
@@ -158,9 +168,7 @@ upgrade() {
   say "node $node: restarting"
   on "$node" "mv -f '$program.new' '$program' && $restart" </dev/null || fail "node $node: cannot restart the node"
   wait_until_clear "node $node is not back" return_blocker "$node" "$version" "$was_serving"
-  if [ "$must_drain" = yes ]; then
-    on "$node" "'$program' node undrain '$config'" </dev/null || fail "node $node: cannot undrain the node"
-  fi
+  undrain "$node"
   say "node $node is back online and up to date"
 }
 

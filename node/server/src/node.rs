@@ -69,7 +69,7 @@ use backups::{BackupTasks, Backups};
 use bans::NodeBans;
 use cluster_admin::ClusterAdmin;
 use coin::{NodeCoin, NodeCoins};
-use drain::{DrainState, DrainTimes, Drainer};
+use drain::{DrainState, Drainer};
 use issuer::Issuer;
 use launch::Launcher;
 use live_info::LiveInfo;
@@ -158,9 +158,8 @@ impl Node {
         let gauges = &reporter.observed.gauges;
         gauges.lock().stopped_at_ms = stopped_at_ms;
         let control = ClusterAdmin::start(&config, raft.clone(), reporter.clone(), coins.clone());
-        let times = drain_times(&config);
-        let drainer = Drainer::new(raft.clone(), control.clone(), state.clone(), times);
-        let drain: Arc<dyn raftpool_api::DrainControl> = Arc::new(drainer.clone());
+        let drainer =
+            Drainer::new(raft.clone(), control.clone(), state.clone(), config.raw.node.clone());
         let (backups, backup_tasks) =
             Backups::start(&raft, &config, &registry, &reporter.observed)?;
         let (archived, verifier) = archive::open(&config, &raft, &registry, &reporter.observed)?;
@@ -170,7 +169,7 @@ impl Node {
             accounts: accounts.as_ref().map(|accounts| accounts.api.clone()),
             cluster: archived.clone(),
             clock: Arc::new(SystemClock),
-            drain: drain.clone(),
+            drain: Arc::new(drainer.clone()),
             coins: admin_deps(&control),
             default_coin: coins[0].kind.coin().clone(),
         };
@@ -193,7 +192,7 @@ impl Node {
         let api = api.context("cannot start the API")?;
         reporter.set_api_address(api.local_addr());
         let panel = start_panel(&config, &admin, &api, https.tls).await?;
-        let (controls, observed) = ((control.clone(), drain), reporter.observed.clone());
+        let (controls, observed) = ((control.clone(), drainer.clone()), reporter.observed.clone());
         Ok(Self {
             name_server: start_name_server(&config, &control, &registry).await?,
             background: Background::start(&config, &raft, &registry, controls, accounts, observed)?,
@@ -406,16 +405,6 @@ async fn start_health(
     };
     let started = HealthServer::start(address, deps).await;
     Ok(Some(started.context("cannot start the health check listener")?))
-}
-
-fn drain_times(config: &Config) -> DrainTimes {
-    let node = &config.raw.node;
-    DrainTimes {
-        wait: Duration::from_millis(node.drain_wait_ms),
-        over: Duration::from_millis(node.drain_over_ms),
-        stop_wait: Duration::from_millis(node.stop_wait_ms),
-        stop_over: Duration::from_millis(node.stop_over_ms),
-    }
 }
 
 /// Creates the metrics registry, with the Raft and storage metrics.

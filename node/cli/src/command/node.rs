@@ -1,9 +1,8 @@
 //! `raftpool node`
 
-use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
 use raftpool_api::cluster::drain::{DrainRequest, DrainStatus, UndrainRequest};
 use raftpool_api::dto::enums::DrainPhase;
@@ -14,7 +13,8 @@ use raftpool_server::system::user_name;
 use raftpool_server::terminal::formatting::{pluralize, sanitize};
 
 use super::examples;
-use crate::arguments::{ConfigArgs, NodeArgs, OutputFormat, QueryArgs};
+use crate::arguments::{ConfigArgs, NodeArgs};
+use crate::contract::Report;
 
 /// Interval between polls of the drain progress.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -33,14 +33,15 @@ pub(crate) enum NodeCommand {
     /// pending shares.
     ///
     /// The command shows the progress and exits when all miners have left. The drain continues if
-    /// the command is interrupted. The request is rejected unless `raftpool cluster check` allows
+    /// the command is interrupted, and outlasts restarts until `raftpool node undrain`. The
+    /// request is rejected unless `raftpool cluster check` allows
     /// stopping the node, and another node serves its miners.
     #[command(after_help = examples::NODE_DRAIN)]
     Drain(DrainArgs),
     /// Return a draining or drained node to service
     Undrain(NodeArgs),
     /// Show whether the node is serving miners, draining or drained
-    Status(QueryArgs),
+    Status(ConfigArgs),
 }
 
 #[derive(Debug, Args)]
@@ -56,16 +57,15 @@ pub(crate) struct DrainArgs {
     force: bool,
 }
 
-pub(super) async fn execute(command: &NodeCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &NodeCommand) -> anyhow::Result<Report> {
     match command {
-        NodeCommand::Drain(args) => drain(args).await?,
-        NodeCommand::Undrain(args) => undrain(args).await?,
-        NodeCommand::Status(args) => status(args).await?,
+        NodeCommand::Drain(args) => drain(args).await,
+        NodeCommand::Undrain(args) => undrain(args).await,
+        NodeCommand::Status(args) => Report::fetch(&args.client()?, paths::NODE, describe).await,
     }
-    Ok(ExitCode::SUCCESS)
 }
 
-async fn drain(args: &DrainArgs) -> anyhow::Result<()> {
+async fn drain(args: &DrainArgs) -> anyhow::Result<Report> {
     let client = args.node.client()?;
     let over_ms = args.over.map(|over| over.as_millis());
     let request = DrainRequest {
@@ -73,40 +73,41 @@ async fn drain(args: &DrainArgs) -> anyhow::Result<()> {
         over_ms: over_ms.map(u64::try_from).transpose().context("invalid --over")?,
         is_forced: args.force,
     };
-    let mut last_printed = String::new();
+    let before = client.get(paths::NODE).await?;
     let mut status = client.post(paths::DRAIN, &request).await?;
-    loop {
+    let mut last_printed = String::new();
+    while status.drain_phase != Some(DrainPhase::Drained.into()) {
+        if status.drain_phase.is_none() {
+            bail!("the drain was cancelled: node {} was undrained", status.node_id);
+        }
         let text = describe(&status);
         if text != last_printed {
             println!("{text}");
             last_printed = text;
         }
-        match &status.drain_phase {
-            Some(phase) if *phase == DrainPhase::Drained => return Ok(()),
-            Some(_) => {}
-            None => bail!("the drain was cancelled: node {} was undrained", status.node_id),
-        }
         tokio::time::sleep(POLL_INTERVAL).await;
-        status = client.get(paths::NODE).await?;
+        status = client.get(paths::NODE).await.context("the drain has begun")?;
     }
+    let is_repeated =
+        before.drain_phase.is_some() && before.outlasts_restart == status.outlasts_restart;
+    let text = describe(&status);
+    Ok(if is_repeated { Report::unchanged(&text, status) } else { Report::changed(text, status) })
 }
 
-async fn undrain(args: &NodeArgs) -> anyhow::Result<()> {
+async fn undrain(args: &NodeArgs) -> anyhow::Result<Report> {
     let client = AdminClient::from_config_file(&args.config)?;
-    let request = UndrainRequest { author: user_name() };
-    let status = client.post(paths::UNDRAIN, &request).await?;
-    println!("{}", describe(&status));
-    Ok(())
-}
-
-async fn status(args: &QueryArgs) -> anyhow::Result<()> {
-    let client = args.node.client()?;
-    let status = client.get(paths::NODE).await?;
-    match args.output {
-        OutputFormat::Text => println!("{}", describe(&status)),
-        OutputFormat::Json => println!("{}", serde_json::to_string_pretty(&status)?),
+    let before = client.get(paths::NODE).await?;
+    if before.drain_phase.is_none() && !before.outlasts_restart {
+        return Ok(Report::unchanged(&describe(&before), &before));
     }
-    Ok(())
+    let status = client.post(paths::UNDRAIN, &UndrainRequest { author: user_name() }).await?;
+    ensure!(
+        !status.outlasts_restart,
+        "node {} is back in service, but a restart would drain it again: see its log, and repeat \
+         this command",
+        status.node_id
+    );
+    Ok(Report::changed(describe(&status), &status))
 }
 
 fn describe(status: &DrainStatus) -> String {
@@ -129,7 +130,12 @@ fn describe(status: &DrainStatus) -> String {
             format!("node {id} is disconnecting its miners: {miners} left{leader_note}")
         }
         Some(OpenEnum::Known(DrainPhase::Drained)) => {
-            format!("node {id} is drained and can be stopped{leader_note}")
+            let end = if status.outlasts_restart {
+                "it stays drained, also after a restart, until `raftpool node undrain`"
+            } else {
+                "a restart or `raftpool node undrain` ends the drain"
+            };
+            format!("node {id} is drained and can be stopped{leader_note}\n{end}")
         }
         Some(_) => format!("node {id} is checking with the other nodes whether it can drain"),
     }

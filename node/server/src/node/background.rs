@@ -7,7 +7,6 @@ use anyhow::Context;
 use futures_util::future::join;
 use prometheus::Registry;
 use raftpool_adapter::clock::ChainClock;
-use raftpool_api::DrainControl;
 use raftpool_notify::Metrics;
 use raftpool_raft::RaftNode;
 use tokio::task::JoinSet;
@@ -18,6 +17,7 @@ use super::clock_monitor::ClockMonitor;
 use super::cluster_admin::ClusterAdmin;
 use super::coin::{NodeCoin, NodeCoins};
 use super::disk_watch::DiskWatch;
+use super::drain::Drainer;
 use super::gateways;
 use super::health_watch::HealthWatch;
 use super::interruptions::InterruptionWatch;
@@ -36,7 +36,7 @@ impl Background {
         config: &Config,
         raft: &Arc<RaftNode>,
         registry: &Registry,
-        (admin, drain): (Arc<ClusterAdmin>, Arc<dyn DrainControl>),
+        (admin, drainer): (Arc<ClusterAdmin>, Drainer),
         accounts: Option<NodeAccounts>,
         observed: Arc<Observations>,
     ) -> anyhow::Result<Self> {
@@ -50,7 +50,8 @@ impl Background {
         }
         let (coin, clocks) = time_source(&admin.coins)?;
         let time = ClockMonitor::new(raft.clone(), coin, clocks, observed.clone(), registry)?;
-        let health = HealthWatch::new(admin.clone(), drain.clone(), observed.clone())?;
+        let drain = Arc::new(drainer.clone());
+        let health = HealthWatch::new(admin.clone(), drainer, observed.clone())?;
         let disks = DiskWatch::new(config, registry, observed.gauges.clone())?;
         let directory = config.raw.node.data_directory.clone();
         let archive = observed.archive.get().cloned();

@@ -11,6 +11,10 @@
 //! more.
 //!
 //! From step 3 on, the node leads only while no other voter can.
+//!
+//! An operator's drain outlasts a restart. One for a shutdown or a full disk ends with the process.
+
+mod record;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,21 +33,10 @@ use raftpool_raft::RaftNode;
 use raftpool_stratum::DrainHandle;
 use tokio::task::JoinHandle;
 
+use self::record::DrainRecord;
 use super::cluster_admin::ClusterAdmin;
+use crate::config::NodeSection;
 use crate::system::now_ms;
-
-/// Durations of the drain phases.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct DrainTimes {
-    /// Time for load balancers and resolvers to react, in a drain that an operator requests.
-    pub(super) wait: Duration,
-    /// Default period over which miners are disconnected, in a drain that an operator requests.
-    pub(super) over: Duration,
-    /// Replaces `wait` during a shutdown.
-    pub(super) stop_wait: Duration,
-    /// Replaces `over` during a shutdown.
-    pub(super) stop_over: Duration,
-}
 
 /// The current drain phase, shared with every component that reports it.
 #[derive(Clone, Default)]
@@ -94,18 +87,54 @@ pub(super) struct Drainer {
     raft: Arc<RaftNode>,
     cluster_admin: Arc<ClusterAdmin>,
     state: DrainState,
-    times: DrainTimes,
+    record: Arc<DrainRecord>,
+    node: NodeSection,
     task: Arc<Mutex<Option<JoinHandle<()>>>>,
 }
 
 impl Drainer {
+    /// Continues an operator's drain from before the restart. No coin may have started yet.
     pub(super) fn new(
         raft: Arc<RaftNode>,
         cluster_admin: Arc<ClusterAdmin>,
         state: DrainState,
-        times: DrainTimes,
+        node: NodeSection,
     ) -> Self {
-        Self { raft, cluster_admin, state, times, task: Arc::default() }
+        let record = Arc::new(DrainRecord::open(&node.data_directory, raft.identity().cluster_id));
+        if record.is_stored() {
+            tracing::warn!("the node is still drained; `raftpool node undrain` ends that");
+            state.set(Some(Phase::Drained));
+            raft.set_draining(true);
+        }
+        Self { raft, cluster_admin, state, record, node, task: Arc::default() }
+    }
+
+    /// Starts a drain that ends with the process, or returns why it is rejected.
+    pub(super) async fn begin(&self, over: Duration, is_forced: bool) -> Result<(), String> {
+        // Set the phase first, so that two nodes that are drained concurrently see each other.
+        let Some(_guard) = self.state.begin() else {
+            return Ok(());
+        };
+        let blocker = if is_forced { None } else { self.blocker().await };
+        if let Some(blocker) = blocker {
+            return Err(format!("{blocker}; use --force to drain this node anyway"));
+        }
+        // Set the phase here as well, because the next request may arrive before the task starts.
+        self.state.set(Some(Phase::Waiting));
+        let (drainer, wait) = (self.clone(), Duration::from_millis(self.node.drain_wait_ms));
+        *self.task.lock() = Some(tokio::spawn(async move { drainer.run_drain(wait, over).await }));
+        Ok(())
+    }
+
+    /// Returns the node to service, without changing the record of an operator's drain.
+    pub(super) fn end(&self) {
+        self.cancel();
+        self.raft.set_draining(false);
+        // Clear the phase first: while it is set, a coin that starts concurrently closes its
+        // server.
+        self.state.set(None);
+        self.exits().iter().for_each(DrainHandle::open);
+        tracing::info!("node returned to service");
     }
 
     /// Completes any remaining drain before the process stops. Returns immediately if no other node
@@ -118,9 +147,9 @@ impl Drainer {
         }
         let wait = match phase {
             Some(Phase::Leaving) => Duration::ZERO,
-            _ => self.times.stop_wait,
+            _ => Duration::from_millis(self.node.stop_wait_ms),
         };
-        self.run_drain(wait, self.times.stop_over).await;
+        self.run_drain(wait, Duration::from_millis(self.node.stop_over_ms)).await;
     }
 
     /// Aborts the background drain task, leaving the phase unchanged.
@@ -196,6 +225,7 @@ impl Drainer {
         DrainStatus {
             node_id: leadership.node_id,
             drain_phase: state.map(|(phase, _)| phase.into()),
+            outlasts_restart: self.record.is_stored(),
             since_ms: state.map(|(_, since_ms)| since_ms),
             connections: exits.iter().map(|exit| exit.connections() as u64).sum(),
             is_leader: leadership.is_leader(),
@@ -212,36 +242,22 @@ impl DrainControl for Drainer {
         is_forced: bool,
     ) -> BoxFuture<'_, Result<DrainStatus, String>> {
         Box::pin(async move {
-            // Set the phase first, so that two nodes that are drained concurrently see each other.
-            let Some(_guard) = self.state.begin() else {
-                return Ok(self.current_status());
-            };
-            let blocker = if is_forced { None } else { self.blocker().await };
-            if let Some(blocker) = blocker {
-                return Err(format!("{blocker}; use --force to drain this node anyway"));
+            let over = over.unwrap_or(Duration::from_millis(self.node.drain_over_ms));
+            self.begin(over, is_forced).await?;
+            // A concurrent request may still be checking whether the node can be drained.
+            if self.state.is_draining() {
+                self.record.set(true).await;
             }
-            let over = over.unwrap_or(self.times.over);
-            // Set the phase here as well, because the next request may arrive before the task
-            // starts.
-            self.state.set(Some(Phase::Waiting));
-            let drainer = self.clone();
-            let task = tokio::spawn(async move {
-                drainer.run_drain(drainer.times.wait, over).await;
-            });
-            *self.task.lock() = Some(task);
             Ok(self.current_status())
         })
     }
 
-    fn undrain(&self) -> DrainStatus {
-        self.cancel();
-        self.raft.set_draining(false);
-        // Clear the phase first: while it is set, a coin that starts concurrently closes its
-        // server.
-        self.state.set(None);
-        self.exits().iter().for_each(DrainHandle::open);
-        tracing::info!("node returned to service");
-        self.current_status()
+    fn undrain(&self) -> BoxFuture<'_, DrainStatus> {
+        Box::pin(async move {
+            self.end();
+            self.record.set(false).await;
+            self.current_status()
+        })
     }
 
     fn status(&self) -> DrainStatus {

@@ -15,6 +15,7 @@ use raftpool_ledger::coin::{Coin, CoinId};
 
 use super::cluster_admin::ClusterAdmin;
 use super::coin::NodeCoin;
+use super::drain::Drainer;
 use super::sampler::Observations;
 use crate::host::disk::Level;
 
@@ -24,7 +25,7 @@ const DRAIN_OVER: Duration = Duration::from_secs(10);
 
 pub(super) struct HealthWatch {
     admin: Arc<ClusterAdmin>,
-    drain: Arc<dyn DrainControl>,
+    drain: Drainer,
     observed: Arc<Observations>,
     /// One entry per coin in the ledger.
     coins: BTreeMap<CoinId, CoinHealth>,
@@ -42,7 +43,7 @@ struct CoinHealth {
 impl HealthWatch {
     pub(super) fn new(
         admin: Arc<ClusterAdmin>,
-        drain: Arc<dyn DrainControl>,
+        drain: Drainer,
         observed: Arc<Observations>,
     ) -> prometheus::Result<Self> {
         let default = CoinHealth::new(&admin.coins[0].registry)?;
@@ -93,14 +94,15 @@ impl HealthWatch {
     }
 
     /// Drains the node while its disk is full. The drain is not forced, so a node whose miners have
-    /// no alternative serves them for as long as it can.
+    /// no alternative serves them for as long as it can. Free space does not end an operator's drain.
     async fn drain_while_full(&mut self) {
         let level = self.observed.disk.lock().0;
-        let is_draining = self.drain.status().drain_phase.is_some();
-        if level == Level::Full && !is_draining {
-            self.has_drained = self.drain.drain(Some(DRAIN_OVER), false).await.is_ok();
+        let status = self.drain.status();
+        self.has_drained &= !status.outlasts_restart;
+        if level == Level::Full && status.drain_phase.is_none() {
+            self.has_drained = self.drain.begin(DRAIN_OVER, false).await.is_ok();
         } else if level == Level::Enough && std::mem::take(&mut self.has_drained) {
-            self.drain.undrain();
+            self.drain.end();
         }
     }
 }

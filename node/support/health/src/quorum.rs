@@ -120,7 +120,7 @@ impl ClusterStatus {
     fn other_drain(&self, node_id: u64) -> Option<String> {
         self.trusted_nodes().filter(|node| node.id != node_id).find_map(|node| {
             Some(if *node.drain_phase.as_ref()? == DrainPhase::Drained {
-                format!("node {} is drained: undrain or start it first", node.id)
+                format!("node {} is drained: undrain it first", node.id)
             } else {
                 format!("node {} is being drained: stop one node at a time", node.id)
             })

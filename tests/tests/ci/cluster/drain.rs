@@ -186,6 +186,8 @@ async fn terminated_leader_drains_first_and_exits_cleanly() -> Result<()> {
     ensure!(fixture.pool.leader().await? != stopped);
     let error = fixture.member(other)?.process.cli_error(&["node", "drain"], &[])?;
     ensure_contains(&error, &format!("node {stopped} is unreachable"))?;
+    process.start(&[]).await?;
+    ensure!(process.run_cli_json(&["node", "status"], &[])?["drain_phase"].is_null());
     fixture.assert_no_share_lost(other).await
 }
 

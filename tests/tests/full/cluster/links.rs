@@ -42,6 +42,7 @@ async fn survive(hosts: Hosts, fault: LinkFault) -> Result<()> {
 
     pool.repair_link(&faulty)?;
     faulty.process.start(&[]).await?;
+    faulty.process.run_cli(&["node", "undrain"], &[])?;
     pool.wait_healthy(HEALING_DEADLINE).await?;
     pool.wait_for_same_ledger().await?;
     let credited = credited_by_worker(&faulty.process, MINERS[0]).await?;

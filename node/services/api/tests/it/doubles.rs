@@ -158,9 +158,9 @@ impl DrainControl for TestDrain {
         Box::pin(async { Ok(self.status()) })
     }
 
-    fn undrain(&self) -> DrainStatus {
+    fn undrain(&self) -> BoxFuture<'_, DrainStatus> {
         *self.over.lock().unwrap_or_else(PoisonError::into_inner) = None;
-        self.status()
+        Box::pin(async { self.status() })
     }
 
     fn status(&self) -> DrainStatus {
@@ -168,6 +168,7 @@ impl DrainControl for TestDrain {
         DrainStatus {
             node_id: 1,
             drain_phase: over.map(|over| format!("leaving over {over:?}").into()),
+            outlasts_restart: over.is_some(),
             since_ms: over.map(|_| 5),
             connections: 7,
             is_leader: false,

@@ -263,7 +263,9 @@ impl Drill<'_> {
         let logins = || Vec::from_iter(self.rigs.states().iter().map(|rig| rig.logins));
         let before = logins();
         ensure!(self.fixture.node(host).stop().await, "node {host} did not stop cleanly");
-        self.restart(host).await?;
+        self.fixture.node(host).start(&[]).await?;
+        self.fixture.run(host, &["node", "undrain"], &[]).await?;
+        wait_until_offered(self.fixture, &NODES).await?;
         let workers = format!("0 on node 1, {} on node 2, {} on node 3", counts[0], counts[1]);
         self.wait_for_status(host, &workers).await?;
         self.wait_for_rigs("upgraded", &others(host), Instant::now()).await?;

@@ -22,9 +22,10 @@ node() {
 case "$1 $2" in
   "--version ") echo "raftpool VERSION (1a2b)" ;;
   "start ") [ ! -e stuck ] || exit 1
-    echo VERSION >running; rm -f drained; basename "$PWD" >>../restarts
+    echo VERSION >running; basename "$PWD" >>../restarts
     [ ! -e broken ] || touch idle ;;
   "node drain") touch drained ;;
+  "node undrain") rm -f drained ;;
   "cluster status") for id in 1 2 3; do node $id; done |
     jq -s '{health: "degraded", problems: ["a fork is ahead"], leader_id: 1, nodes: .}'; exit 1 ;;
   "cluster check") [ ! -e mute ] || exit 69

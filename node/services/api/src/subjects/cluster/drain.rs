@@ -16,6 +16,7 @@ use crate::foundation::{JsonBody, Problem, QueryParams, parse_body, problem};
 pub trait DrainControl: Send + Sync + 'static {
     /// Starts draining, spreading miner disconnects across the period `over`, and returns the
     /// current status without waiting. A drain that is already in progress continues unchanged.
+    /// The node stays drained after a restart.
     ///
     /// # Errors
     ///
@@ -27,7 +28,7 @@ pub trait DrainControl: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<DrainStatus, String>>;
 
     /// Resumes service. Does nothing if the node is not draining.
-    fn undrain(&self) -> DrainStatus;
+    fn undrain(&self) -> BoxFuture<'_, DrainStatus>;
 
     fn status(&self) -> DrainStatus;
 }
@@ -39,6 +40,9 @@ pub struct DrainStatus {
     pub node_id: u64,
     /// Null if the node is not draining.
     pub drain_phase: Option<DrainPhaseName>,
+    /// Whether the node would start drained. A drain that the node began itself ends at a restart.
+    #[serde(default)]
+    pub outlasts_restart: bool,
     /// Start time of the current phase.
     pub since_ms: Option<u64>,
     /// Number of open miner connections.
@@ -108,5 +112,5 @@ pub(crate) async fn undrain(
     let UndrainRequest { author } = parse_body(body)?;
     let Author { name, uid, .. } = Author::without_reason(author, peer)?;
     tracing::info!(author = name, uid, "end of drain requested");
-    Ok(Json(control.undrain()))
+    Ok(Json(control.undrain().await))
 }
