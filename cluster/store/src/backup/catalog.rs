@@ -32,9 +32,9 @@ impl FoundBackup {
 }
 
 /// Lists the backups of all nodes in a directory, ordered by log index and skipping unfinished
-/// ones. Returns an empty list if the directory does not exist.
+/// ones. Returns an empty list if the directory does not exist, and fails if that is unknown.
 pub fn list_backups(directory: &Path) -> Result<Vec<FoundBackup>, StoreError> {
-    if !directory.exists() {
+    if !directory.try_exists().map_err(StoreError::file("list", directory))? {
         return Ok(Vec::new());
     }
     let names = files::names(directory)?;
@@ -145,4 +145,19 @@ pub(super) fn names_of(directory: &Path, node: u64) -> Result<Vec<String>, Store
 
 fn suffix(node: u64) -> String {
     format!("-node-{node}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn directory_that_cannot_be_inspected_is_not_taken_for_an_empty_one() {
+        let root = tempfile::tempdir().unwrap();
+        let directory = root.path().join("backups");
+        assert!(list_backups(&directory).unwrap().is_empty());
+        // Unlike a lack of permissions, a loop also stops root.
+        std::os::unix::fs::symlink(&directory, &directory).unwrap();
+        assert!(list_backups(&directory).is_err());
+    }
 }
