@@ -55,6 +55,7 @@ async fn publish_leadership(
     leadership: watch::Sender<Leadership>,
 ) {
     let mut metrics = raft.metrics();
+    let mut previous_leader = None;
     let stopped = loop {
         let (current, running) = {
             let metrics = metrics.borrow_watched();
@@ -63,7 +64,8 @@ async fn publish_leadership(
         leadership.send_if_modified(|known| {
             let changed = *known != current;
             if changed {
-                tracing::info!(term = current.term, leader = current.leader_id, "leadership");
+                previous_leader = known.leader_id.or(previous_leader);
+                log_leadership(current, previous_leader);
                 *known = current;
             }
             changed
@@ -79,6 +81,17 @@ async fn publish_leadership(
     match stopped {
         Ok(()) | Err(Fatal::Stopped) => {}
         Err(fatal) => fail_stop.trip(&format!("consensus has stopped: {fatal}")),
+    }
+}
+
+fn log_leadership(current: Leadership, previous_leader: Option<u64>) {
+    let Leadership { node_id, term, leader_id } = current;
+    match leader_id {
+        None => tracing::info!(term, previous_leader, "no leader is known"),
+        Some(leader) if leader == node_id => {
+            tracing::info!(term, leader, previous_leader, "this node is the leader");
+        }
+        Some(leader) => tracing::info!(term, leader, previous_leader, "another node is the leader"),
     }
 }
 

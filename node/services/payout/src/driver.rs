@@ -381,6 +381,9 @@ impl PayoutDriver {
             step = "release",
             payout_id = payout.id,
             nonce = payout.nonce,
+            payees = payout.payees.len(),
+            amount_atomic =
+                payout.payees.iter().map(|it| u128::from(it.debit_atomic)).sum::<u128>(),
             reason,
             "payout step"
         );

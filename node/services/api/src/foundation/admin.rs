@@ -16,7 +16,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Role, Settings};
 use raftpool_ledger::operators::{by_operator, by_operator_on_basis};
 use raftpool_ledger::view::LedgerView;
-use raftpool_ledger::{Clock, Cluster, compose};
+use raftpool_ledger::{Clock, Cluster, StateError, compose};
 use tokio::sync::{Mutex, MutexGuard};
 
 use super::coins::Coins;
@@ -60,6 +60,8 @@ pub(crate) struct Admin {
     /// Serializes changes through this node. Held from reading the current state until the
     /// response. Each coin has its own lock, because a change may wait for a wallet.
     pub(crate) change_lock: Arc<Mutex<()>>,
+    /// Returns what the change at a log index has done to funds, in the audit log's words.
+    pub(crate) describe_funds: fn(&LedgerView<'_>, u64) -> Result<Option<String>, StateError>,
 }
 
 /// The client of an admin request.
@@ -206,11 +208,16 @@ impl Admin {
         match proposing::propose(&*self.cluster, command, Audience::Operator).await {
             Ok(index) => {
                 let change_name = change.wire_name();
+                // The change is applied, so a failed read only shortens the line.
+                let describe = self.describe_funds;
+                let details =
+                    read(&*self.cluster, |state| describe(&LedgerView::new(state), index));
                 tracing::info!(
                     author = name,
                     uid,
                     change = change_name,
                     index,
+                    details = details.ok().flatten(),
                     "operator change applied"
                 );
                 Ok(Changed {

@@ -5,3 +5,5 @@ mod description;
 pub mod incident_types;
 pub(crate) mod public;
 pub mod types;
+
+pub(crate) use description::describe_funds;

@@ -212,7 +212,8 @@ impl Driver {
         let Some(total_minor) = total_minor.filter(|it| *it > refunded_minor(sale)) else {
             return Ok(());
         };
-        tracing::warn!(sale_id = sale.id, "a payment has come back");
+        let (miner, currency) = (&sale.miner, &sale.currency);
+        tracing::warn!(sale_id = sale.id, miner, total_minor, currency, "a payment has come back");
         let note = RecordSaleResult {
             provider_id: missing_id(sale, payment),
             refunded_minor: total_minor,

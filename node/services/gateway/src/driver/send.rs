@@ -260,7 +260,15 @@ impl Driver {
     pub(super) async fn note(&self, note: RecordSaleResult) -> Step {
         let (sale_id, result) = (note.sale_id, note.result());
         if self.propose(Body::RecordSaleResult(note)).await? {
-            tracing::info!(sale_id, ?result, "sale updated");
+            // The result is recorded, so a failed read only shortens the line.
+            let sale = self.view(|view| view.sale(sale_id)).ok().flatten();
+            tracing::info!(
+                sale_id,
+                ?result,
+                miner = sale.as_ref().map(|it| it.miner.as_str()),
+                amount_atomic = sale.as_ref().map(|it| it.amount_atomic),
+                "sale updated"
+            );
         }
         Ok(())
     }

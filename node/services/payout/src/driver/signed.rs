@@ -262,6 +262,7 @@ impl PayoutDriver {
             payout_id = payout.id,
             nonce = payout.nonce,
             payees,
+            amount_atomic = payout.payees.iter().map(|it| u128::from(it.transfer_atomic)).sum::<u128>(),
             fee_atomic,
             %tx_hash,
             block = %hex::encode(execution.block_hash),

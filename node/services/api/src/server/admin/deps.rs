@@ -76,6 +76,7 @@ pub(super) fn for_each_coin(deps: AdminDeps) -> Vec<AdminState> {
             issuer: coin.issuer,
             clock: Arc::clone(&deps.clock),
             change_lock: Arc::default(),
+            describe_funds: crate::audit::describe_funds,
         };
         let farms = Arc::default();
         AdminState {

@@ -53,6 +53,34 @@ pub(super) fn describe(
     Ok(description)
 }
 
+/// Describes the entry at `index` for the node's log, if it concerns funds or who is paid. Other
+/// entries can name users and workers, which the log must not.
+pub(crate) fn describe_funds(
+    view: &LedgerView<'_>,
+    index: u64,
+) -> Result<Option<String>, StateError> {
+    let audits = view.audits(Some(index.saturating_add(1)), 1)?;
+    let mut facts = Vec::new();
+    for audit in audits.iter().filter(|audit| audit.index == index) {
+        for change in std::iter::once(&audit.change).chain(&audit.more) {
+            let Description { address, details, amount_atomic, .. } =
+                describe(view, audit, change)?;
+            let decides_payments = matches!(
+                change,
+                Change::Settings(_)
+                    | Change::PriceSet(_)
+                    | Change::AddressHeld(_)
+                    | Change::PayoutRequested(_)
+                    | Change::MoveConfirmed(_)
+            );
+            if amount_atomic.is_some() || decides_payments {
+                facts.extend(details.into_iter().chain(address.map(|it| format!("miner {it}"))));
+            }
+        }
+    }
+    Ok((!facts.is_empty()).then(|| facts.join("; ")))
+}
+
 #[allow(clippy::too_many_lines, reason = "a table with one entry per change")]
 fn describe_values(
     view: &LedgerView<'_>,
