@@ -7,7 +7,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use hickory_proto::op::{Message, Query};
 use hickory_proto::rr::{Name, RecordType};
-use tokio::net::UdpSocket;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpStream, UdpSocket};
 
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 /// Number of attempts before the server is considered unresponsive.
@@ -31,6 +32,20 @@ pub async fn query(server: SocketAddr, name: &str, kind: RecordType) -> Result<O
         }
     }
     Ok(None)
+}
+
+/// Sends a query over a TCP connection to a name server.
+pub async fn query_over_tcp(
+    mut stream: TcpStream,
+    name: &str,
+    kind: RecordType,
+) -> Result<Message> {
+    let query = encode_query(name, kind)?;
+    stream.write_u16(u16::try_from(query.len())?).await?;
+    stream.write_all(&query).await?;
+    let mut response = vec![0; stream.read_u16().await?.into()];
+    stream.read_exact(&mut response).await?;
+    Ok(Message::from_vec(&response)?)
 }
 
 /// Returns the answer records of a response as text.

@@ -10,10 +10,9 @@ use anyhow::{Context, Result, ensure};
 use hickory_proto::op::{Message, ResponseCode};
 use hickory_proto::rr::RecordType;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
-use raftpool_tests::dns_client::{encode_query, query, texts, truncated_in_burst};
+use raftpool_tests::dns_client::{query, query_over_tcp, texts, truncated_in_burst};
 use raftpool_tests::processes::{DEADLINE, PoolOptions};
 use raftpool_tests::wait;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 const ALL: [&str; 3] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"];
@@ -31,20 +30,11 @@ fn server(pool: &ClusterPool, node: u64) -> Result<SocketAddr> {
     addresses.and_then(|known| known.dns).context("no name server")
 }
 
-async fn query_over_tcp(server: SocketAddr, name: &str, kind: RecordType) -> Result<Message> {
-    let mut stream = TcpStream::connect(server).await?;
-    let query = encode_query(name, kind)?;
-    stream.write_u16(u16::try_from(query.len())?).await?;
-    stream.write_all(&query).await?;
-    let mut response = vec![0; stream.read_u16().await?.into()];
-    stream.read_exact(&mut response).await?;
-    Ok(Message::from_vec(&response)?)
-}
-
 /// Queries over TCP until a response lists all three nodes. A stalled node is briefly omitted.
 async fn all_over_tcp(server: SocketAddr, kind: RecordType) -> Result<Message> {
     wait::until("the name points to all nodes", DEADLINE, || async {
-        let response = query_over_tcp(server, "pool.example.", kind).await?;
+        let response =
+            query_over_tcp(TcpStream::connect(server).await?, "pool.example.", kind).await?;
         Ok((texts(&response).len() == ALL.len()).then_some(response))
     })
     .await
