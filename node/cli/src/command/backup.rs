@@ -2,13 +2,14 @@
 
 mod choice;
 mod download_dir;
+mod list;
 mod passphrase;
 mod source;
 
 use std::collections::BTreeSet;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::Command;
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Subcommand};
@@ -18,10 +19,7 @@ use raftpool_client::admin_client::{AdminClient, is_not_running};
 use raftpool_ledger::StateRead;
 use raftpool_ledger::archive::Segment;
 use raftpool_ledger::view::LedgerView;
-use raftpool_object_storage::StorageError;
-use raftpool_server::backup::{
-    attachments, list_remote, missing_archive_files, verify_remote_archive,
-};
+use raftpool_server::backup::{attachments, missing_archive_files, verify_remote_archive};
 use raftpool_server::config::{Config, environment};
 use raftpool_server::host::disk::shared_disk;
 use raftpool_server::host::unix_user::{is_safe_to_write_in, leave_root_to_read};
@@ -31,12 +29,13 @@ use raftpool_server::recovery::{
     store_options, write_as_owner,
 };
 use raftpool_server::system::now_ms;
-use raftpool_server::terminal::formatting::{duration, error_chain, pluralize};
+use raftpool_server::terminal::formatting::{duration, pluralize};
 use raftpool_server::terminal::progress::Progress;
 use raftpool_store::{
     BackupInfo, BackupRequest, Bootstrap, Checks, Store, StoreOptions, backup_files, ensure_empty,
-    list_backups, restore_backup, verify_backup_ledger, verify_backup_with,
+    restore_backup, verify_backup_ledger, verify_backup_with,
 };
+use serde_json::json;
 
 use self::choice::Choice;
 use self::passphrase::PassphraseCommand;
@@ -44,6 +43,7 @@ use self::source::{Location, Purpose, Source};
 use super::examples;
 use crate::arguments::ConfigArgs;
 use crate::confirmation::confirm;
+use crate::contract::{Exit, Report};
 use crate::own_address;
 
 /// Create, list, verify and restore ledger backups
@@ -66,6 +66,8 @@ pub(crate) enum BackupCommand {
     ///
     /// Without `--full`, skips unchanged files that the node has verified within the last day, or
     /// within the last week for a remote backup. The remote copy of the archive is always read.
+    ///
+    /// Exit codes: 0 if the backup is intact; 1 otherwise.
     Verify(VerifyArgs),
     /// Restore a backup into the empty data directory of a new cluster's first node
     ///
@@ -95,7 +97,7 @@ pub(crate) struct RestoreArgs {
     remote: bool,
     /// Restore the named backup without asking, even if it is an unencrypted remote one, which
     /// anybody who can write to the location may have planted
-    #[arg(long)]
+    #[arg(long, short = 'y')]
     yes: bool,
 }
 
@@ -103,8 +105,9 @@ pub(crate) struct RestoreArgs {
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
     node: ConfigArgs,
-    /// Name of a backup in the configured directory or remote location, or path to a backup
-    backup: PathBuf,
+    /// Name of a backup in the configured directory or remote location, or path to a backup;
+    /// defaults to the newest local one or, with --remote or if there is none, the newest remote one
+    backup: Option<PathBuf>,
     /// Use the copy in the remote location even if there is a local one
     #[arg(long)]
     remote: bool,
@@ -113,40 +116,41 @@ pub(crate) struct VerifyArgs {
     full: bool,
 }
 
-pub(super) async fn execute(command: &BackupCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &BackupCommand) -> anyhow::Result<Report> {
     match command {
-        BackupCommand::Create(args) => create(&args.config).await?,
-        BackupCommand::List(args) => list(&load(&args.config)?).await?,
-        BackupCommand::Verify(args) => return verify(args).await,
-        BackupCommand::Restore(args) => restore(args).await?,
-        BackupCommand::Passphrase(command) => passphrase::execute(command).await?,
+        BackupCommand::Create(args) => create(&args.config).await,
+        BackupCommand::List(args) => list::execute(&load(&args.config)?).await,
+        BackupCommand::Verify(args) => verify(args).await,
+        BackupCommand::Restore(args) => restore(args).await,
+        BackupCommand::Passphrase(command) => passphrase::execute(command).await,
     }
-    Ok(ExitCode::SUCCESS)
 }
 
 fn load(config: &Path) -> anyhow::Result<Config> {
     Ok(Config::load_without_secrets(config, environment()?)?)
 }
 
-async fn create(config_file: &Path) -> anyhow::Result<()> {
-    let config = load(config_file)?;
-    let client = AdminClient::new(&config, config_file)?;
+async fn create(config_file: &Path) -> anyhow::Result<Report> {
+    let client = AdminClient::from_config_file(config_file)?;
     let progress = Progress::waiting("creating a backup");
     let backup = client.post(paths::BACK_UP, &()).await;
     drop(progress);
-    match backup {
-        Ok(CreatedBackup { name, index, size_bytes, missing, .. }) => {
-            println!("{name}: log index {index}, {size_bytes} bytes");
-            missing.iter().for_each(|name| report_missing(name));
-        }
-        Err(error) if is_not_running(&error) => create_stopped(&config).await?,
-        Err(error) => return Err(error),
+    let (backup, note) = match backup {
+        Err(error) if is_not_running(&error) => (
+            create_stopped(&load(config_file)?).await?,
+            "the node is stopped, so the backup may not include its latest log entries",
+        ),
+        backup => (backup?, ""),
+    };
+    let CreatedBackup { name, index, size_bytes, missing, .. } = &backup;
+    for name in missing {
+        eprintln!("warning: the backup lacks {name}, which is missing or damaged on the node");
     }
-    Ok(())
+    Ok(Report::changed(format!("{name}: log index {index}, {size_bytes} bytes\n{note}"), &backup))
 }
 
 /// Creates a backup directly from the data directory of a stopped node.
-async fn create_stopped(config: &Config) -> anyhow::Result<()> {
+async fn create_stopped(config: &Config) -> anyhow::Result<CreatedBackup> {
     let directory = &config.raw.node.data_directory;
     write_as_owner(directory)?;
     let identity = identity_of(directory)?;
@@ -168,65 +172,10 @@ async fn create_stopped(config: &Config) -> anyhow::Result<()> {
     drop(progress);
     store.close().await?;
     let backup = backup?;
-    let name = backup.name();
+    let (name, path) = (backup.name(), backup.path.display().to_string());
     let info = backup.info?;
-    println!("{name}: log index {}, {} bytes", info.index, info.size_bytes);
-    println!("the node is stopped, so the backup may not include its latest log entries");
-    info.missing.iter().for_each(|it| report_missing(&it.name));
-    Ok(())
-}
-
-fn report_missing(name: &str) {
-    eprintln!("warning: the backup lacks {name}, which is missing or damaged on the node");
-}
-
-async fn list(config: &Config) -> anyhow::Result<()> {
-    let found = list_backups(config.backup_directory())?;
-    if found.is_empty() {
-        println!("no backups in {}", config.backup_directory().display());
-    }
-    for backup in found {
-        let name = backup.name();
-        match backup.info {
-            Ok(info) => println!("{name}: {}, {}", completeness(&info), describe(&info)),
-            Err(error) => println!("{name}: NOT USABLE, {}", error_chain(&error.into())),
-        }
-    }
-    let Some(vault) = config.open_backup_remote()? else {
-        return Ok(());
-    };
-    let found = list_remote(&vault).await?;
-    if found.is_empty() {
-        println!("no backups in {vault}");
-    }
-    // An index in cold storage must not hide the backups after it.
-    let mut denial = None;
-    for backup in found {
-        let name = &backup.name;
-        match backup.index().await {
-            Ok(Ok(index)) => {
-                let info = &index.info;
-                let mark = if backup.is_encrypted() { "" } else { ", NOT ENCRYPTED" };
-                println!("{name}: remote, {}, {}{mark}", completeness(info), describe(info));
-            }
-            Ok(Err(error)) => println!("{name}: remote, NOT USABLE, {}", error_chain(&error)),
-            // The node that owns the backup deleted it after it was listed.
-            Err(error) if error.downcast_ref().is_some_and(StorageError::is_missing) => {}
-            Err(error) if matches!(error.downcast_ref(), Some(StorageError::Denied { .. })) => {
-                println!("{name}: remote, NOT USABLE, {}", error_chain(&error));
-                denial = Some(error);
-            }
-            Err(error) => return Err(error),
-        }
-    }
-    denial.map_or(Ok(()), Err)
-}
-
-fn completeness(info: &BackupInfo) -> String {
-    match info.missing.len() {
-        0 => "complete".to_owned(),
-        count => format!("lacks {}", pluralize(count, "archive file")),
-    }
+    let missing = info.missing.into_iter().map(|file| file.name).collect();
+    Ok(CreatedBackup { name, path, index: info.index, size_bytes: info.size_bytes, missing })
 }
 
 fn describe(info: &BackupInfo) -> String {
@@ -239,23 +188,23 @@ fn describe(info: &BackupInfo) -> String {
     )
 }
 
-async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
+async fn verify(args: &VerifyArgs) -> anyhow::Result<Report> {
     // A backup that is given by its path needs no configuration.
     if let Ok(config) = load(&args.node.config) {
         leave_root_to_read(&config.raw.node.data_directory)?;
     }
     let purpose = Purpose::Verify { is_full: args.full };
-    let location = Location::named(&args.node.config, &args.backup, args.remote, purpose).await?;
+    let location = match &args.backup {
+        Some(name) => Location::named(&args.node.config, name, args.remote, purpose).await?,
+        None => Location::latest(&load(&args.node.config)?, args.remote, purpose).await?,
+    };
     if let Some(warning) = location.forgery_warning() {
         eprintln!("warning: {warning}");
     }
     let source = location.fetch(&args.node.config, purpose).await?;
     let (info, skipped, (verified, segments)) = verify_files(&source, args.full)?;
-    println!("{}", describe(&info));
-    println!("digest {}", info.digest);
-    for violation in &verified.violations {
-        println!("invariant violated: {violation}");
-    }
+    let name = source.path.file_name().unwrap_or_default().to_string_lossy();
+    println!("{name}: {}\ndigest {}", describe(&info), info.digest);
     let archive_problems = if source.is_remote() {
         verify_remote_archive(&load(&args.node.config)?.open_remotes()?, &segments).await
     } else {
@@ -264,17 +213,23 @@ async fn verify(args: &VerifyArgs) -> anyhow::Result<ExitCode> {
             .map(|it| format!("archive file {it} is missing from the backup or damaged"))
             .collect()
     };
-    archive_problems.iter().for_each(|problem| println!("{problem}"));
-    if !verified.violations.is_empty() || !archive_problems.is_empty() {
-        return Ok(ExitCode::FAILURE);
+    let violations = verified.violations.iter().map(|it| format!("invariant violated: {it}"));
+    let problems = Vec::from_iter(violations.chain(archive_problems));
+    let (skipped, mut lines) = (skipped + source.skipped, problems.clone());
+    if problems.is_empty() {
+        if skipped > 0 {
+            let files = pluralize(skipped, "file");
+            lines.push(format!(
+                "verified recently and not read again: {files}; use --full to read every file"
+            ));
+        }
+        lines.push("every file is intact, and every invariant holds".into());
     }
-    let skipped = skipped + source.skipped;
-    if skipped > 0 {
-        let files = pluralize(skipped, "file");
-        println!("verified recently and not read again: {files}; use --full to read every file");
-    }
-    println!("every file is intact, and every invariant holds");
-    Ok(ExitCode::SUCCESS)
+    Ok(Report::new(lines.join("\n"), list::to_json(&name, &info))
+        .with_field("is_remote", source.is_remote())
+        .with_field("skipped_files", skipped)
+        .with_field("problems", &problems)
+        .with_exit(if problems.is_empty() { Exit::Success } else { Exit::Failure }))
 }
 
 /// Returns the backup's metadata, the number of skipped files, and its ledger's invariants and pruned
@@ -304,7 +259,7 @@ fn verify_files(
     })?)
 }
 
-async fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
+async fn restore(args: &RestoreArgs) -> anyhow::Result<Report> {
     let mut config = load(&args.node.config)?;
     ensure_empty(&config.raw.node.data_directory)?;
     let (location, replaced) = match &args.backup {
@@ -333,11 +288,11 @@ async fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
         println!("chose the ledger of cluster {}, which has replaced {others}", origin.cluster);
     }
     let source = location.fetch(&config.file, Purpose::Restore).await?;
-    restore_from(&config, &source)?;
+    let report = restore_from(&config, &source)?;
     source.remove_download();
     own_address::advise_for_peers(&config).await;
     own_address::advise_for_miners(&config).await;
-    Ok(())
+    Ok(report)
 }
 
 /// Replaces the process with this command and the operator's response as a further `argument`, so that
@@ -350,7 +305,7 @@ fn restart_with(argument: &str) -> anyhow::Error {
     anyhow::Error::new(error).context(format!("cannot repeat the command with `{argument}`"))
 }
 
-fn restore_from(config: &Config, source: &Source) -> anyhow::Result<()> {
+fn restore_from(config: &Config, source: &Source) -> anyhow::Result<Report> {
     let path = &source.path;
     let progress = Progress::bytes("verifying", 0);
     let report = |done: u64, total: u64| progress.set(done, total);
@@ -382,7 +337,8 @@ fn restore_from(config: &Config, source: &Source) -> anyhow::Result<()> {
         &store_options(directory, identity),
         &bootstrap(config, info.cluster_id(path)?, &reason),
     )?;
-    println!("{}: {}", path.file_name().unwrap_or_default().display(), describe(&info));
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    println!("{name}: {}", describe(&info));
     println!("restored the ledger into {} up to log index {}", directory.display(), info.index);
     if source.is_remote() && !segments.is_empty() {
         println!(
@@ -391,7 +347,9 @@ fn restore_from(config: &Config, source: &Source) -> anyhow::Result<()> {
         );
     }
     print_next_steps(config, identity);
-    Ok(())
+    let (cluster_id, backup) = (hex::encode(identity.cluster_id), list::to_json(&name, &info));
+    let details = json!({"cluster_id": cluster_id, "node_id": identity.node_id, "backup": backup});
+    Ok(Report::changed("", details))
 }
 
 fn restore_files(

@@ -180,7 +180,9 @@ impl<'a> Line<'a> {
         let is_needed = count <= others.iter().filter(|arg| arg.is_required_set()).count();
         let is_next = if path.extension().is_some_and(|it| it.eq_ignore_ascii_case("toml")) {
             false
-        } else if is_needed && next.get_value_hint() == ValueHint::AnyPath {
+        } else if next.get_value_hint() == ValueHint::AnyPath
+            && (is_needed || path.join(raftpool_store::BACKUP_MANIFEST).is_file())
+        {
             true
         } else if path.is_file() {
             false

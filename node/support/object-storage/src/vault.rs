@@ -130,19 +130,21 @@ impl Vault {
         Ok((folders.remove(0), folders))
     }
 
-    /// Lets `passphrase` open the location too. It is safe to repeat.
-    pub async fn add_passphrase(&self, passphrase: &str) -> Result<(), StorageError> {
+    /// Lets `passphrase` open the location too. Returns `false` if it already did.
+    pub async fn add_passphrase(&self, passphrase: &str) -> Result<bool, StorageError> {
         let added = Self::new(self.plain.clone(), passphrase, self.random, self.cache);
         // Otherwise a node could still create the first key file, for the old passphrase only.
         self.folders_to_write().await?;
         let files = self.key_files().await?;
         let present = added.opened(&files).await?.0;
+        let mut is_new = false;
         for (id, secret) in self.secrets(&files).await? {
             if !present.iter().any(|(key, _)| folder_id(key) == id) {
                 added.write_key_file(&secret).await?;
+                is_new = true;
             }
         }
-        added.folders().await.map(drop)
+        added.folders().await.map(|_| is_new)
     }
 
     /// Deletes the key files that the vault's own passphrase does not open, and returns their number.

@@ -49,7 +49,7 @@ async fn remote_backups_survive_outage_corruption_and_host_loss() -> Result<()> 
         Ok(())
     })
     .await?;
-    ensure_contains(&node.run_cli(&["backup", "list"], &[])?, "ledger last changed")?;
+    ensure_contains(&node.run_cli(&["backup", "list"], &[])?, ": remote, complete, ")?;
     let newest = check_corruption(node, &storage).await?;
     let shared = wait::until_ok("old files are deleted", || check_no_unreferenced_files(&storage));
     ensure!(shared.await? > 0, "no file is shared");

@@ -16,6 +16,7 @@ use raftpool_store::{backup_time_ms, list_backups};
 
 use super::source::{Location, Purpose, open_remote};
 use crate::confirmation::ask;
+use crate::contract::UsageError;
 
 pub(super) enum Choice {
     /// The newest backup of any node, and the number of ledgers that its own has replaced.
@@ -100,7 +101,8 @@ fn ask_operator(ledgers: &[Ledger]) -> anyhow::Result<String> {
     );
     let response = ask(&format!("{list}Enter the number of the one that the pool has used:"))?;
     let response = response.with_context(|| {
-        format!("{list}run `raftpool backup restore NAME` with the one that the pool has used")
+        let advice = "run `raftpool backup restore NAME` with the one that the pool has used";
+        UsageError(format!("{list}{advice}"))
     })?;
     let chosen =
         response.parse().ok().and_then(|number: usize| ledgers.get(number.checked_sub(1)?));

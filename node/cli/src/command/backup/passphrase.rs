@@ -11,6 +11,7 @@ use raftpool_server::terminal::formatting::pluralize;
 
 use super::load;
 use crate::arguments::ConfigArgs;
+use crate::contract::Report;
 
 /// Change the passphrase of the remote locations, without uploading anything again
 ///
@@ -34,28 +35,33 @@ pub(crate) struct AddArgs {
     file: PathBuf,
 }
 
-pub(super) async fn execute(command: &PassphraseCommand) -> anyhow::Result<()> {
+pub(super) async fn execute(command: &PassphraseCommand) -> anyhow::Result<Report> {
+    let (mut lines, mut is_changed) = (Vec::new(), false);
     match command {
         PassphraseCommand::Add(args) => {
             let vaults = open(&args.node)?;
             let passphrase = read_passphrase("--file", &args.file)?;
             for vault in vaults {
-                vault.add_passphrase(&passphrase).await?;
-                println!("the new passphrase opens {vault}");
+                is_changed |= vault.add_passphrase(&passphrase).await?;
+                lines.push(format!("the new passphrase opens {vault}"));
             }
-            println!(
+            lines.push(
                 "put it in the passphrase_file of every node, restart each, and then run `raftpool \
                  backup passphrase remove-others`"
+                    .into(),
             );
         }
         PassphraseCommand::RemoveOthers(node) => {
             for vault in open(node)? {
-                let removed = pluralize(vault.remove_other_passphrases().await?, "key file");
-                println!("only this node's passphrase opens {vault}: removed {removed}");
+                let removed = vault.remove_other_passphrases().await?;
+                is_changed |= removed > 0;
+                let removed = pluralize(removed, "key file");
+                lines.push(format!("only this node's passphrase opens {vault}: removed {removed}"));
             }
         }
     }
-    Ok(())
+    let text = lines.join("\n");
+    Ok(if is_changed { Report::changed(text, ()) } else { Report::unchanged(&text, ()) })
 }
 
 fn open(node: &ConfigArgs) -> anyhow::Result<Vec<Vault>> {

@@ -11,10 +11,13 @@ use raftpool_server::config::Config;
 use raftpool_server::host::unix_user::is_safe_to_write_in;
 use raftpool_server::recovery::Origin;
 use raftpool_server::system::now_ms;
-use raftpool_store::{BACKUP_MANIFEST, Checks, StoreError, backup_files, backup_time_ms};
+use raftpool_store::{
+    BACKUP_MANIFEST, Checks, StoreError, backup_files, backup_time_ms, list_backups,
+};
 
 use super::download_dir::DownloadDir;
 use super::load;
+use crate::contract::UsageError;
 
 /// How long a restore repeats a request to a provider that fails.
 const RESTORE_RETRIES: Retries =
@@ -59,7 +62,8 @@ impl Location {
         purpose: Purpose,
     ) -> anyhow::Result<Self> {
         if name.components().count() > 1 {
-            ensure!(!is_remote, "invalid backup for --remote: expected a name, not a path");
+            let invalid = "invalid backup for --remote: expected a name, not a path";
+            ensure!(!is_remote, UsageError(invalid.into()));
             return Ok(Self::Local(name.to_owned()));
         }
         let config = load(config_file)?;
@@ -84,6 +88,24 @@ impl Location {
             }
             tokio::time::sleep(UPLOAD_POLL_INTERVAL).await;
         }
+    }
+
+    /// Returns the local backup that was created last or, if there is none, the remote one.
+    pub(super) async fn latest(
+        config: &Config,
+        is_remote: bool,
+        purpose: Purpose,
+    ) -> anyhow::Result<Self> {
+        let local = if is_remote { Vec::new() } else { list_backups(config.backup_directory())? };
+        let mut latest = local
+            .into_iter()
+            .max_by_key(|it| backup_time_ms(&it.name()))
+            .map(|it| Self::Local(it.path));
+        if latest.is_none() && (is_remote || config.raw.backup.remote.is_some()) {
+            let remote = list_remote(&open_remote(config, purpose)?).await?;
+            latest = remote.into_iter().max_by_key(|it| backup_time_ms(&it.name)).map(Self::Remote);
+        }
+        latest.context("cannot find a backup: create one with `raftpool backup create`")
     }
 
     /// Returns a warning if this is a remote backup that nothing authenticates.
