@@ -110,6 +110,6 @@ put_once 0600 "$temporary/wallet-password" /etc/raftpool/secrets/wallet-password
 cat <<'TEXT'
 install: done. For the first node of a pool, this command prints the remaining steps:
   raftpool config init single --pool-address ADDRESS --wallet URL --output /etc/raftpool/raftpool.toml
-To join a running pool, create an invitation there with `raftpool cluster invite`, and run:
-  raftpool cluster join INVITATION
+To join a running pool, create an invitation there with `raftpool cluster invite`, run this, and paste it:
+  raftpool cluster join -
 TEXT

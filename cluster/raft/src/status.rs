@@ -236,7 +236,8 @@ impl RaftNode {
         }
     }
 
-    pub(crate) fn members_index(&self) -> u64 {
+    /// Returns the log index of the latest change of the membership that this node has.
+    pub fn members_index(&self) -> u64 {
         let stored = self.stored_membership();
         stored.log_id().map_or(0, |log_id| log_id.index())
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::Context;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use raftpool_api::ProblemBody;
-use raftpool_api::cluster::types::MemberRequest;
+use raftpool_api::cluster::types::{MemberChangeResponse, MemberRequest};
 use raftpool_api::coins::types::CoinSummary;
 use raftpool_api::node::types::MemberChange;
 use raftpool_api::paths::{self, Get, Post};
@@ -23,7 +23,7 @@ use reqwest::{Method, RequestBuilder, Response, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use crate::coin_option::{Access, CoinOption};
 use crate::pool_coin::PoolCoin;
@@ -45,6 +45,9 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Interval between checks of whether a new node has caught up.
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(500);
+
+/// How long a membership change may report the same progress.
+const STALL_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// A client for a node's admin socket, scoped to one coin. It uses the default coin until another
 /// is selected.
@@ -243,25 +246,30 @@ impl AdminClient {
             .context("the node accepted the request, so the change is applied or in progress")
     }
 
-    /// Repeats a membership change request until it completes, passing each new status to
-    /// `on_progress`.
+    /// Repeats a membership change request until it completes or stalls, passing each new status
+    /// before the last to `on_progress`.
     pub async fn change_members(
         &self,
         change: MemberChange,
         mut on_progress: impl FnMut(&str),
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<MemberChangeResponse> {
         let request = MemberRequest { author: user_name(), change };
-        let mut last_detail = String::new();
+        let (mut last_detail, mut since) = (String::new(), Instant::now());
         loop {
             let endpoint = paths::CHANGE_MEMBERS.with_segment(request.change.name());
             let response = self.post(endpoint, &request).await?;
+            if response.is_done {
+                return Ok(response);
+            }
             if response.detail != last_detail {
                 on_progress(&response.detail);
-                last_detail = response.detail;
+                (last_detail, since) = (response.detail, Instant::now());
             }
-            if response.is_done {
-                return Ok(());
-            }
+            anyhow::ensure!(
+                since.elapsed() < STALL_TIMEOUT,
+                "no progress for {} minutes: {last_detail}; repeat the command to keep waiting",
+                STALL_TIMEOUT.as_secs() / 60
+            );
             tokio::time::sleep(CATCH_UP_INTERVAL).await;
         }
     }
@@ -493,7 +501,7 @@ mod tests {
         let socket = directory.path().join("admin.sock");
         let _never_accepts = tokio::net::UnixListener::bind(&socket).unwrap();
         let client = client_of(socket);
-        let started = tokio::time::Instant::now();
+        let started = Instant::now();
         let error = client.response(client.http.post(SERVER).timeout(SLOW_TIMEOUT), true).await;
         assert!(error.unwrap_err().is_outcome_unknown());
         assert!(started.elapsed() < 2 * (PROBE_INTERVAL + PROBE_TIMEOUT));

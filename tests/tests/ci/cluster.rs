@@ -1,6 +1,7 @@
 //! Failover, drains and the pool's name.
 
 mod availability;
+mod commands;
 mod dns;
 pub(crate) mod drain;
 mod failover;

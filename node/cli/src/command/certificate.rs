@@ -1,11 +1,12 @@
 //! `raftpool certificate`
 
 use std::path::PathBuf;
-use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use raftpool_api::node::types::MemberChange;
-use raftpool_client::admin_client::AdminClient;
+
+use super::cluster::members;
+use crate::contract::Report;
 
 /// Manage the site's automatic (ACME) certificate
 #[derive(Debug, Subcommand)]
@@ -29,14 +30,12 @@ pub(crate) struct RenewArgs {
     revoke: bool,
 }
 
-pub(super) async fn execute(command: &CertificateCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &CertificateCommand) -> anyhow::Result<Report> {
     let CertificateCommand::Renew(args) = command;
     let change = MemberChange::RenewCertificate {
         id: rand::random(),
         replaces_account: args.new_account,
         revokes_certificate: args.revoke,
     };
-    let client = AdminClient::from_config_file(&args.config)?;
-    client.change_members(change, |text| println!("{text}")).await?;
-    Ok(ExitCode::SUCCESS)
+    members::change(&args.config, change).await
 }

@@ -5,16 +5,15 @@ mod force_new;
 mod invitation;
 mod invite;
 mod join;
-mod members;
+pub(super) mod members;
 mod miner_host;
 mod status;
-
-use std::process::ExitCode;
 
 use clap::Subcommand;
 
 use super::{TestHooksLoader, examples};
-use crate::arguments::{NodeArgs, QueryArgs};
+use crate::arguments::{ConfigArgs, NodeArgs};
+use crate::contract::Report;
 use certificates::{AuthorityCommand, IssueArgs};
 use force_new::ForceNewArgs;
 use invitation::InvitationCommand;
@@ -143,38 +142,37 @@ pub(crate) enum ClusterCommand {
     /// Exit codes: 0 if the cluster is healthy; 1 if it is degraded but the pool works; 2 if it has
     /// no quorum and acknowledges no writes.
     #[command(after_help = examples::CLUSTER_STATUS)]
-    Status(QueryArgs),
+    Status(ConfigArgs),
     /// Show which nodes can safely be stopped, one at a time
     ///
     /// Exit codes: 0 if the cluster is healthy and any node can be stopped; 1 otherwise; 2 if there
     /// is no quorum.
-    Check(QueryArgs),
+    Check(ConfigArgs),
 }
 
 pub(super) fn execute(
     command: &ClusterCommand,
     load_hooks: TestHooksLoader,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<Report> {
     let runtime = raftpool_server::system::runtime()?;
     match command {
-        ClusterCommand::Invite(args) => runtime.block_on(invite::execute(args))?,
-        ClusterCommand::Join(args) => return join::execute(args, &runtime, load_hooks),
-        ClusterCommand::Ca(command) => runtime.block_on(certificates::execute(command))?,
-        ClusterCommand::Invitation(command) => runtime.block_on(invitation::execute(command))?,
-        ClusterCommand::Issue(args) => certificates::issue(args)?,
-        ClusterCommand::ForceNew(args) => force_new::execute(args)?,
-        ClusterCommand::Init(args) => runtime.block_on(members::init(args))?,
-        ClusterCommand::Add(args) => runtime.block_on(members::add(args))?,
-        ClusterCommand::Promote(args) => runtime.block_on(members::promote(args))?,
-        ClusterCommand::Replace(args) => runtime.block_on(members::replace(args))?,
-        ClusterCommand::Remove(args) => runtime.block_on(members::remove(args))?,
-        ClusterCommand::Restrict(args) => runtime.block_on(members::restrict(args))?,
-        ClusterCommand::Transfer(args) => runtime.block_on(members::transfer(args))?,
-        ClusterCommand::Revoke(args) => runtime.block_on(members::revoke(args))?,
-        ClusterCommand::Finalize(args) => runtime.block_on(members::finalize(args))?,
-        ClusterCommand::SetTime(args) => runtime.block_on(members::set_time(args))?,
-        ClusterCommand::Status(args) => return runtime.block_on(status::status(args)),
-        ClusterCommand::Check(args) => return runtime.block_on(status::check(args)),
+        ClusterCommand::Invite(args) => runtime.block_on(invite::execute(args)),
+        ClusterCommand::Join(args) => join::execute(args, &runtime, load_hooks),
+        ClusterCommand::Ca(command) => runtime.block_on(certificates::execute(command)),
+        ClusterCommand::Invitation(command) => runtime.block_on(invitation::execute(command)),
+        ClusterCommand::Issue(args) => certificates::issue(args),
+        ClusterCommand::ForceNew(args) => force_new::execute(args),
+        ClusterCommand::Init(args) => runtime.block_on(members::init(args)),
+        ClusterCommand::Add(args) => runtime.block_on(members::add(args)),
+        ClusterCommand::Promote(args) => runtime.block_on(members::promote(args)),
+        ClusterCommand::Replace(args) => runtime.block_on(members::replace(args)),
+        ClusterCommand::Remove(args) => runtime.block_on(members::remove(args)),
+        ClusterCommand::Restrict(args) => runtime.block_on(members::restrict(args)),
+        ClusterCommand::Transfer(args) => runtime.block_on(members::transfer(args)),
+        ClusterCommand::Revoke(args) => runtime.block_on(members::revoke(args)),
+        ClusterCommand::Finalize(args) => runtime.block_on(members::finalize(args)),
+        ClusterCommand::SetTime(args) => runtime.block_on(members::set_time(args)),
+        ClusterCommand::Status(args) => runtime.block_on(status::status(args)),
+        ClusterCommand::Check(args) => runtime.block_on(status::check(args)),
     }
-    Ok(ExitCode::SUCCESS)
 }

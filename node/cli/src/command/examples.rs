@@ -60,9 +60,11 @@ pub(super) const CLUSTER_INVITE: &str = r"Examples:
   raftpool cluster invite --mining-only";
 
 pub(super) const CLUSTER_JOIN: &str = r"Examples:
-  # Join, and run the node as a systemd service
-  raftpool cluster join INVITATION \
-    --miner-host node-2.pool.example
+  # Paste the invitation at the prompt, and run the node as a systemd service
+  raftpool cluster join - --miner-host node-2.pool.example
+
+  # Read the invitation from a file
+  raftpool cluster join - --miner-host node-2.pool.example < invitation.txt
 
   # Join under a host name, and run the node in this terminal
   raftpool cluster join raftpool.toml INVITATION \
@@ -241,8 +243,9 @@ pub(super) const NOTIFICATION_TEST: &str = r"Examples:
   raftpool notification test --channel telegram --to 123456789";
 
 pub(super) const BACKUP_CREATE: &str = r"Examples:
-  # Create a backup, then list all backups
+  # Create a backup, verify it, and list all backups
   raftpool backup create
+  raftpool backup verify
   raftpool backup list";
 
 pub(super) const BACKUP_RESTORE: &str = r"Examples:

@@ -386,7 +386,7 @@ async fn form_cluster(client: &AdminClient, ports: &[NodePorts]) -> anyhow::Resu
         client.change_members(add, |_| {}).await?;
     }
     let promote = MemberChange::Promote { node_ids: NODES[1..].to_vec(), is_forced: false };
-    client.change_members(promote, |_| {}).await
+    client.change_members(promote, |_| {}).await.map(drop)
 }
 
 /// Reserves the nodes' ports and creates the history of a new pool. Also returns the network

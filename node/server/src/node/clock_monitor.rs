@@ -8,6 +8,7 @@ use futures_util::future::join_all;
 use prometheus::{IntGauge, Registry};
 use prost::Message;
 use raftpool_adapter::clock::{ChainClock, ChainTime, TOLERANCE_MS, agree};
+use raftpool_api::MemberChangeStatus;
 use raftpool_coin_traits::DaemonState;
 use raftpool_leader::time::Timer;
 use raftpool_ledger::cluster::{ProposeError, read};
@@ -201,11 +202,12 @@ pub(super) async fn set_time(
     author: String,
     reason: String,
     is_forced: bool,
-) -> Result<String, ChangeError> {
+) -> Result<MemberChangeStatus, ChangeError> {
     let (ledger_ms, time_ms) = (ledger_time_ms(raft), wall_ms());
+    let was_trusted = agree(time_ms, now_ms());
     if is_forced {
         guard_clock(ledger_ms).set(time_ms);
-    } else if !agree(time_ms, now_ms()) {
+    } else if !was_trusted {
         return Err(ChangeError::Rejected(
             "neither the chain nor the other nodes confirm this host's clock; correct the clock, \
              or use --force to trust it"
@@ -213,14 +215,16 @@ pub(super) async fn set_time(
         ));
     }
     let Some(by_ms) = ledger_ms.checked_sub(time_ms).filter(|by| *by > TOLERANCE_MS) else {
-        return Ok(
-            "the node is using the system clock, and the ledger's time is not ahead of it".into()
-        );
+        let text = "the node is using the system clock, and the ledger's time is not ahead of it";
+        return Ok(MemberChangeStatus::finished(!was_trusted, text.into()));
     };
     let command = compose(author, time_ms, Body::RewindTime(RewindTime { time_ms, reason }));
     match raft.propose(command).await.map(|done| done.outcome) {
         Ok(Outcome::Rejected(rejection)) => Err(ChangeError::Rejected(rejection.to_string())),
-        Ok(_) => Ok(format!("the ledger's time was set back by {}", duration(by_ms))),
+        Ok(_) => Ok(MemberChangeStatus::Done(format!(
+            "the ledger's time was set back by {}",
+            duration(by_ms)
+        ))),
         Err(ProposeError::NotAccepted(reason)) => Err(ChangeError::Rejected(reason)),
         Err(error) => Err(ChangeError::Unknown(error.to_string())),
     }

@@ -7,6 +7,7 @@ mod describe;
 mod invitations;
 mod join;
 mod lookup;
+mod members;
 mod mining_only;
 mod removal;
 mod site_certificate;
@@ -34,7 +35,6 @@ use raftpool_proto::node::{
 };
 use raftpool_raft::{ChangeError, Member, NodeStatus, PeerService, RaftNode};
 use tokio::sync::{Mutex, Semaphore};
-use tokio::time::Instant;
 
 use super::clock_monitor::set_time;
 use super::coin::{NodeCoin, NodeCoins};
@@ -187,22 +187,9 @@ impl ClusterAdmin {
         change: MemberChange,
         author: String,
     ) -> Result<MemberChangeStatus, ChangeError> {
-        let done = |text: String| Ok(MemberChangeStatus::Done(text));
-        let id = self.raft.leadership().node_id;
         match change {
-            MemberChange::Init => {
-                if !self.raft.status().joined
-                    && let Err(blocker) = crate::new_pool::check(&self.config).await
-                {
-                    return Err(ChangeError::Rejected(format!("{blocker}; {}", blocker.advice())));
-                }
-                self.raft.bootstrap_cluster().await?;
-                done(format!("node {id} is a member of a cluster"))
-            }
-            MemberChange::Add { node_id, address } => {
-                self.raft.add_learner(node_id, &address).await?;
-                done(format!("node {node_id} is a learner (non-voting member)"))
-            }
+            MemberChange::Init => self.init().await,
+            MemberChange::Add { node_id, address } => self.add(node_id, &address).await,
             MemberChange::Invite {
                 hash,
                 lifetime_ms,
@@ -221,13 +208,7 @@ impl ClusterAdmin {
             MemberChange::AllowRotation { node_id } => self.allow_rotation(node_id, &author).await,
             MemberChange::JoinStatus => self.join_status().await,
             MemberChange::Promote { node_ids, is_forced } => {
-                self.wait_for_catch_up(&node_ids).await;
-                self.raft.promote(&node_ids, is_forced).await?;
-                let ids: Vec<_> = node_ids.iter().map(ToString::to_string).collect();
-                done(match ids.as_slice() {
-                    [id] => format!("node {id} is a voter"),
-                    _ => format!("nodes {} are voters", ids.join(", ")),
-                })
+                self.promote(&node_ids, is_forced).await
             }
             MemberChange::Replace { old_node_id, new_node_id, address } => {
                 self.replace(old_node_id, new_node_id, &address).await
@@ -236,10 +217,7 @@ impl ClusterAdmin {
             MemberChange::Restrict { node_id, reason } => {
                 self.restrict(node_id, reason, author).await
             }
-            MemberChange::Transfer { node_id } => {
-                self.raft.transfer(node_id).await?;
-                done(format!("node {node_id} is the leader"))
-            }
+            MemberChange::Transfer { node_id } => self.transfer(node_id).await,
             MemberChange::Revoke { node_id } => self.revoke(node_id, &author).await,
             MemberChange::Finalize { is_check, reason } => {
                 self.finalize(is_check, &author, &reason).await
@@ -249,21 +227,9 @@ impl ClusterAdmin {
                 self.renew_certificate(request).await
             }
             MemberChange::SetTime { reason, is_forced } => {
-                done(set_time(&self.raft, author, reason, is_forced).await?)
+                set_time(&self.raft, author, reason, is_forced).await
             }
         }
-    }
-
-    async fn remove(
-        &self,
-        node_id: u64,
-        is_forced: bool,
-    ) -> Result<MemberChangeStatus, ChangeError> {
-        let was_member = self.raft.members().await.iter().any(|it| it.node_id == node_id);
-        self.raft.remove(node_id, is_forced).await?;
-        let outcome = if was_member { "was removed" } else { "is not a member" };
-        let text = format!("node {node_id} {outcome}");
-        Ok(MemberChangeStatus::Done(self.after_removal(node_id, text).await))
     }
 
     /// Catches up with the leader, or explains why that is impossible.
@@ -295,7 +261,8 @@ impl ClusterAdmin {
         let finalized = self.raft.finalized_version();
         let finalized = finalized.map_err(|error| ChangeError::NotLeader(error.to_string()))?;
         if finalized.version >= COMMAND_VERSION {
-            return done(format!("version {} is finalized", finalized.version));
+            let text = format!("version {} is finalized", finalized.version);
+            return Ok(MemberChangeStatus::Unchanged(text));
         }
         if !is_check {
             self.raft.finalize(COMMAND_VERSION, author, reason).await?;
@@ -310,49 +277,6 @@ impl ClusterAdmin {
                 "version {COMMAND_VERSION} can be finalized: every member supports it"
             )),
         }
-    }
-
-    /// Gives newly added nodes time to respond and catch up, so that a promotion can directly
-    /// follow the addition. Does not decide whether they are promoted.
-    async fn wait_for_catch_up(&self, node_ids: &[u64]) {
-        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
-        while Instant::now() < deadline {
-            let members = self.raft.members().await;
-            let mut candidates = members.iter().filter(|member| node_ids.contains(&member.node_id));
-            if candidates.all(|member| member.has_caught_up() && member.is_responsive()) {
-                return;
-            }
-            tokio::time::sleep(CATCH_UP_POLL_INTERVAL).await;
-        }
-    }
-
-    /// Adds the new node, and swaps the two once it has caught up.
-    async fn replace(
-        &self,
-        old: u64,
-        new: u64,
-        address: &str,
-    ) -> Result<MemberChangeStatus, ChangeError> {
-        let members = self.raft.members().await;
-        let find = |node_id| members.iter().find(|member| member.node_id == node_id);
-        match find(new) {
-            None => {
-                self.raft.add_learner(new, address).await?;
-                let text = format!("node {new} was added and is catching up");
-                return Ok(MemberChangeStatus::InProgress(text));
-            }
-            Some(member)
-                if find(old).is_some() && !(member.has_caught_up() && member.is_responsive()) =>
-            {
-                let lag = member.lag.map_or("an unknown number of".into(), |lag| lag.to_string());
-                let text = format!("node {new} is {lag} entries behind");
-                return Ok(MemberChangeStatus::InProgress(text));
-            }
-            Some(_) => {}
-        }
-        self.raft.swap(old, new).await?;
-        let text = format!("node {new} has replaced node {old}");
-        Ok(MemberChangeStatus::Done(self.after_removal(old, text).await))
     }
 }
 

@@ -13,9 +13,11 @@ use raftpool_server::host::unix_user::Place;
 use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::pluralize;
 use raftpool_store::stored_identity;
+use serde_json::json;
 
-use super::members::change;
+use super::members::{change, change_with_advice};
 use crate::arguments::NodeArgs;
+use crate::contract::Report;
 
 /// The certificate authority (CA) that signs the certificates of one cluster's nodes.
 #[derive(Debug, Subcommand)]
@@ -26,7 +28,7 @@ pub(crate) enum AuthorityCommand {
     /// also generates the cluster ID, unless you use --for to grow a standalone node into a
     /// cluster.
     Init {
-        /// Output directory; must not already contain a CA
+        /// Output directory; a CA that it already has is kept
         directory: PathBuf,
         /// Configuration file of a standalone node whose cluster ID the CA keeps
         #[arg(long = "for", value_name = "CONFIG")]
@@ -82,7 +84,7 @@ pub(crate) struct IssueArgs {
     with_ca: bool,
 }
 
-pub(super) async fn execute(command: &AuthorityCommand) -> anyhow::Result<()> {
+pub(super) async fn execute(command: &AuthorityCommand) -> anyhow::Result<Report> {
     match command {
         AuthorityCommand::Init { directory, node } => create_authority(directory, node.as_deref()),
         AuthorityCommand::Rotate { node, ca } => rotate(&node.config, ca.as_deref()).await,
@@ -92,49 +94,51 @@ pub(super) async fn execute(command: &AuthorityCommand) -> anyhow::Result<()> {
     }
 }
 
-async fn rotate(config_file: &Path, authority: Option<&Path>) -> anyhow::Result<()> {
+async fn rotate(config_file: &Path, authority: Option<&Path>) -> anyhow::Result<Report> {
     let read = |directory: &Path| {
         let path = directory.join(AUTHORITY_KEY);
         fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))
     };
     let ca_key = authority.map(read).transpose()?.map(PrivateKey);
-    change(config_file, MemberChange::RotateCa { ca_key }).await?;
-    if let Some(directory) = authority {
-        println!(
+    let advice = authority.map(|directory| {
+        format!(
             "The CA in {} is now useless. To keep the new key off this node, copy `ca` from its \
              data directory, and delete {AUTHORITY_KEY} there.",
             directory.display()
-        );
-    }
-    Ok(())
+        )
+    });
+    change_with_advice(config_file, MemberChange::RotateCa { ca_key }, &advice.unwrap_or_default())
+        .await
 }
 
-fn create_authority(directory: &Path, node: Option<&Path>) -> anyhow::Result<()> {
-    let cluster_id = match node {
-        None => rand::random(),
-        Some(file) => {
-            let config = Config::load_without_secrets(file, environment()?)?;
-            let data = &config.raw.node.data_directory;
-            let stored = stored_identity(data)?;
-            let stored = stored.with_context(|| format!("{} contains no data", data.display()))?;
-            stored.cluster_id
-        }
-    };
-    let authority =
-        CertificateAuthority::create(&create_directory(directory)?, cluster_id, now_ms())?;
-    println!(
-        "created the CA of cluster {} in {}; keep ca.key secret",
-        hex::encode(authority.cluster_id()),
-        directory.display()
-    );
-    Ok(())
+fn create_authority(directory: &Path, node: Option<&Path>) -> anyhow::Result<Report> {
+    let wanted = node.map(stored_cluster_id).transpose()?;
+    if let Ok(existing) = CertificateAuthority::load(directory)
+        && wanted.is_none_or(|wanted| wanted == existing.cluster_id())
+    {
+        let cluster = hex::encode(existing.cluster_id());
+        let state = format!("{} has the CA of cluster {cluster}", directory.display());
+        return Ok(Report::unchanged(&state, json!({"cluster_id": cluster})));
+    }
+    let cluster_id = wanted.unwrap_or_else(rand::random);
+    CertificateAuthority::create(&create_directory(directory)?, cluster_id, now_ms())?;
+    let (cluster, directory) = (hex::encode(cluster_id), directory.display());
+    let text = format!("created the CA of cluster {cluster} in {directory}; keep ca.key secret");
+    Ok(Report::changed(text, json!({"cluster_id": cluster})))
+}
+
+fn stored_cluster_id(config_file: &Path) -> anyhow::Result<[u8; 16]> {
+    let config = Config::load_without_secrets(config_file, environment()?)?;
+    let data = &config.raw.node.data_directory;
+    let stored = stored_identity(data)?;
+    Ok(stored.with_context(|| format!("{} contains no data", data.display()))?.cluster_id)
 }
 
 fn create_directory(path: &Path) -> anyhow::Result<Place> {
     Place::create_directory(path).with_context(|| format!("cannot create {}", path.display()))
 }
 
-pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<()> {
+pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<Report> {
     let authority = CertificateAuthority::load(&args.ca)?;
     let mut nodes = [&args.out, &args.ca].into_iter().filter_map(|it| node_provisioned_from(it));
     ensure!(
@@ -149,14 +153,14 @@ pub(super) fn issue(args: &IssueArgs) -> anyhow::Result<()> {
     if args.with_ca {
         authority.share_key(&out)?;
     }
-    println!(
-        "wrote the certificate and key for node {} of cluster {} to {}; valid for {}",
+    let cluster = hex::encode(authority.cluster_id());
+    let text = format!(
+        "wrote the certificate and key for node {} of cluster {cluster} to {}; valid for {}",
         args.node,
-        hex::encode(authority.cluster_id()),
         args.out.display(),
         pluralize(args.days, "day")
     );
-    Ok(())
+    Ok(Report::changed(text, json!({"cluster_id": cluster, "node_id": args.node})))
 }
 
 /// Loads the certificates of the node whose `cluster.certificates` is `directory`, if its

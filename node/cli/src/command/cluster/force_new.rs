@@ -9,6 +9,9 @@ use raftpool_server::recovery::{
     bootstrap, identity_of, new_identity, print_next_steps, store_options, write_as_owner,
 };
 use raftpool_store::bootstrap_new_cluster;
+use serde_json::json;
+
+use crate::contract::{Report, UsageError};
 
 #[derive(Debug, Args)]
 pub(crate) struct ForceNewArgs {
@@ -21,18 +24,18 @@ pub(crate) struct ForceNewArgs {
 }
 
 /// Makes a stopped node the only member of a new cluster.
-pub(super) fn execute(args: &ForceNewArgs) -> anyhow::Result<()> {
+pub(super) fn execute(args: &ForceNewArgs) -> anyhow::Result<Report> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let directory = &config.raw.node.data_directory;
     let old = identity_of(directory)?;
     let old_cluster = hex::encode(old.cluster_id);
     if args.confirm.as_deref() != Some(old_cluster.as_str()) {
-        bail!(
+        bail!(UsageError(format!(
             "this permanently ends cluster {old_cluster}: data stored only on its other nodes is \
              lost, and if any of them is still running or restarts, two pools will share one \
              wallet; when you are sure that none will run again, repeat the command with --confirm \
              {old_cluster}"
-        );
+        )));
     }
     ensure!(
         old.node_id == config.raw.node.id,
@@ -48,5 +51,6 @@ pub(super) fn execute(args: &ForceNewArgs) -> anyhow::Result<()> {
     bootstrap_new_cluster(&store_options(directory, identity), &membership, old.cluster_id)?;
     println!("node {} is the only member of a new cluster", identity.node_id);
     print_next_steps(&config, identity);
-    Ok(())
+    let cluster_id = hex::encode(identity.cluster_id);
+    Ok(Report::changed("", json!({"cluster_id": cluster_id, "node_id": identity.node_id})))
 }

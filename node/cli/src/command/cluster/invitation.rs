@@ -10,12 +10,13 @@ use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::{duration, table};
 
 use super::members::change;
-use crate::arguments::{ChangeArgs, OutputFormat, QueryArgs};
+use crate::arguments::{ChangeArgs, ConfigArgs};
+use crate::contract::{Report, UsageError};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum InvitationCommand {
     /// List the invitations with which a node can still join
-    List(QueryArgs),
+    List(ConfigArgs),
     /// Cancel an unused invitation
     Cancel {
         #[command(flatten)]
@@ -25,15 +26,13 @@ pub(crate) enum InvitationCommand {
     },
 }
 
-pub(super) async fn execute(command: &InvitationCommand) -> anyhow::Result<()> {
+pub(super) async fn execute(command: &InvitationCommand) -> anyhow::Result<Report> {
     match command {
         InvitationCommand::List(args) => {
-            let response = args.node.client()?.get(paths::NODE_INVITATIONS).await?;
-            match args.output {
-                OutputFormat::Text => print!("{}", describe(&response.value.items, now_ms())),
-                OutputFormat::Json => println!("{:#}", serde_json::json!(response)),
-            }
-            Ok(())
+            Report::fetch(&args.client()?, paths::NODE_INVITATIONS, |response| {
+                describe(&response.value.items, now_ms())
+            })
+            .await
         }
         InvitationCommand::Cancel { args, invitation } => {
             let id = id_of(invitation)?;
@@ -43,13 +42,17 @@ pub(super) async fn execute(command: &InvitationCommand) -> anyhow::Result<()> {
     }
 }
 
+pub(super) fn parse(text: &str) -> Result<Invitation, UsageError> {
+    text.parse::<Invitation>().map_err(|error| UsageError(error.to_string()))
+}
+
 /// A mistyped invitation is rejected here, so that its secret does not reach the node's log.
 fn id_of(text: &str) -> anyhow::Result<String> {
     let text = text.trim();
     if text.chars().all(|character| character.is_ascii_hexdigit()) {
         return Ok(text.to_lowercase());
     }
-    Ok(invitation_id(&hash_of(&text.parse::<Invitation>()?.secret)))
+    Ok(invitation_id(&hash_of(&parse(text)?.secret)))
 }
 
 fn describe(invitations: &[NodeInvitation], now_ms: u64) -> String {

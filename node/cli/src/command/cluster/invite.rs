@@ -7,7 +7,7 @@ use anyhow::{Context, bail, ensure};
 use clap::Args;
 use raftpool_api::node::types::MemberChange;
 use raftpool_client::admin_client::AdminClient;
-use raftpool_ledger::node_invitations::NODE_INVITATION_MS_MAX;
+use raftpool_ledger::node_invitations::{NODE_INVITATION_MS_MAX, invitation_id};
 use raftpool_raft::certificates::{AUTHORITY_KEY, CertificateStore};
 use raftpool_raft::{CertificateAuthority, Identity, Inviter, PeerName, certified_name};
 use raftpool_server::config::{CERTIFICATES_DIRECTORY, ClusterSection, Config, environment};
@@ -16,8 +16,10 @@ use raftpool_server::host::unix_user::NodeUser;
 use raftpool_server::invitation::{Invitation, Secret, hash_of};
 use raftpool_server::system::now_ms;
 use raftpool_store::stored_identity;
+use serde_json::json;
 
 use super::miner_host;
+use crate::contract::{Report, UsageError, is_json};
 
 /// Which invitations to create.
 #[derive(Debug, Args)]
@@ -53,10 +55,13 @@ pub(crate) struct InviteArgs {
     reason: String,
 }
 
-pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<Report> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let is_service = service::is_config(&args.config);
-    ensure!(is_service || !args.restart, "cannot use --restart: the node is not a systemd service");
+    ensure!(
+        is_service || !args.restart,
+        UsageError("cannot use --restart: the node is not a systemd service".into())
+    );
     let address = own_address(&config, args.address.as_deref())?;
     let new_text = config.raw.cluster.is_none().then(|| config.text_with_cluster(&address));
     let new_text = miner_host::add_to(new_text.transpose()?, &config, args.miner_host.as_deref())?;
@@ -79,34 +84,44 @@ pub(super) async fn execute(args: &InviteArgs) -> anyhow::Result<()> {
         name: PeerName { cluster_id: identity.cluster_id, node_id: identity.node_id },
         authority_fingerprint: authority.fingerprint(),
     };
+    let mut items = Vec::new();
     for secret in secrets {
-        println!("{}", Invitation { inviter: inviter.clone(), secret });
+        let invitation = Invitation { inviter: inviter.clone(), secret }.to_string();
+        // With JSON, this would put the secret on standard error, which is often logged.
+        if !is_json() {
+            println!("{invitation}");
+        }
+        items.push(json!({"id": invitation_id(&hash_of(&secret)), "invitation": invitation}));
     }
     eprintln!("New nodes will connect to this node at {}.", inviter.address);
     eprintln!(
-        "Each invitation admits one node within {}. Keep it secret, and run this on the new host:\n  \
-         raftpool cluster join INVITATION --miner-host ITS_PUBLIC_NAME",
+        "Each invitation admits one node within {}. Keep it secret: run this on the new host, and paste it:\n  \
+         raftpool cluster join - --miner-host ITS_PUBLIC_NAME",
         humantime::format_duration(Duration::from_millis(args.expires_in))
     );
+    let needs_restart = new_text.is_some() && !args.restart;
     match (new_text, args.restart, is_service) {
         (None, ..) => {}
         (_, true, _) => service::systemctl(&["restart"])?,
         (_, _, true) => eprintln!("First restart this node: systemctl restart {}", service::UNIT),
         _ => eprintln!("First restart this node, so that it accepts other nodes."),
     }
-    Ok(())
+    Ok(Report::changed("", json!({"items": items, "needs_restart": needs_restart})))
 }
 
 fn own_address(config: &Config, requested: Option<&str>) -> anyhow::Result<String> {
     match (config.raw.cluster.as_ref().map(|cluster| cluster.address.as_str()), requested) {
         (Some(configured), Some(requested)) if configured != requested => {
-            bail!("cannot use --address {requested}: cluster.address is {configured}")
+            bail!(UsageError(format!(
+                "cannot use --address {requested}: cluster.address is {configured}"
+            )))
         }
         (Some(address), _) | (None, Some(address)) => Ok(address.to_owned()),
-        (None, None) => bail!(
+        (None, None) => bail!(UsageError(
             "this node is standalone: add `--address HOST:5078` with the name or IP address at \
              which other nodes will reach it"
-        ),
+                .into()
+        )),
     }
 }
 

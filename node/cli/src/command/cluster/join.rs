@@ -1,15 +1,15 @@
 //! `raftpool cluster join`
 
+use std::io::{IsTerminal, Read};
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
 use clap::Args;
 use raftpool_api::node::types::MemberChange;
 use raftpool_base::durable::parent;
-use raftpool_client::admin_client::AdminClient;
+use raftpool_client::admin_client::{AdminClient, is_not_running};
 use raftpool_ledger::COMMAND_VERSION;
 use raftpool_raft::certificates::NodeKey;
 use raftpool_raft::{Enrollment, EnrollmentError, Inviter, send_greetings};
@@ -19,13 +19,16 @@ use raftpool_server::host::service;
 use raftpool_server::host::unix_user::{NodeUser, Place, ensure_owner};
 use raftpool_server::invitation::{Admission, Invitation, JoinError, JoinRequest, JoinResponse};
 use raftpool_store::stored_identity;
+use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::time::{Instant, sleep};
 
-use super::miner_host;
+use super::{invitation, miner_host};
 use crate::arguments::peer_address;
 use crate::command::{TestHooksLoader, run};
+use crate::confirmation::ask;
+use crate::contract::Report;
 use crate::doctor::examine_chain;
 use crate::own_address;
 
@@ -34,6 +37,8 @@ const CONNECT_PATIENCE: Duration = Duration::from_secs(10);
 /// How long to repeat a request that may have used the invitation.
 const REQUEST_PATIENCE: Duration = Duration::from_secs(120);
 const RETRY_DELAY: Duration = Duration::from_millis(500);
+/// Limits what is read from standard input. An invitation is far shorter.
+const INPUT_BYTES_MAX: u64 = 4_096;
 /// The file next to the node's certificate that has the hash of the invitation that it used.
 const RECEIPT: &str = "invitation";
 
@@ -42,7 +47,8 @@ const RECEIPT: &str = "invitation";
 pub(crate) struct JoinArgs {
     /// Configuration file to create; an existing one is kept as FILE.old
     config: PathBuf,
-    /// An invitation from `raftpool cluster invite`
+    /// An invitation from `raftpool cluster invite`, or - to read it from standard input, which
+    /// hides it from the other users of this host
     invitation: String,
     /// Address at which the other nodes reach this node; defaults to this host's IP address and the
     /// inviting node's port
@@ -73,28 +79,35 @@ pub(super) fn execute(
     args: &JoinArgs,
     runtime: &Runtime,
     load_hooks: TestHooksLoader,
-) -> anyhow::Result<ExitCode> {
-    let invitation: Invitation = args.invitation.parse()?;
+) -> anyhow::Result<Report> {
+    let invitation = read_invitation(&args.invitation)?;
+    let cluster_id = hex::encode(invitation.inviter.name.cluster_id);
+    let details =
+        |config: &Config| json!({"cluster_id": cluster_id, "node_id": config.raw.node.id});
     let existing = Config::load_without_secrets(&args.config, environment()?).ok();
     if let Some(config) = &existing
         && let Some(client) = runtime.block_on(running_member(config, &invitation))
     {
-        let id = config.raw.node.id;
-        println!("node {id} of this cluster is already running here; nothing was changed");
         if !args.no_start {
             runtime.block_on(follow(&client))?;
         }
-        return Ok(ExitCode::SUCCESS);
+        let state = format!("node {} of this cluster is already running here", config.raw.node.id);
+        return Ok(Report::unchanged(&state, details(config)));
     }
     let config = if has_used(args, existing.as_ref(), &invitation) {
-        println!("this host has already used the invitation; keeping {}", args.config.display());
-        Config::load_without_secrets(&args.config, environment()?)?
+        let config = Config::load_without_secrets(&args.config, environment()?)?;
+        let state =
+            format!("this host has already used the invitation; keeping {}", args.config.display());
+        if args.no_start {
+            return Ok(Report::unchanged(&state, details(&config)));
+        }
+        println!("{state}");
+        config
     } else {
         runtime.block_on(enroll(args, &invitation))?
     };
     if args.no_start {
-        println!("start the node to finish joining");
-        return Ok(ExitCode::SUCCESS);
+        return Ok(Report::changed("start the node to finish joining", details(&config)));
     }
     let client = AdminClient::new(&config, &args.config)?;
     let unfinished = || {
@@ -107,8 +120,9 @@ pub(super) fn execute(
     runtime.block_on(check_chains(&config)).with_context(unfinished)?;
     if service::is_config(&args.config) {
         service::systemctl(&["enable", "--now"]).with_context(unfinished)?;
-        runtime.block_on(follow(&client)).with_context(unfinished)?;
-        return Ok(ExitCode::SUCCESS);
+        let joined = runtime.block_on(follow(&client));
+        joined.map_err(|it| if is_not_running(&it) { it.context(unfinished()) } else { it })?;
+        return Ok(Report::changed("", details(&config)));
     }
     runtime.spawn(async move {
         // The admin socket opens only once the node below has started.
@@ -116,7 +130,20 @@ pub(super) fn execute(
             sleep(RETRY_DELAY).await;
         }
     });
-    run::execute(&run::RunArgs::new(args.config.clone()), load_hooks).with_context(unfinished)
+    run::execute(&run::RunArgs::new(args.config.clone()), load_hooks).with_context(unfinished)?;
+    Ok(Report::changed("", details(&config)))
+}
+
+fn read_invitation(argument: &str) -> anyhow::Result<Invitation> {
+    let mut text = argument.to_owned();
+    if argument == "-" {
+        text = ask("Invitation:")?.unwrap_or_default();
+        if !std::io::stdin().is_terminal() {
+            let read = std::io::stdin().take(INPUT_BYTES_MAX).read_to_string(&mut text);
+            read.context("cannot read the invitation from standard input")?;
+        }
+    }
+    Ok(invitation::parse(&text)?)
 }
 
 /// Returns a client for this host's node if it runs and belongs to the inviting cluster.
@@ -155,7 +182,9 @@ async fn check_chains(config: &Config) -> anyhow::Result<()> {
 
 /// Prints the node's progress until it has joined.
 async fn follow(client: &AdminClient) -> anyhow::Result<()> {
-    client.change_members(MemberChange::JoinStatus, |text| println!("{text}")).await
+    let joined = client.change_members(MemberChange::JoinStatus, |text| println!("{text}")).await?;
+    println!("{}", joined.detail);
+    Ok(())
 }
 
 /// Redeems the invitation and writes the node's files. Everything that can be checked is checked

@@ -10,6 +10,8 @@ use raftpool_api::input::trimmed;
 use raftpool_server::config::Config;
 use raftpool_server::host::addresses::is_private;
 
+use crate::contract::UsageError;
+
 const NAME_BYTES_MAX: usize = 253;
 /// Top-level names that public DNS never resolves.
 const LOCAL_SUFFIXES: [&str; 5] = [".localhost", ".local", ".internal", ".lan", ".home.arpa"];
@@ -43,10 +45,10 @@ pub(super) fn add_to(
         (None, _, text) => Ok(text),
         (Some(host), Some(configured), text) if host.eq_ignore_ascii_case(configured) => Ok(text),
         (Some(host), None, Some(text)) => config.text_with_miner_host(&text, host).map(Some),
-        (Some(host), ..) => bail!(
+        (Some(host), ..) => bail!(UsageError(format!(
             "cannot use --miner-host {host}: set `miner_host` in [public] in {}, and restart the node",
             config.file.display()
-        ),
+        ))),
     }
 }
 

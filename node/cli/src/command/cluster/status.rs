@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::process::ExitCode;
+use std::ops::Range;
 
 use raftpool_alarms::AlarmKind;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
@@ -13,8 +13,11 @@ use raftpool_health::{Service, Severity};
 use raftpool_server::host::disk::forecast_text;
 use raftpool_server::terminal::formatting;
 use serde::Serialize;
+use serde_json::json;
 
-use crate::arguments::{OutputFormat, QueryArgs};
+use crate::arguments::ConfigArgs;
+use crate::command::help::{terminal_width, wrap};
+use crate::contract::{Exit, Report};
 
 const COLUMNS: [&str; 13] = [
     "NODE",
@@ -37,23 +40,20 @@ type OtherCoins = BTreeMap<String, Vec<ClusterNode>>;
 
 /// The JSON output of `raftpool cluster status`.
 #[derive(Serialize)]
-struct Report<'a> {
+struct StatusJson<'a> {
     #[serde(flatten)]
     status: &'a ClusterStatus,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     coins: OtherCoins,
 }
 
-pub(super) async fn status(args: &QueryArgs) -> anyhow::Result<ExitCode> {
-    let client = args.node.client()?;
+pub(super) async fn status(args: &ConfigArgs) -> anyhow::Result<Report> {
+    let client = args.client()?;
     let status = &client.get(paths::CLUSTER).await?;
     let coins = other_coins(&client).await?;
-    if args.output == OutputFormat::Json {
-        println!("{}", serde_json::to_string_pretty(&Report { status, coins })?);
-    } else {
-        print!("{}{}", node_table(status), coin_table(&coins));
-    }
-    Ok(exit_code(status.health))
+    // A pipe gets each node and each problem on one line.
+    let text = node_table(status, terminal_width().unwrap_or(usize::MAX)) + &coin_table(&coins);
+    Ok(Report::new(text, StatusJson { status, coins }).with_exit(verdict(status.health)))
 }
 
 async fn other_coins(client: &AdminClient) -> anyhow::Result<OtherCoins> {
@@ -86,56 +86,65 @@ fn coin_table(coins: &OtherCoins) -> String {
     format!("\n{}", formatting::table(&rows))
 }
 
-pub(super) async fn check(args: &QueryArgs) -> anyhow::Result<ExitCode> {
-    let status = args.node.client()?.get(paths::CLUSTER).await?;
-    let table = Vec::from_iter(status.nodes.iter().map(|it| (it.id, status.stop_blocker(it.id))));
-    let all_safe = table.iter().all(|(_, blocker)| blocker.is_none());
-    if args.output == OutputFormat::Json {
-        let nodes: serde_json::Map<_, _> =
-            table.iter().map(|(id, blocker)| (id.to_string(), blocker.clone().into())).collect();
-        let output = serde_json::json!({
-            "health": status.health,
-            "problems": status.problem_lines(),
-            "obstacles_to_stopping": nodes,
-        });
-        println!("{output:#}");
-    } else {
-        for (id, blocker) in &table {
-            match blocker {
-                None => println!("node {id}  can be stopped"),
-                Some(blocker) => println!("node {id}  must not be stopped: {blocker}"),
-            }
+pub(super) async fn check(args: &ConfigArgs) -> anyhow::Result<Report> {
+    let status = args.client()?.get(paths::CLUSTER).await?;
+    let (mut text, mut blockers) = (String::new(), serde_json::Map::new());
+    let mut exit = verdict(status.health);
+    for id in status.nodes.iter().map(|node| node.id) {
+        let blocker = status.stop_blocker(id);
+        text += &match &blocker {
+            None => format!("node {id}  can be stopped\n"),
+            Some(blocker) => format!("node {id}  must not be stopped: {blocker}\n"),
+        };
+        if blocker.is_some() && exit == Exit::Success {
+            exit = Exit::Failure;
         }
-        for problem in status.problem_lines() {
-            println!("problem: {problem}");
-        }
+        blockers.insert(id.to_string(), blocker.into());
     }
-    Ok(match (status.health, all_safe) {
-        (Health::Healthy, true) => ExitCode::SUCCESS,
-        (Health::NoQuorum, _) => ExitCode::from(2),
-        _ => ExitCode::from(1),
-    })
+    let problems = status.problem_lines();
+    text.extend(problems.iter().map(|problem| format!("problem: {problem}\n")));
+    let json =
+        json!({"health": status.health, "problems": problems, "obstacles_to_stopping": blockers});
+    Ok(Report::new(text, json).with_exit(exit))
 }
 
-fn exit_code(health: Health) -> ExitCode {
-    ExitCode::from(match health {
-        Health::Healthy => 0,
-        Health::Degraded => 1,
-        Health::NoQuorum => 2,
-    })
+fn verdict(health: Health) -> Exit {
+    match health {
+        Health::Healthy => Exit::Success,
+        Health::Degraded => Exit::Failure,
+        Health::NoQuorum => Exit::Critical,
+    }
 }
 
-/// Formats the response of `/admin/v1/cluster` for display.
-fn node_table(status: &ClusterStatus) -> String {
+/// Formats the response of `/admin/v1/cluster` for `width` columns.
+fn node_table(status: &ClusterStatus, width: usize) -> String {
     if let Some(waiting) = &status.waiting_for {
         return format!("node {} of cluster {}: {waiting}\n", status.node_id, status.cluster_id);
     }
     let mut rows = vec![COLUMNS.map(str::to_owned)];
     rows.extend(status.nodes.iter().map(row));
-    let mut text = String::new();
-    if !status.nodes.is_empty() {
-        text.push_str(&formatting::table(&rows));
+    let table = if status.nodes.is_empty() { String::new() } else { split_table(&rows, width) };
+    table + &String::from_iter(summary(status).lines().map(|line| wrap("", line, width)))
+}
+
+/// Continues the columns that exceed `width` in further tables, which repeat the first column.
+fn split_table(rows: &[[String; COLUMNS.len()]], width: usize) -> String {
+    let table = |columns: Range<usize>| {
+        let part = |row: &[String; COLUMNS.len()]| [&row[..1], &row[columns.clone()]].concat();
+        formatting::table(&Vec::from_iter(rows.iter().map(part)))
+    };
+    let (mut tables, mut start) = (Vec::new(), 1);
+    while start < COLUMNS.len() {
+        let fits = |end: &usize| table(start..*end).lines().all(|line| line.len() <= width);
+        let end = (start + 1..=COLUMNS.len()).rfind(fits).unwrap_or(start + 1);
+        tables.push(table(start..end));
+        start = end;
     }
+    tables.join("\n")
+}
+
+fn summary(status: &ClusterStatus) -> String {
+    let mut text = String::new();
     let health = match status.health {
         Health::Healthy => "healthy",
         Health::Degraded => "degraded",
@@ -243,8 +252,6 @@ fn mebibytes(bytes: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     fn status() -> ClusterStatus {
@@ -273,7 +280,7 @@ mod tests {
     #[test]
     fn table_shows_all_nodes_and_problems() {
         assert_eq!(
-            node_table(&status()),
+            node_table(&status(), usize::MAX),
             "NODE  ADDRESS      VERSION  COMMANDS  ROLE         TERM  APPLIED  LAG  DIGEST@INDEX  DATABASE  DAEMON  MINERS  SHARES/S\n\
              1     node-1:5078  0.1.0    2         leader       3     70       0    ab12@64       1.5 MiB   9       2       1.500\n\
              2     node-2:5078  0.1.0    2         follower     3     70       0    ab12@64       1.5 MiB   9       2       1.500\n\
@@ -284,10 +291,18 @@ mod tests {
     }
 
     #[test]
+    fn narrow_terminal_gets_every_column_within_its_width() {
+        let text = node_table(&status(), 80);
+        assert!(text.lines().all(|line| line.len() <= 80), "{text}");
+        assert!(COLUMNS.iter().all(|column| text.contains(column)), "{text}");
+        assert_eq!(text.matches("NODE").count(), 2, "{text}");
+    }
+
+    #[test]
     fn waiting_node_is_not_shown_as_a_cluster_without_quorum() {
         let waiting_for = Some("waiting to be added".into());
         let status = ClusterStatus { waiting_for, health: Health::NoQuorum, ..status() };
-        assert_eq!(node_table(&status), "node 1 of cluster c1: waiting to be added\n");
+        assert_eq!(node_table(&status, usize::MAX), "node 1 of cluster c1: waiting to be added\n");
     }
 
     #[test]
@@ -296,10 +311,10 @@ mod tests {
         status.finalized_version = Some(2);
         assert_eq!(upgrade_status(&status), None);
         status.finalized_version = Some(1);
-        let text = node_table(&status);
+        let text = node_table(&status, usize::MAX);
         assert!(text.contains("version 2 is not finalized: node 3 must be"), "{text}");
         status.nodes[2].command_version = Some(2);
-        let text = node_table(&status);
+        let text = node_table(&status, usize::MAX);
         assert!(text.contains("all nodes support it; run `raftpool cluster finalize`"), "{text}");
     }
 
@@ -307,7 +322,7 @@ mod tests {
     fn draining_node_is_marked() {
         let mut status = status();
         status.nodes[0].drain_phase = Some("leaving".into());
-        let text = node_table(&status);
+        let text = node_table(&status, usize::MAX);
         assert!(text.contains("leader (draining)"), "{text}");
     }
 

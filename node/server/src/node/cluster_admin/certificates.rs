@@ -2,13 +2,17 @@
 
 use raftpool_api::MemberChangeStatus;
 use raftpool_api::node::types::PrivateKey;
+use raftpool_ledger::Cluster;
+use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::RecordTrustChange;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::record_trust_change::Kind;
+use raftpool_ledger::view::{Change, LedgerView};
 use raftpool_raft::{CONSENT_LIFETIME, ChangeError};
 
 use super::ClusterAdmin;
 use super::join::rejected;
+use super::removal::AUDITS_MAX;
 
 impl ClusterAdmin {
     pub(super) async fn rotate_authority(
@@ -63,14 +67,34 @@ impl ClusterAdmin {
         author: &str,
     ) -> Result<MemberChangeStatus, ChangeError> {
         self.require_quorum().await?;
+        let members_index = self.raft.members_index();
         self.raft.revoke(node_id).await?;
         let revoked = format!(
             "certificates of node {node_id} that are older than its current one are now rejected"
         );
         let kind = Kind::CertificatesRevoked;
+        if self.is_repeated(members_index, kind, node_id).await {
+            return Ok(MemberChangeStatus::Unchanged(revoked));
+        }
         let audited = self.audit_certificates(author, kind, node_id, &[], "revocation").await;
         audited.map_err(|error| incomplete(&revoked, &error))?;
         Ok(MemberChangeStatus::Done(format!("{revoked}, and so are those renewed from them")))
+    }
+
+    /// Returns whether a request has left the membership at `members_index`, and the audit log already
+    /// has the change. Its entry is lacking if an earlier request failed between the two steps.
+    pub(super) async fn is_repeated(&self, members_index: u64, kind: Kind, node_id: u64) -> bool {
+        if self.raft.linearize().await.is_err() || self.raft.members_index() != members_index {
+            return false;
+        }
+        let audits = read(&*self.raft, |state| LedgerView::new(state).audits(None, AUDITS_MAX));
+        audits.unwrap_or_default().iter().any(|audit| match &audit.change {
+            Change::TrustChanged(it) => it.kind() == kind && it.node_id == node_id,
+            Change::NodeInvitation(it) => {
+                kind == Kind::NodeRestricted && it.is_mining_only && it.node_id == node_id
+            }
+            _ => false,
+        })
     }
 
     async fn audit_certificates(

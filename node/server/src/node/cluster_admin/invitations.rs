@@ -49,11 +49,15 @@ impl ClusterAdmin {
                 ))),
             }
         };
-        let cancel = CancelNodeInvitation { hash: find_unused()?.hash, reason };
+        let (invitation, text) = (find_unused()?, format!("invitation {id} is cancelled"));
+        if invitation.is_cancelled {
+            return Ok(MemberChangeStatus::Unchanged(text));
+        }
+        let cancel = CancelNodeInvitation { hash: invitation.hash, reason };
         self.commit(author, Body::CancelNodeInvitation(cancel), ChangeError::Rejected).await?;
         // A node may have been faster.
         find_unused()?;
-        Ok(MemberChangeStatus::Done(format!("invitation {id} is cancelled")))
+        Ok(MemberChangeStatus::Done(text))
     }
 
     /// Returns the invitations that can still add a member.

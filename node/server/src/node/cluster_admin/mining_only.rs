@@ -74,7 +74,12 @@ impl ClusterAdmin {
         author: String,
     ) -> Result<MemberChangeStatus, ChangeError> {
         self.require_quorum().await?;
+        let members_index = self.raft.members_index();
         self.raft.restrict(node_id).await?;
+        if self.is_repeated(members_index, Kind::NodeRestricted, node_id).await {
+            let text = format!("node {node_id} is mining-only");
+            return Ok(MemberChangeStatus::Unchanged(self.with_rotation(text).await));
+        }
         let kind = Kind::NodeRestricted.into();
         let record = RecordTrustChange { kind, node_id, reason, ..RecordTrustChange::default() };
         self.commit(author, Body::RecordTrustChange(record), ChangeError::NotLeader).await?;

@@ -27,8 +27,8 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
 /// Time per member after which an unfinished rotation counts as interrupted. Until then it may still
 /// be running on another node, and a second one would make it fail.
 const INTERRUPTED_AFTER_MS: u64 = 10_000;
-/// Number of the newest audit entries among which a rotation's are sought.
-const AUDITS_MAX: usize = 1_024;
+/// Number of the newest audit entries among which a change of trust is sought.
+pub(super) const AUDITS_MAX: usize = 1_024;
 
 /// Finds an unfinished rotation in the audit log, which it searches again only after a new entry.
 #[derive(Default)]

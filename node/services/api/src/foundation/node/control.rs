@@ -113,8 +113,17 @@ pub struct Lookup {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MemberChangeStatus {
     Done(String),
+    /// The requested state already held.
+    Unchanged(String),
     /// The first step is complete and the next one is waiting. Repeat the request to continue.
     InProgress(String),
+}
+
+impl MemberChangeStatus {
+    /// Describes a change that is complete.
+    pub fn finished(is_changed: bool, text: String) -> Self {
+        if is_changed { Self::Done(text) } else { Self::Unchanged(text) }
+    }
 }
 
 /// A membership change that failed or whose outcome is unknown.

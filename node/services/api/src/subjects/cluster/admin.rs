@@ -68,15 +68,16 @@ pub(crate) async fn change(
         check_operator(&*admin.control)?;
         tracing::info!(author = name, uid, ?change, "membership change requested");
     }
-    let (is_done, detail) = match admin.control.change(change, name.clone()).await {
-        Ok(MemberChangeStatus::Done(detail)) => (true, detail),
-        Ok(MemberChangeStatus::InProgress(detail)) => (false, detail),
+    let (is_done, is_unchanged, detail) = match admin.control.change(change, name.clone()).await {
+        Ok(MemberChangeStatus::Done(detail)) => (true, false, detail),
+        Ok(MemberChangeStatus::Unchanged(detail)) => (true, true, detail),
+        Ok(MemberChangeStatus::InProgress(detail)) => (false, false, detail),
         Err(rejection) => return Err(problem_of(rejection)),
     };
     if is_change {
         tracing::info!(author = name, uid, is_done, detail, "membership change processed");
     }
-    Ok(Json(MemberChangeResponse { is_done, detail }))
+    Ok(Json(MemberChangeResponse { is_done, is_unchanged, detail }))
 }
 
 fn problem_of(rejection: MemberChangeError) -> Problem {

@@ -151,6 +151,9 @@ pub struct MemberRequest {
 pub struct MemberChangeResponse {
     /// If false, the change is still in progress and the request must be repeated.
     pub is_done: bool,
+    /// Present if the requested state already held.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unchanged: bool,
     /// Description for the operator.
     pub detail: String,
 }
