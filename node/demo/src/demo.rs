@@ -26,7 +26,6 @@ mod startup;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, bail};
@@ -157,14 +156,14 @@ fn coin(text: &str) -> Result<DemoCoin, &'static str> {
 
 /// Runs the demo until Ctrl-C or the requested number of payouts, or applies an action to a running
 /// demo.
-pub async fn execute(args: &DemoArgs) -> anyhow::Result<ExitCode> {
+pub async fn execute(args: &DemoArgs) -> anyhow::Result<()> {
     match &args.action {
         Some(DemoAction::Kill { node, directory }) => kill(directory, *node)?,
         Some(DemoAction::StopWallet(args)) => switch_wallet(args, false).await?,
         Some(DemoAction::StartWallet(args)) => switch_wallet(args, true).await?,
         None => run(&args.run).await?,
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 async fn run(args: &DemoRunArgs) -> anyhow::Result<()> {

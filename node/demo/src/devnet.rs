@@ -1,7 +1,6 @@
 //! `raftpool devnet`
 
 use std::path::PathBuf;
-use std::process::ExitCode;
 use std::sync::Arc;
 
 use anyhow::Context;
@@ -128,7 +127,7 @@ pub(crate) fn addresses_of(devnet: &Devnet) -> DevnetAddresses {
     }
 }
 
-pub async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
+pub async fn execute(args: &DevnetArgs) -> anyhow::Result<()> {
     raftpool_server::system::log_to_stderr("info");
     let devnet =
         Devnet::start(configuration(args)?).await.context("cannot start the simulated network")?;
@@ -147,8 +146,7 @@ pub async fn execute(args: &DevnetArgs) -> anyhow::Result<ExitCode> {
     }
     let reason = shutdown::requested(args.exit_on_stdin_close).await?;
     tracing::info!(reason, "stopping");
-    devnet.shutdown().await.context("cannot save the network state")?;
-    Ok(ExitCode::SUCCESS)
+    devnet.shutdown().await.context("cannot save the network state")
 }
 
 /// Returns the wallet's login, and the command that configures a pool for this network.

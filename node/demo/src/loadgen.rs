@@ -2,17 +2,17 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, ValueEnum};
-use raftpool_client::admin_client::OutputFormat;
+use raftpool_client::UsageError;
 use raftpool_server::shutdown;
 use raftpool_xelis_miner::PoolAddress;
 use raftpool_xelis_miner::load::{
     LoadConfig, LoadProtocol, LoadTest, LoadTls, Mix, Rate, STALE_AGE_JOBS, Trust,
 };
+use serde_json::Value;
 
 /// File descriptors needed in addition to the connections.
 const OTHER_FILES: u64 = 64;
@@ -128,9 +128,6 @@ pub struct LoadgenArgs {
     /// Random seed; if omitted, one is generated and printed
     #[arg(long, value_name = "NUMBER")]
     seed: Option<u64>,
-    /// Format of the report, which is written to standard output
-    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
-    output: OutputFormat,
     /// Stop and print the report when standard input is closed
     #[arg(long)]
     exit_on_stdin_close: bool,
@@ -145,7 +142,8 @@ pub(crate) enum ProtocolName {
     Getwork,
 }
 
-pub fn execute(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
+/// Runs the test, and returns its report as text and as JSON.
+pub fn execute(args: &LoadgenArgs) -> anyhow::Result<(String, Value)> {
     let runtime = raftpool_server::system::runtime()?;
     let result = runtime.block_on(run(args));
     // Do not wait for the remaining tasks: a blocking read of standard input may never return.
@@ -153,7 +151,7 @@ pub fn execute(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
     result
 }
 
-async fn run(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
+async fn run(args: &LoadgenArgs) -> anyhow::Result<(String, Value)> {
     raftpool_server::system::log_to_stderr("warn");
     let config = configuration(args).await?;
     let files = config.connections as u64 + OTHER_FILES;
@@ -172,21 +170,14 @@ async fn run(args: &LoadgenArgs) -> anyhow::Result<ExitCode> {
         }
     };
     let report = load.run(stopped).await;
-    let text = match args.output {
-        OutputFormat::Text => report.to_string(),
-        OutputFormat::Json => {
-            serde_json::to_string_pretty(&report).context("cannot write the report")? + "\n"
-        }
-    };
-    print!("{text}");
-    Ok(ExitCode::SUCCESS)
+    Ok((report.to_string(), serde_json::to_value(&report).context("cannot write the report")?))
 }
 
 async fn configuration(args: &LoadgenArgs) -> anyhow::Result<LoadConfig> {
     let mut pools = Vec::new();
     let mut first_host = None;
     for pool in &args.pools {
-        let address: PoolAddress = pool.parse().context("invalid --pool")?;
+        let address: PoolAddress = pool.parse().context(UsageError("invalid --pool".into()))?;
         pools.push(resolve(&address).await?);
         first_host.get_or_insert_with(|| address.host().to_owned());
     }
@@ -201,7 +192,7 @@ async fn configuration(args: &LoadgenArgs) -> anyhow::Result<LoadConfig> {
     let seconds = |option: &str, value: f64| {
         ensure!(
             (0.0..=SECONDS_MAX).contains(&value),
-            "invalid {option} {value}: expected 0 to {SECONDS_MAX} seconds"
+            UsageError(format!("invalid {option} {value}: expected 0 to {SECONDS_MAX} seconds"))
         );
         Ok(Duration::from_secs_f64(value))
     };
@@ -261,6 +252,6 @@ fn trust(args: &LoadgenArgs) -> anyhow::Result<Trust> {
                 std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
             Ok(Trust::Pem(text))
         }
-        (None, false) => bail!("--tls requires --tls-ca FILE or --tls-insecure"),
+        (None, false) => bail!(UsageError("--tls requires --tls-ca FILE or --tls-insecure".into())),
     }
 }

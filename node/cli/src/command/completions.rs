@@ -1,11 +1,10 @@
 //! `raftpool completions`
 
-use std::process::ExitCode;
-
 use clap::Args;
 use clap_complete::Shell;
 
 use super::config_argument;
+use crate::contract::Report;
 
 /// Generate shell completions
 ///
@@ -16,11 +15,11 @@ pub(crate) struct CompletionsArgs {
     shell: Shell,
 }
 
-pub(super) fn execute(args: &CompletionsArgs) -> ExitCode {
+pub(super) fn execute(args: &CompletionsArgs) -> Report {
     let mut command = config_argument::documented();
     let name = command.get_name().to_owned();
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut command, name, &mut script);
     print!("{}", String::from_utf8_lossy(&script));
-    ExitCode::SUCCESS
+    Report::none()
 }

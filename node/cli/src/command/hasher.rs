@@ -3,7 +3,6 @@
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
-use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -46,12 +45,11 @@ enum BenchMode {
     Fast,
 }
 
-pub(super) fn execute(args: &HasherArgs) -> anyhow::Result<ExitCode> {
+pub(super) fn execute(args: &HasherArgs) -> anyhow::Result<()> {
     match &args.command {
-        None => serve()?,
-        Some(HasherCommand::Bench(args)) => run_bench(args)?,
+        None => serve(),
+        Some(HasherCommand::Bench(args)) => run_bench(args),
     }
-    Ok(ExitCode::SUCCESS)
 }
 
 fn serve() -> anyhow::Result<()> {

@@ -7,13 +7,13 @@ mod reference;
 
 use std::ffi::OsString;
 use std::path::Path;
-use std::process::ExitCode;
 
-use anyhow::Context;
 use clap::{Args, Command, CommandFactory};
 use raftpool_server::embedded::{self, Embedded};
 
+pub(super) use self::markdown::wrap;
 use super::{Cli, config_argument};
+use crate::contract::UsageError;
 
 /// Columns of a page that is not written to a terminal.
 const WIDTH_DEFAULT: usize = 80;
@@ -29,21 +29,27 @@ pub(crate) struct HelpArgs {
     topic: Vec<String>,
 }
 
-pub(super) fn execute(HelpArgs { topic }: &HelpArgs) -> anyhow::Result<ExitCode> {
-    let embedded = embedded::get();
-    let width = match rustix::termios::tcgetwinsize(std::io::stdout()) {
-        Ok(size) if size.ws_col > 0 => usize::from(size.ws_col).min(WIDTH_MAX),
-        _ => WIDTH_DEFAULT,
-    };
-    let text = help(topic, embedded, width).with_context(|| {
-        format!(
+pub(super) fn execute(HelpArgs { topic }: &HelpArgs) -> anyhow::Result<()> {
+    let (embedded, width) = (embedded::get(), page_width());
+    let text = help(topic, embedded, width).ok_or_else(|| {
+        UsageError(format!(
             "unknown help topic `{}`: expected a command, a page or a runbook\n\n{}",
             topic.join(" "),
             topics(embedded, width)
-        )
+        ))
     })?;
     println!("{}", text.trim_end());
-    Ok(ExitCode::SUCCESS)
+    Ok(())
+}
+
+/// Returns the number of columns if standard output is a terminal.
+pub(super) fn terminal_width() -> Option<usize> {
+    let size = rustix::termios::tcgetwinsize(std::io::stdout()).ok()?;
+    (size.ws_col > 0).then_some(size.ws_col.into())
+}
+
+fn page_width() -> usize {
+    terminal_width().map_or(WIDTH_DEFAULT, |width| width.min(WIDTH_MAX))
 }
 
 /// Moves `help` to the front of the arguments: `raftpool cluster help add` becomes `raftpool help
@@ -87,12 +93,12 @@ fn help(args: &[String], embedded: &Embedded, width: usize) -> Option<String> {
 /// Formats the lists of pages and runbooks.
 fn topics(embedded: &Embedded, width: usize) -> String {
     let pages = embedded.manual.iter();
-    let pages = pages.map(|page| format!("  {:<20} {}\n", page.topic, page.summary));
+    let pages = pages.map(|page| wrap(&format!("  {:<20} ", page.topic), page.summary, width));
     let runbooks = Vec::from_iter(embedded.runbooks.iter().map(|page| page.topic));
     format!(
         "Pages (`raftpool help PAGE`):\n{}\nRunbooks (`raftpool help NAME`):\n{}",
         pages.collect::<String>(),
-        markdown::wrap("  ", &runbooks.join(", "), width)
+        wrap("  ", &runbooks.join(", "), width)
     )
 }
 
@@ -153,6 +159,7 @@ mod tests {
     /// values.
     fn arguments(line: &str) -> Vec<String> {
         let line = line.split(" #").next().unwrap_or_default();
+        let line = line.split(" < ").next().unwrap_or_default();
         let line = line.split(" || ").next().unwrap_or_default();
         // Keep quoted text as one argument.
         let parts = line.split('"').zip([" ", "_"].into_iter().cycle());

@@ -1,7 +1,6 @@
 //! `raftpool man`
 
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::Args;
@@ -15,11 +14,11 @@ pub(crate) struct ManArgs {
     directory: PathBuf,
 }
 
-pub(super) fn execute(ManArgs { directory }: &ManArgs) -> anyhow::Result<ExitCode> {
+pub(super) fn execute(ManArgs { directory }: &ManArgs) -> anyhow::Result<()> {
     let pages = write_pages(directory)
         .with_context(|| format!("cannot write man pages to {}", directory.display()))?;
     println!("wrote {pages} man pages to {}", directory.display());
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 /// Writes the man pages and returns their count. `clap_mangen` can only write into a directory, so

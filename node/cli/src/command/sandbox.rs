@@ -3,11 +3,12 @@
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
-use std::process::ExitCode;
 
 use clap::Subcommand;
 use raftpool_server::config::{Config, environment};
 use raftpool_server::host::service::Sandbox;
+
+use crate::contract::{Exit, Report};
 
 /// Prepare and test the sandbox of the systemd service
 #[derive(Debug, Subcommand)]
@@ -24,7 +25,7 @@ pub(crate) enum SandboxCommand {
     },
 }
 
-pub(super) fn execute(command: &SandboxCommand) -> anyhow::Result<ExitCode> {
+pub(super) fn execute(command: &SandboxCommand) -> anyhow::Result<Report> {
     match command {
         SandboxCommand::Prepare { config } => {
             Sandbox::prepare(&Config::load_without_secrets(config, environment()?)?)?;
@@ -32,9 +33,9 @@ pub(super) fn execute(command: &SandboxCommand) -> anyhow::Result<ExitCode> {
         SandboxCommand::MayBind { address } => {
             if TcpListener::bind(address).is_err_and(|it| it.kind() == ErrorKind::PermissionDenied)
             {
-                return Ok(ExitCode::FAILURE);
+                return Ok(Report::none().with_exit(Exit::Failure));
             }
         }
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(Report::none())
 }

@@ -30,8 +30,8 @@ fn invalid_config_exits_with_64_and_reports_the_location() -> Result<()> {
         "line 2, column 1: unknown key `netwerk`; did you mean `network`?",
     );
     assert_fails(&run(&["run", &path])?, 64, "did you mean `network`?");
-    assert_fails(&run(&["pow", "hash", "zz"])?, 1, "expected hexadecimal digits");
-    assert_fails(&run(&["pow", "hash", "00"])?, 1, "expected 112 bytes, got 1");
+    assert_fails(&run(&["pow", "hash", "zz"])?, 64, "expected hexadecimal digits");
+    assert_fails(&run(&["pow", "hash", "00"])?, 64, "expected 112 bytes, got 1");
     let example = run(&["config", "example"])?;
     std::fs::write(&file, &example.stdout)?;
     assert_fails(&run(&["config", "check", &path])?, 64, "`raftpool config init`");

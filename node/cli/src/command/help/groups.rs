@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use clap::Subcommand;
 
+use super::{page_width, wrap};
 use crate::command::Command;
 
 /// Headings with their commands, in the order in which an operator needs them.
@@ -19,6 +20,10 @@ const GROUPS: [(&str, &[&str]); 7] = [
 
 /// Returns the help template of the top-level command, because clap has only one list of commands.
 pub(in crate::command) fn template() -> String {
+    template_within(page_width())
+}
+
+fn template_within(width: usize) -> String {
     let root = Command::augment_subcommands(clap::Command::new("raftpool"));
     let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
     for (heading, names) in GROUPS {
@@ -26,7 +31,8 @@ pub(in crate::command) fn template() -> String {
         let _ = writeln!(text, "\n{heading}:");
         for name in names {
             let about = root.find_subcommand(name).and_then(clap::Command::get_about);
-            let _ = writeln!(text, "  {name:<14}{}", about.cloned().unwrap_or_default());
+            let about = about.map(ToString::to_string).unwrap_or_default();
+            text += &wrap(&format!("  {name:<14}"), &about, width);
         }
     }
     text + "\nOptions:\n{options}{after-help}"
@@ -49,8 +55,12 @@ mod tests {
         grouped.sort_unstable();
         assert_eq!(grouped, visible);
         let help = Cli::command().render_help().to_string();
-        assert!(help.contains("\nSettings and pool funds:\n  pool          Show and change"), "{help}");
-        assert!(help.lines().all(|line| line.len() <= 100), "{help}");
+        assert!(
+            help.contains("\nSettings and pool funds:\n  pool          Show and change"),
+            "{help}"
+        );
+        let narrow = Cli::command().help_template(template_within(80)).term_width(80).render_help();
+        assert!(narrow.to_string().lines().all(|line| line.len() <= 80), "{narrow}");
     }
 
     #[test]

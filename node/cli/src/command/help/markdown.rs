@@ -48,7 +48,7 @@ pub(super) fn render(page: &ManualPage, pages: &[&ManualPage], width: usize) -> 
 }
 
 /// Wraps `text` after `marker`, and indents the further lines by the marker's width.
-pub(super) fn wrap(marker: &str, text: &str, width: usize) -> String {
+pub(crate) fn wrap(marker: &str, text: &str, width: usize) -> String {
     let mut is_code = false;
     let words = text.split(|character| {
         is_code ^= character == '`';
