@@ -44,8 +44,10 @@ async fn unusable_invitations_are_rejected_and_change_nothing() -> Result<()> {
     };
     reject(&expired, &free, "invitation: expired")?;
     reject(used, &free, "invitation: already used by node 2")?;
-    reject(&mistyped, &free, "mistyped or incomplete")?;
-    reject(&valid[..valid.len() - 9], &free, "mistyped or incomplete")?;
+    for invalid in [mistyped.as_str(), &valid[..valid.len() - 9]] {
+        let error = host.usage_error(&["cluster", "join"], &[invalid])?;
+        ensure_contains(&error, "mistyped or incomplete")?;
+    }
     reject(&foreign[0], &free, "belongs to another cluster")?;
     reject(&cancelled, &free, "invitation: cancelled")?;
     ensure!(std::fs::read_dir(pool.directory().join("third"))?.count() == 0, "files were written");

@@ -38,7 +38,7 @@ async fn force_new(pool: &Arc<ClusterPool>) -> Result<()> {
     }
     survivor.process.stop().await;
     let node = &survivor.process;
-    let error = node.cli_error(&["cluster", "force-new"], &[])?;
+    let error = node.usage_error(&["cluster", "force-new"], &[])?;
     ensure_contains(&error, "two pools will share one wallet")?;
     let extra = error.split("--confirm ").nth(1).context("the id")?;
     let cluster = extra.split_whitespace().next().context("the id")?;

@@ -37,7 +37,7 @@ async fn restore_asks_after_a_drill_and_chooses_a_ledger_that_has_served() -> Re
     drill.start(&[]).await?;
     let practised = lose_after_backup(&drill).await?;
 
-    let error = node.cli_error(RESTORE, &[])?;
+    let error = node.usage_error(RESTORE, &[])?;
     ensure_contains(&error, &format!("1. {real}"))?;
     ensure_contains(&error, &format!("2. {practised}"))?;
     ensure_contains(&error, &format!("from cluster {}", hex::encode(cluster)))?;

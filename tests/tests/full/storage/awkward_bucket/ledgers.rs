@@ -66,7 +66,7 @@ async fn restore_lists_unrelated_ledgers_and_needs_a_name() -> Result<()> {
     let empty = back_up(&pool.node).await?;
     lose_host(&pool).await?;
 
-    let error = pool.node.cli_error(&["backup", "restore"], &[])?;
+    let error = pool.node.usage_error(&["backup", "restore"], &[])?;
     let line = |name: &str| error.lines().find(|it| it.contains(name)).context(error.clone());
     let coins = format!("{}.{:08}", owed / 100_000_000, owed % 100_000_000);
     ensure_contains(line(&real)?, &format!("owes {}", coins.trim_end_matches(['0', '.'])))?;
@@ -109,6 +109,6 @@ async fn backups_of_the_previous_release_restore_only_when_named_and_confirmed()
         let line = listed.lines().find(|line| line.contains(name.as_str()));
         ensure_contains(line.unwrap_or_default(), "NOT ENCRYPTED")?;
     }
-    ensure_contains(&pool.node.cli_error(&["backup", "restore"], &[&second])?, "pass --yes")?;
+    ensure_contains(&pool.node.usage_error(&["backup", "restore"], &[&second])?, "pass --yes")?;
     pool.node.run_cli(&["backup", "restore"], &[&second, "--yes"]).map(drop)
 }
