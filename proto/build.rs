@@ -10,6 +10,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     prost_build::Config::new()
         .btree_map(["."])
         // Rare and large: unboxed, they would increase the size of every command.
+        .boxed(".raftpool.command.v1.Command.operation")
         .boxed(".raftpool.command.v1.ChangeByOwner.token")
         .boxed(".raftpool.command.v1.ByOperator.seen_settings")
         .boxed(".raftpool.ledger.v1.BrandingChanged.before")

@@ -83,6 +83,7 @@ mod recipients;
 mod storage;
 
 pub use accounting::invariant;
+pub use commands::apply::operation::OPERATION_ID_BYTES_MAX;
 pub use commands::apply::{apply, compose};
 pub use commands::cluster::{Clock, Cluster};
 pub use commands::dispatch::{command_name, is_allowed_from_mining_node, version_needed};

@@ -17,8 +17,8 @@ use std::fmt::Write;
 use std::path::PathBuf;
 
 use prost::Message;
-use raftpool_ledger::command::Command;
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::command::{Command, Operation};
 use raftpool_ledger::incentives::start_ms;
 use raftpool_ledger::state::{MemoryState, Overlay};
 use raftpool_ledger::testing::{COMMAND_NAMES, RECORD_KINDS};
@@ -77,7 +77,10 @@ fn golden_log_reproduces_golden_state() {
             let is_step = body == incentives::STEP;
             day += 4 * u64::from(is_step && !was_step);
             was_step = is_step;
+            let operation = (body == scenario::identified_move())
+                .then(|| Box::new(Operation { id: "golden".into(), request_digest: vec![1; 32] }));
             let command = compose("golden", start_ms(day) + 200_000 * position, body);
+            let command = Command { operation, ..command };
             hex(&command.encode_to_vec()) + "\n"
         });
         std::fs::write(path("log.txt"), lines.collect::<String>()).unwrap();

@@ -15,6 +15,7 @@ mod imports;
 mod incentives;
 mod integrity;
 mod memory_cluster;
+mod operations;
 mod payout_queue;
 mod payouts;
 mod properties;

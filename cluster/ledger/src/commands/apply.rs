@@ -3,6 +3,7 @@
 //! Commands are atomic: each runs on its own overlay, which is discarded if the command is
 //! rejected. The head (log index, ledger time and running digest) is updated in either case.
 
+pub(crate) mod operation;
 mod preview;
 mod trial;
 
@@ -37,6 +38,7 @@ pub fn compose(author: impl Into<String>, proposed_at_ms: u64, body: Body) -> Co
         proposed_at_ms,
         author: author.into(),
         coin: 0,
+        operation: None,
         body: Some(body),
     }
 }
@@ -92,6 +94,9 @@ fn advance(
     let scoped = (coin != state.coin()).then(|| CoinState::new(state, coin));
     let base = scoped.as_ref().map_or(state, |scoped| scoped);
     let done = Draft::new(base, entry, head.time_ms, &command.author).and_then(|mut draft| {
+        if let Some(named) = &command.operation {
+            operation::claim(&mut draft, named)?;
+        }
         let outcome = run(&mut draft, body)?;
         draft.close()?;
         Ok((outcome, draft))

@@ -77,7 +77,13 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend([finalize_at(20, 1), close_coin(false), close_coin(true)]);
     scenario.extend(features::named_stops(scenario.len() as u64 + 1));
     scenario.extend(features::waiting_moves(scenario.len() as u64 + 1));
+    scenario.push(identified_move());
     scenario
+}
+
+/// The command that is recorded with an operation ID.
+pub fn identified_move() -> Body {
+    move_funds(Account::Deposits, Account::Reserve, 2_021)
 }
 
 fn job_terms() -> Vec<Body> {

@@ -155,7 +155,8 @@ pub(crate) fn check_command(command: &Command, node_id: u64) -> Result<(), Chang
     let Some(body) = &command.body else {
         return rejected("the command has no body");
     };
-    if !is_allowed_from_mining_node(body, node_id) {
+    // An operation ID is stored permanently, and would block an operator's command.
+    if !is_allowed_from_mining_node(body, node_id) || command.operation.is_some() {
         return rejected(denial(node_id, &format!("propose this {}", command_name(body))));
     }
     if command.author != format!("node {node_id}") {

@@ -114,6 +114,8 @@ records! {
     RECOVERY [0x48] PerCoin recovery() -> row::Recovery, given;
     /// The log index at which the transfer at `index` was reversed.
     REVERSAL [0x49] PerCoin reversal(index: u64) -> row::Reference, given;
+    /// The command that used an operation ID.
+    OPERATION [0x4f] Global operation(id: &str) -> row::AppliedOperation, given;
     APPROVAL_WATCH [0x4a] PerCoin approval_watch() -> row::ApprovalWatch, given;
     MOVED_FUNDS [0x59] PerCoin moved_funds() -> row::MovedFunds, given;
     FORMER_WALLETS [0x4e] PerCoin former_wallets() -> row::FormerWallets, given;

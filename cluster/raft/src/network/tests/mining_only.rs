@@ -88,8 +88,9 @@ async fn mining_only_node_proposes_only_its_own_shares_by_any_route() {
     let settings = compose("node 4", 1, change_settings(sample_settings()));
     let posing = Command { author: "operator".into(), ..batch(4, 1, 1) };
     let foreign = Command { author: "node 4".into(), ..batch(2, 1, 1) };
+    let with_id = Command { operation: Some(Box::default()), ..batch(4, 1, 1) };
     for to in [cluster.peer(1), cluster.peer(2)] {
-        for command in [&settings, &posing, &foreign] {
+        for command in [&settings, &posing, &foreign, &with_id] {
             for route in [(0, 4), (0, 1), (1, 2), (1, 4), (2, 2)] {
                 let denial = propose(&mining, &to, command, route).await;
                 assert_contains(denial.unwrap(), "node 4 is mining-only");
