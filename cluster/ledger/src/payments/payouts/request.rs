@@ -82,7 +82,7 @@ impl LedgerView<'_> {
     }
 
     /// Returns the ledger time of an operator's open request for a miner.
-    pub(crate) fn payout_requested_at_ms(&self, miner: &str) -> ViewResult<Option<u64>> {
+    pub fn payout_requested_at_ms(&self, miner: &str) -> ViewResult<Option<u64>> {
         let Some(request) = self.load(key::payout_request(miner))? else {
             return Ok(None);
         };

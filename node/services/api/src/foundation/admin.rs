@@ -2,6 +2,7 @@
 
 mod body;
 mod confirmation;
+mod operation;
 mod titles;
 mod types;
 
@@ -13,7 +14,7 @@ use raftpool_ledger::access::credited_addresses;
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::coin::{CoinId, Currency};
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::command::{Role, Settings};
+use raftpool_ledger::command::{Command, Operation, Role, Settings};
 use raftpool_ledger::operators::{by_operator, by_operator_on_basis};
 use raftpool_ledger::view::LedgerView;
 use raftpool_ledger::{Clock, Cluster, StateError, compose};
@@ -90,6 +91,7 @@ impl Peer {
 }
 
 /// The author of a change: self-declared on the socket, and taken from the session in the panel.
+#[derive(Clone)]
 pub(crate) struct Author {
     pub(crate) name: String,
     /// `None` in the panel.
@@ -100,6 +102,8 @@ pub(crate) struct Author {
     confirmation: Option<Arc<Confirmation>>,
     /// What the handler has found outside the ledger's dry run, for a preview to show.
     pub(crate) preview_warnings: Vec<String>,
+    /// `None` unless the request has an operation ID.
+    operation: Option<Box<Operation>>,
 }
 
 impl Author {
@@ -123,7 +127,8 @@ impl Author {
             }
         };
         check_line("author", &name, AUTHOR_BYTES_MAX)?;
-        Ok(Self { name, uid, session_hash, confirmation, preview_warnings: Vec::new() })
+        let preview_warnings = Vec::new();
+        Ok(Self { name, uid, session_hash, confirmation, preview_warnings, operation: None })
     }
 
     pub(crate) fn is_panel(&self) -> bool {
@@ -204,6 +209,7 @@ impl Admin {
         let starts_cumulative_period =
             author.session_hash.is_some() && self.starts_cumulative_period(body.clone()).await?;
         let command = compose(author.name.as_str(), self.clock.now_ms(), author.wrap(basis, body));
+        let command = Command { operation: author.operation.clone(), ..command };
         let Author { name, uid, .. } = author;
         match proposing::propose(&*self.cluster, command, Audience::Operator).await {
             Ok(index) => {
@@ -227,6 +233,7 @@ impl Admin {
                     payout_id: None,
                     starts_cumulative_period,
                     undone: self.undone_at(index)?,
+                    is_repeat: false,
                 })
             }
             Err(problem) => {

@@ -51,6 +51,10 @@ pub struct Changed {
     /// What a reversal, debit or hold meant for payments; absent if it concerned none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub undone: Option<Undone>,
+    /// Present and true if this is the result of an earlier request with the same `operation_id`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schema(ignore)]
+    pub is_repeat: bool,
 }
 
 /// What a change would do if it were confirmed now.

@@ -175,6 +175,7 @@ async fn lift_local(
         payout_id: None,
         starts_cumulative_period: false,
         undone: None,
+        is_repeat: false,
     })
 }
 

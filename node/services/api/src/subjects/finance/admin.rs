@@ -2,8 +2,9 @@
 
 use raftpool_ledger::command::WithdrawFees;
 use raftpool_ledger::command::command::Body;
-use raftpool_ledger::view;
+use raftpool_ledger::{Rule, view};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::foundation::admin::{
@@ -27,6 +28,9 @@ pub struct PoolFees {
     pub next_withdrawal: u64,
     /// The `number` of the next move of funds; null until the node serves its ledger.
     pub next_move: Option<u64>,
+    /// Whether requests on the admin socket may have an `operation_id`.
+    #[serde(default)]
+    pub has_operation_ids: bool,
     /// The addresses to which the available fees are credited once a day.
     pub recipients: Vec<FeeRecipient>,
 }
@@ -56,6 +60,14 @@ pub struct WithdrawRequest {
     pub amount_atomic: Decimal,
     /// `next_withdrawal` from `GET /admin/v1/fees`. A repeated request is rejected.
     pub number: u64,
+    /// On the admin socket, a request with the same ID returns this one's result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(ignore)]
+    pub operation_id: Option<String>,
+    /// Whether the amount is whatever is available, so that a retry may have another.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schema(ignore)]
+    pub is_all: bool,
 }
 
 /// Response of `GET /admin/v1/income`. A day can continue on the next page; add its amounts.
@@ -142,6 +154,7 @@ pub(crate) async fn fees(admin: Admin, params: QueryParams) -> AdminResult<At<Po
                 retained_atomic: fees.retained_atomic.into(),
                 next_withdrawal: fees.next_withdrawal,
                 next_move: view.next_move_number()?,
+                has_operation_ids: view.has_rule(Rule::OperationIds)?,
                 recipients: shares.into_iter().map(recipient).collect(),
             })
         })
@@ -152,14 +165,19 @@ pub(crate) async fn withdraw(
     admin: Admin,
     Authored(author, request): Authored<WithdrawRequest>,
 ) -> AdminResult<Changed> {
+    let miner = body_address(&admin, &request.address)?;
+    let chosen_atomic = (!request.is_all).then_some(request.amount_atomic);
+    let values = json!(["withdraw", miner, chosen_atomic, request.reason]);
+    let author = author.with_operation(&admin, request.operation_id, &values)?;
     let body = Body::WithdrawFees(WithdrawFees {
-        miner: body_address(&admin, &request.address)?,
+        miner,
         // The ledger rejects an amount this large and reports the limit.
         amount_atomic: u64::try_from(request.amount_atomic.0).unwrap_or(u64::MAX),
         number: request.number,
         reason: request.reason,
     });
-    admin.lock_and_propose(&author, ChangeKind::FeesWithdrawn, body).await
+    let kind = ChangeKind::FeesWithdrawn;
+    admin.once(&author, kind, admin.lock_and_propose(&author, kind, body)).await
 }
 
 query_params! {

@@ -7,6 +7,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, ConfirmMove, MoveFunds, ReverseMove};
 use raftpool_ledger::view::account_by_name;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::foundation::admin::{
@@ -43,6 +44,10 @@ pub struct MoveRequest {
     /// `next_move` from `GET /admin/v1/fees`. If it is given, a repeated request is rejected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub number: Option<u64>,
+    /// On the admin socket, a request with the same ID returns this one's result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(ignore)]
+    pub operation_id: Option<String>,
 }
 
 /// Request body for `POST /admin/v1/funds/reverse`.
@@ -57,6 +62,10 @@ pub struct ReverseRequest {
     pub reason: String,
     /// Log index of the move, as shown in the audit log.
     pub index: u64,
+    /// On the admin socket, a request with the same ID returns this one's result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(ignore)]
+    pub operation_id: Option<String>,
 }
 
 /// Request body for `POST /admin/v1/funds/confirm`.
@@ -92,10 +101,8 @@ pub(crate) async fn move_funds(
         Problem::new(problem::BAD_BODY, "amount_atomic: exceeds the maximum amount")
     })?;
     let miner = miner.map(|miner| body_address(&admin, &miner)).transpose()?;
-    let _lock = admin.lock_changes().await?;
-    if from == Account::Deposits && !is_forced {
-        check_in_wallet(&admin, &author, &*payouts, amount_atomic).await?;
-    }
+    let values = json!(["move", from as i32, to as i32, miner, amount_atomic, reason]);
+    let author = author.with_operation(&admin, request.operation_id, &values)?;
     let body = Body::MoveFunds(MoveFunds {
         from: from.into(),
         to: to.into(),
@@ -105,18 +112,27 @@ pub(crate) async fn move_funds(
         allows_debt: is_forced && from == Account::Mature,
         number: number.unwrap_or(0),
     });
-    admin.propose(&author, ChangeKind::FundsMoved, body).await
+    let change = async {
+        let _lock = admin.lock_changes().await?;
+        if from == Account::Deposits && !is_forced {
+            check_in_wallet(&admin, &author, &*payouts, amount_atomic).await?;
+        }
+        admin.propose(&author, ChangeKind::FundsMoved, body).await
+    };
+    admin.once(&author, ChangeKind::FundsMoved, change).await
 }
 
 pub(crate) async fn reverse(
     admin: Admin,
     Authored(author, request): Authored<ReverseRequest>,
 ) -> AdminResult<Changed> {
-    let ReverseRequest { reason, index, .. } = request;
+    let ReverseRequest { reason, index, operation_id, .. } = request;
+    let author = author.with_operation(&admin, operation_id, &json!(["reverse", index, reason]))?;
     let body = Body::ReverseMove(ReverseMove { index, reason });
     let _lock = admin.lock_changes().await?;
     let action = admin.reader.read(None, move |view| view.reversal_action(index)).await?.value;
-    admin.propose(&author, ChangeKind::of_reversal(action), body).await
+    let kind = ChangeKind::of_reversal(action);
+    admin.once(&author, kind, admin.propose(&author, kind, body)).await
 }
 
 pub(crate) async fn confirm(

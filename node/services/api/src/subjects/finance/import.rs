@@ -8,10 +8,11 @@ use raftpool_ledger::IMPORTED_MAX;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{ImportBalances, OpeningBalance};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use super::funds::check_in_wallet;
 use crate::foundation::admin::{
-    Admin, AdminResult, Authored, Changed, body_address, change_requests,
+    Admin, AdminResult, Author, Authored, Changed, body_address, change_requests,
 };
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::Decimal;
@@ -37,6 +38,20 @@ pub struct ImportRequest {
     /// Skip the check that the wallet covers the balances.
     #[serde(default)]
     pub is_forced: bool,
+    /// The import that this batch belongs to. Once its last batch is applied, every batch returns
+    /// the result of that one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub operation: Option<ImportOperation>,
+}
+
+/// Identifies a whole import, whose batches depend on what earlier attempts have left to do.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ImportOperation {
+    pub id: String,
+    /// A digest of all rows and of the operator's decisions.
+    pub digest: String,
+    pub is_last_batch: bool,
 }
 
 /// A miner's unpaid balance at another pool.
@@ -83,10 +98,28 @@ pub(crate) async fn import(
     State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<ImportRequest>,
 ) -> AdminResult<Changed> {
+    let kind =
+        if request.is_undo { ChangeKind::ImportUndone } else { ChangeKind::BalancesImported };
+    let whole = request.operation.clone();
+    let is_last = whole.as_ref().is_some_and(|it| it.is_last_batch);
+    let (id, digest) = whole.map(|it| (it.id, it.digest)).unzip();
+    let values = json!(["import", digest, request.is_undo, request.reason]);
+    let author = author.with_operation(&admin, id, &values)?;
+    let step = author.of_step(is_last);
+    admin.once(&author, kind, import_batch(&admin, &step, kind, &*payouts, request)).await
+}
+
+async fn import_batch(
+    admin: &Admin,
+    author: &Author,
+    kind: ChangeKind,
+    payouts: &dyn PayoutInspector,
+    request: ImportRequest,
+) -> AdminResult<Changed> {
     check_count(request.balances.len())?;
     let balances = request.balances.iter().map(|balance| {
         Ok(OpeningBalance {
-            miner: body_address(&admin, &balance.miner)?,
+            miner: body_address(admin, &balance.miner)?,
             amount_atomic: atomic(balance.amount_atomic)?,
             threshold_atomic: atomic(balance.threshold_atomic)?,
         })
@@ -96,22 +129,20 @@ pub(crate) async fn import(
     if !request.is_undo && !request.is_forced {
         // A repeated batch needs no funds, because the ledger already owes its amounts.
         let miners = balances.iter().map(|balance| balance.miner.clone());
-        let known = opening_balances(&admin, miners.collect()).await?;
+        let known = opening_balances(admin, miners.collect()).await?;
         let new = balances.iter().zip(known.amounts_atomic);
         let new = new.filter(|(_, known)| known.is_none_or(|amount| amount.0 == 0));
         let new_atomic = new.fold(0, |sum: u64, (it, _)| sum.saturating_add(it.amount_atomic));
         if new_atomic > 0 {
-            check_in_wallet(&admin, &author, &*payouts, new_atomic).await?;
+            check_in_wallet(admin, author, payouts, new_atomic).await?;
         }
     }
-    let change =
-        if request.is_undo { ChangeKind::ImportUndone } else { ChangeKind::BalancesImported };
     let body = Body::ImportBalances(ImportBalances {
         balances,
         reason: request.reason,
         is_undo: request.is_undo,
     });
-    admin.propose(&author, change, body).await
+    admin.propose(author, kind, body).await
 }
 
 pub(crate) async fn lookup(

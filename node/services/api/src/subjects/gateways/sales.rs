@@ -6,6 +6,7 @@ use raftpool_ledger::command::{
 };
 use raftpool_ledger::sales::parse_fiat;
 use raftpool_ledger::view::account_by_name;
+use serde_json::json;
 
 use super::admin::propose;
 use super::types::{
@@ -16,6 +17,7 @@ use crate::foundation::admin::{
 };
 use crate::foundation::choice::known_variant;
 use crate::foundation::dto::PageBack;
+use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::input::{shorten, trimmed};
 use crate::foundation::{At, Problem, QueryParams, Rows, problem, query_params};
 
@@ -108,13 +110,16 @@ pub(crate) async fn settle(
     let found = admin.reader.read(None, move |view| view.sale(sale_id));
     let missing = || format!("sale {sale_id} does not exist");
     let sale = found.await?.or_not_found(missing)?.value;
+    let amount_minor = parse_minor_units("amount", &request.amount, &sale.currency)?;
+    let values = json!(["settle", sale_id, amount_minor, source as i32, request.reason]);
+    let author = author.with_operation(&admin, request.operation_id, &values)?;
     let body = Body::SettleRefund(SettleRefund {
         sale_id,
-        amount_minor: parse_minor_units("amount", &request.amount, &sale.currency)?,
+        amount_minor,
         source: source.into(),
         reason: request.reason,
     });
-    propose(&admin, &author, body).await
+    admin.once(&author, ChangeKind::RefundSettled, propose(&admin, &author, body)).await
 }
 
 pub(crate) async fn record(

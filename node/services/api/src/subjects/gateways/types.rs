@@ -171,6 +171,9 @@ pub struct RefundSettlement {
     /// Name of the ledger account that funds the credit in coins. If omitted, nothing is credited.
     #[serde(default)]
     pub from: Option<String>,
+    /// A request with the same ID returns this one's result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub operation_id: Option<String>,
 }
 
 /// Request body of `POST /admin/v1/sales/record`: a completed payment that the ledger lacks.

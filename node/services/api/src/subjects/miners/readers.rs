@@ -41,6 +41,7 @@ impl MinerFunds {
             sending_atomic: sum(miner.in_flight_atomic, miner.selling_atomic),
             total_paid_atomic: sum(miner.paid_atomic, miner.sold_atomic),
             next_payout,
+            payout_requested_at_ms: view.payout_requested_at_ms(address)?,
             recent_payouts: payouts.iter().map(own).collect(),
         })
     }

@@ -273,6 +273,9 @@ pub(crate) async fn pay_miner(
     Authored(author, request): Authored<PayMinerRequest>,
 ) -> AdminResult<Changed> {
     let miner = body_address(&admin, &request.address)?;
+    let values = serde_json::json!(["pay", miner, request.reason]);
+    let author = author.with_operation(&admin, request.operation_id, &values)?;
     let body = Body::RequestPayout(RequestPayout { miner, reason: request.reason });
-    admin.lock_and_propose(&author, ChangeKind::PayoutRequested, body).await
+    let kind = ChangeKind::PayoutRequested;
+    admin.once(&author, kind, admin.lock_and_propose(&author, kind, body)).await
 }

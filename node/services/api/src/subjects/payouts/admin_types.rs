@@ -71,6 +71,10 @@ pub struct PayMinerRequest {
     pub reason: String,
     /// The miner's address.
     pub address: String,
+    /// On the admin socket, a request with the same ID returns this one's result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(ignore)]
+    pub operation_id: Option<String>,
 }
 
 /// Response of `GET /admin/v1/holds`.

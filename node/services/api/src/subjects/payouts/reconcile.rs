@@ -10,11 +10,12 @@ use raftpool_ledger::view::{LedgerView, account_name};
 use raftpool_ledger::{StateError, command};
 use raftpool_payout::Statements;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
 
 use super::PayoutInspector;
 use crate::foundation::admin::{
-    Admin, AdminResult, Authored, Changed, body_address, change_requests,
+    Admin, AdminResult, Author, Authored, Changed, body_address, change_requests,
 };
 use crate::foundation::dto::Decimal;
 use crate::foundation::dto::enums::{ChangeKind, DifferenceKind, DifferenceName};
@@ -45,6 +46,9 @@ pub struct ReconcileRequest {
     /// Whether to reverse them although only one daemon, or not every daemon, confirms the loss.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub trusts_daemon: bool,
+    /// A request with the same ID returns this one's result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub operation_id: Option<String>,
 }
 
 /// A transfer specified by the operator.
@@ -169,6 +173,21 @@ pub(crate) async fn reconcile(
     State(payouts): State<Arc<dyn PayoutInspector>>,
     Authored(author, request): Authored<ReconcileRequest>,
 ) -> AdminResult<Changed> {
+    let paid = request.paid.iter().map(|it| json!([it.tx_hash, it.address, it.amount_atomic]));
+    let amounts = [request.shortfall_atomic, request.surplus_atomic];
+    let values =
+        json!(["reconcile", Vec::from_iter(paid), request.write_off, amounts, request.reason]);
+    let author = author.with_operation(&admin, request.operation_id.clone(), &values)?;
+    let change = record(&admin, &author, &*payouts, request);
+    admin.once(&author, ChangeKind::PayoutsReconciled, change).await
+}
+
+async fn record(
+    admin: &Admin,
+    author: &Author,
+    payouts: &dyn PayoutInspector,
+    request: ReconcileRequest,
+) -> AdminResult<Changed> {
     let _lock = admin.lock_changes().await?;
     let atomic = |amount: Decimal| u64::try_from(amount.0).unwrap_or(u64::MAX);
     let mut statements = Statements {
@@ -179,12 +198,12 @@ pub(crate) async fn reconcile(
         trusts_daemon: request.trusts_daemon,
     };
     for transfer in request.paid {
-        let address = body_address(&admin, &transfer.address)?;
+        let address = body_address(admin, &transfer.address)?;
         let paid = command::PaidTo { address, amount_atomic: atomic(transfer.amount_atomic) };
         statements.paid.push((transfer.tx_hash, paid));
     }
     // Compare again, because the chain has advanced since the operator's preview.
-    let mut found = compare_with_chain(&*payouts, statements).await?;
+    let mut found = compare_with_chain(payouts, statements).await?;
     if found.is_reversal() != request.is_reversal {
         let problem =
             "the chain was reorganized: preview the repair again with this node's version";
@@ -193,9 +212,11 @@ pub(crate) async fn reconcile(
     let commands = found.commands(&request.reason).map_err(|problems| {
         Problem::new(problem::NOT_RECONCILED, format!("{problems}; nothing has changed"))
     })?;
-    let mut changed = None;
-    for body in commands {
-        changed = Some(admin.propose(&author, ChangeKind::PayoutsReconciled, body).await?);
+    let (mut changed, count) = (None, commands.len());
+    for (body, number) in commands.into_iter().zip(1..) {
+        // After a reversal, the same command must run again to compare the wallet.
+        let step = author.of_step(number == count && !request.is_reversal);
+        changed = Some(admin.propose(&step, ChangeKind::PayoutsReconciled, body).await?);
     }
     changed.ok_or_else(|| Problem::new(problem::NOT_RECONCILED, "nothing was proposed".to_owned()))
 }
