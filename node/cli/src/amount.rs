@@ -32,9 +32,18 @@ impl AmountInput {
         let text = trimmed(input);
         let (digits, unit) = match text.find(|character: char| character.is_ascii_alphabetic()) {
             Some(start) if start > 0 => text.split_at(start),
+            // Zero is the same in every unit.
+            _ if text == "0" => (text, ATOMIC),
             _ => (text, ""),
         };
-        let amount = Self { text: text.to_owned(), number: number(digits)?, unit: unit.to_owned() };
+        let number = number(digits).map_err(|error| match error {
+            NumberError::Ambiguous { whole, decimal, .. } => {
+                let (text, whole, decimal) = (text.to_owned(), whole + unit, decimal + unit);
+                NumberError::Ambiguous { text, whole, decimal }
+            }
+            NumberError::Invalid(_) => error,
+        })?;
+        let amount = Self { text: text.to_owned(), number, unit: unit.to_owned() };
         if unit.is_empty() {
             return Err(amount.invalid(
                 "expected an amount with its unit: the coin's symbol, as in \"2.5 XEL\", or `atomic`",
@@ -88,6 +97,8 @@ mod tests {
         for (input, currency, expected) in [
             ("150000000atomic", XEL, 150_000_000),
             (" 150,000,000 Atomic ", XMR, 150_000_000),
+            ("0", XEL, 0),
+            ("2.1250XEL", XEL, 212_500_000),
             ("1.5 XEL", XEL, 150_000_000),
             ("1,5xel", XEL, 150_000_000),
             ("0.00000001 Xel", XEL, 1),
@@ -105,7 +116,8 @@ mod tests {
             ("1.5", XEL, "an amount with its unit"),
             ("25", XEL, "an amount with its unit"),
             ("1.5 atomic", XEL, "0 decimal places"),
-            ("1,000 XEL", XEL, "write 1000 or 1.0"),
+            ("1,000 XEL", XEL, "write 1000XEL or 1.0XEL"),
+            ("2.125XEL", XEL, "write 2125XEL or 2.1250XEL"),
             ("1,000", XEL, "write 1000 or 1.0"),
             ("0.000000001 XEL", XEL, "8 decimal places"),
             ("0.0000000000001 XMR", XMR, "12 decimal places"),

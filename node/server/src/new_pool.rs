@@ -110,6 +110,11 @@ impl Permit {
         }
     }
 
+    /// Returns whether the data directory has this permit.
+    pub fn is_given(self, data_directory: &Path) -> bool {
+        self.path(data_directory).exists()
+    }
+
     fn path(self, data_directory: &Path) -> PathBuf {
         let suffix = match self {
             Self::NewWallet => "-on-new-wallet",

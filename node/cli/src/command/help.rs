@@ -172,7 +172,8 @@ mod tests {
         let plain = plain.replace("$NETWORK", "mainnet");
         let number = |arg: &str| match arg {
             "NODE" | "OLD" | "NEW" => "4".to_owned(),
-            "ATOMIC" | "AMOUNT" | "PRICE" => "100".to_owned(),
+            "ATOMIC" | "PRICE" => "100".to_owned(),
+            "AMOUNT" => "100XEL".to_owned(),
             other => other.to_owned(),
         };
         plain.split_whitespace().map(number).collect()

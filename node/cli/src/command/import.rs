@@ -12,12 +12,13 @@ mod xelis_pool;
 use std::fs::File;
 use std::io::Read;
 use std::path::PathBuf;
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, ValueEnum};
-use raftpool_api::finance::import::{ImportLookup, ImportRequest, ImportedBalance};
+use raftpool_api::finance::import::{
+    ImportLookup, ImportOperation, ImportRequest, ImportedBalance,
+};
 use raftpool_api::paths::{self, Post};
 use raftpool_client::admin_client::{AdminClient, is_transient};
 use raftpool_client::coin_option::{Access, CoinOption};
@@ -27,11 +28,14 @@ use raftpool_server::config::{Config, environment};
 use raftpool_server::system::user_name;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::json;
 
 use self::plan::Plan;
 use self::rows::{Balance, Table};
 use self::target::Target;
 use crate::arguments::ConfigArgs;
+use crate::contract::{Exit, Report};
+use crate::operation_id::OperationId;
 
 /// Maximum size of a CSV file; about two million rows.
 const CSV_BYTES_MAX: u64 = 256 << 20;
@@ -73,6 +77,8 @@ pub(crate) struct ImportArgs {
     /// Import without checking the wallet's balance and history
     #[arg(long, conflicts_with = "already_paid")]
     force: bool,
+    #[command(flatten)]
+    id: OperationId,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -93,7 +99,7 @@ enum AlreadyPaid {
     Skip,
 }
 
-pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let config = Config::load_without_secrets(&args.node.config, environment()?)?;
     let client = AdminClient::new(&config, &args.node.config)?;
     let client = client.select(option, Access::financial_if(!args.dry_run)).await?;
@@ -107,7 +113,7 @@ pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::R
     for batch in balances.chunks(IMPORTED_MAX) {
         let miners = batch.iter().map(|it| it.address.clone());
         let lookup = ImportLookup { miners: miners.collect() };
-        plan.add(batch, &post(&client, || paths::IMPORT_LOOKUP, &lookup).await?);
+        plan.add(batch, &post(&client, || paths::IMPORT_LOOKUP, &lookup).await?.0);
     }
     if !args.undo && !args.force && plan.needs_wallet(args.already_paid) {
         let wallet = client.get_long_running(paths::IMPORT_WALLET).await?;
@@ -115,11 +121,40 @@ pub(super) async fn execute(args: &ImportArgs, option: &CoinOption) -> anyhow::R
     }
     print!("{}", plan.preview());
     plan.check(args.already_paid).context("nothing was imported")?;
-    match &args.reason {
-        Some(reason) if !args.dry_run => apply(&client, args, reason, &plan).await?,
-        _ => println!("Dry run: nothing has changed."),
+    let total_atomic = plan.new_atomic().to_string();
+    let details = json!({"addresses": plan.new.len(), "amount_atomic": total_atomic});
+    let Some(reason) = args.reason.as_deref().filter(|_| !args.dry_run) else {
+        return Ok(Report::preview("Dry run: nothing has changed.", details));
+    };
+    if plan.new.is_empty() {
+        let state = if args.undo { "no address is imported" } else { "every address is imported" };
+        return Ok(Report::unchanged(state, details));
     }
-    Ok(ExitCode::SUCCESS)
+    let operation = args.id.get(&client).await?.map(|id| ImportOperation {
+        id,
+        digest: digest(&balances, args.already_paid),
+        is_last_batch: false,
+    });
+    let (index, is_repeat) = apply(&client, args, reason, &plan, operation.as_ref()).await?;
+    let report = if is_repeat {
+        let state = format!("this ID was already used: the import ended at log index {index}");
+        Report::unchanged(&state, json!({"addresses": 0, "amount_atomic": "0"}))
+    } else {
+        let verb = if args.undo { "Took back" } else { "Imported" };
+        let total = coin.amount(plan.new_atomic());
+        Report::changed(format!("{verb} {total}. Addresses: {}.", plan.new.len()), details)
+    };
+    Ok(report.with_field("index", index).with_field("operation_id", operation.map(|it| it.id)))
+}
+
+/// Identifies an import, however its file is saved. The ledger stores a digest of the result.
+fn digest(balances: &[Balance], already_paid: Option<AlreadyPaid>) -> String {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&[already_paid.map_or(u8::MAX, |decision| decision as u8)]);
+    for Balance { address, amount_atomic, threshold_atomic, .. } in balances {
+        hasher.update(format!("{address} {amount_atomic} {threshold_atomic}\n").as_bytes());
+    }
+    hasher.finalize().to_string()
 }
 
 fn read(args: &ImportArgs, coin: &PoolCoin, target: &Target) -> anyhow::Result<Table> {
@@ -150,32 +185,36 @@ fn read(args: &ImportArgs, coin: &PoolCoin, target: &Target) -> anyhow::Result<T
 
 const TOO_LARGE: &str = "a CSV file may have at most 256 MiB";
 
+/// Returns the log index of the last batch, and whether an earlier command with the ID applied it.
 async fn apply(
     client: &AdminClient,
     args: &ImportArgs,
     reason: &str,
     plan: &Plan,
-) -> anyhow::Result<()> {
-    let (mut done, all) = (0, plan.new.len());
+    operation: Option<&ImportOperation>,
+) -> anyhow::Result<(u64, bool)> {
+    let (mut done, mut index, all) = (0, 0, plan.new.len());
     for batch in plan.new.chunks(IMPORTED_MAX) {
+        let is_last_batch = done + batch.len() == all;
         let request = ImportRequest {
             author: user_name(),
             reason: reason.to_owned(),
             balances: batch.iter().map(to_request).collect(),
             is_undo: args.undo,
             is_forced: args.force,
+            operation: operation.map(|it| ImportOperation { is_last_batch, ..it.clone() }),
         };
         let sent = post(client, || paths::IMPORT, &request).await;
-        let changed = sent.with_context(|| {
+        let (changed, was_unknown) = sent.with_context(|| {
             format!("stopped after {done} of {all} addresses; the same command continues safely")
         })?;
+        if changed.is_repeat && !was_unknown && done == 0 {
+            return Ok((changed.index, true));
+        }
         print!("{}", crate::wording::undone_lines(changed.undone, client.coin()));
-        done += batch.len();
+        (done, index) = (done + batch.len(), changed.index);
     }
-    let verb = if args.undo { "Took back" } else { "Imported" };
-    let total = client.coin().amount(plan.new_atomic());
-    println!("{verb} {total}. Addresses: {all}.");
-    Ok(())
+    Ok((index, false))
 }
 
 fn to_request(balance: &Balance) -> ImportedBalance {
@@ -186,19 +225,24 @@ fn to_request(balance: &Balance) -> ImportedBalance {
     }
 }
 
-/// Sends an idempotent request, retrying across leader changes.
+/// Sends an idempotent request, retrying across leader changes. Also returns whether an earlier
+/// attempt may have been applied.
 async fn post<B: Serialize, T: DeserializeOwned>(
     client: &AdminClient,
     path: impl Fn() -> Post<B, T>,
     body: &B,
-) -> anyhow::Result<T> {
-    let deadline = Instant::now() + RETRY_TIMEOUT;
+) -> anyhow::Result<(T, bool)> {
+    let (deadline, mut unknown) = (Instant::now() + RETRY_TIMEOUT, None);
     loop {
         match client.post(path(), body).await {
+            Ok(response) => return Ok((response, unknown.is_some())),
             Err(error) if is_transient(&error) && Instant::now() < deadline => {
+                if Exit::of(&error) == Exit::UnknownOutcome {
+                    unknown = Some(error);
+                }
                 tokio::time::sleep(RETRY_INTERVAL).await;
             }
-            response => return response,
+            Err(error) => return Err(unknown.unwrap_or(error)),
         }
     }
 }

@@ -1,9 +1,7 @@
 //! `raftpool price`
 
-use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::Context;
 use clap::{Args, Subcommand};
 use raftpool_api::input::{number, trimmed};
 use raftpool_api::price::types::{Price, PriceChange, PriceRequest, PriceStatus};
@@ -14,8 +12,10 @@ use raftpool_ledger::price::{format_nano, format_price, is_currency, parse_nano}
 use raftpool_server::config::{Config, PriceSection, environment};
 use raftpool_server::system::{now_ms, user_name};
 use raftpool_server::terminal::formatting::{ago, duration};
+use serde_json::json;
 
-use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason, QueryArgs};
+use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason};
+use crate::contract::Report;
 
 /// Show or set the coin's price in a fiat currency
 ///
@@ -25,8 +25,10 @@ use crate::arguments::{ChangeArgs, ConfigArgs, OptionalReason, QueryArgs};
 #[derive(Debug, Subcommand)]
 pub(crate) enum PriceCommand {
     /// Show the current price and the latest feed, held and manual prices
-    Show(QueryArgs),
+    Show(ConfigArgs),
     /// Set a manual price, which takes precedence over the feed until it expires
+    ///
+    /// Setting the same price again extends it, unless it would gain less than 1% of its time.
     Set(SetArgs),
     /// Accept a price that the feed holds because it moved by more than 20% within an hour
     Accept(ChangeArgs),
@@ -54,37 +56,38 @@ pub(crate) struct SetArgs {
     reason: OptionalReason,
 }
 
-pub(super) async fn execute(
-    command: &PriceCommand,
-    option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &PriceCommand, option: &CoinOption) -> anyhow::Result<Report> {
     match command {
         PriceCommand::Show(args) => {
             let text = |status: &At<PriceStatus>| listing(&status.value, now_ms());
-            let client = args.node.coin_client(option, Access::Ordinary).await?;
-            client.show(paths::PRICE, args.output, text).await?;
+            let client = args.coin_client(option, Access::Ordinary).await?;
+            Report::fetch(&client, paths::PRICE, text).await
         }
-        PriceCommand::Set(args) => set(args, option).await?,
+        PriceCommand::Set(args) => set(args, option).await,
         PriceCommand::Accept(args) => {
             let client = args.node.coin_client(option, Access::Financial).await?;
-            let held = client.get(paths::PRICE).await?.value.held;
-            let held = held.context("cannot accept a price: none is held")?;
-            let accepted = format_price(&held.clone().into());
+            let Some(held) = client.get(paths::PRICE).await?.value.held else {
+                return Ok(Report::unchanged("no price is held", ()));
+            };
+            let text = format!("accepted the price of {}", format_price(&held.clone().into()));
+            let details = json!({"currency": held.currency, "price_nano": held.price_nano});
             let reason = args.reason.text("price accepted");
-            send(&client, reason, PriceChange::Accept(held)).await?;
-            println!("accepted the price of {accepted}");
+            let index = send(&client, reason, PriceChange::Accept(held)).await?;
+            Ok(Report::changed(text, details).with_field("index", index))
         }
         PriceCommand::Clear(args) => {
-            let reason = args.reason.text("manual price cleared");
             let client = args.node.coin_client(option, Access::Financial).await?;
-            send(&client, reason, PriceChange::Clear).await?;
-            println!("cleared the manual price");
+            if client.get(paths::PRICE).await?.value.manual.is_none() {
+                return Ok(Report::unchanged("no manual price is set", ()));
+            }
+            let reason = args.reason.text("manual price cleared");
+            let index = send(&client, reason, PriceChange::Clear).await?;
+            Ok(Report::changed("cleared the manual price", json!({"index": index})))
         }
     }
-    Ok(ExitCode::SUCCESS)
 }
 
-async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
+async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let config = Config::load_without_secrets(&args.node.config, environment()?)?;
     let client = AdminClient::new(&config, &args.node.config)?;
     let client = client.select(option, Access::Financial).await?;
@@ -94,21 +97,33 @@ async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
     let currency = args.currency.clone().or(configured);
     let currency = currency.unwrap_or_else(PriceSection::default_currency);
     let lifetime_ms = u64::try_from(args.lifetime.as_millis()).unwrap_or(u64::MAX);
-    let change = PriceChange::Set {
-        currency: currency.clone(),
-        price_nano: args.price.into(),
-        lifetime_ms,
-        is_confirmed: args.confirm,
-    };
-    send(&client, args.reason.text("price set"), change).await?;
-    let (price, lifetime) = (format_nano(args.price), duration(lifetime_ms));
-    println!("set the price to {price} {currency} for {lifetime}");
-    Ok(())
+    let (price_nano, set_at_ms) = (args.price.into(), now_ms());
+    let expires_at_ms = set_at_ms.saturating_add(lifetime_ms);
+    let wanted = Price { currency: currency.clone(), price_nano, set_at_ms, expires_at_ms };
+    let details = json!({"currency": currency, "price_nano": price_nano});
+    let price = format!("{} {currency} for {}", format_nano(args.price), duration(lifetime_ms));
+    if is_in_effect(&client.get(paths::PRICE).await?.value, &wanted) {
+        return Ok(Report::unchanged(&format!("the price is already {price}"), details));
+    }
+    let change = PriceChange::Set { currency, price_nano, lifetime_ms, is_confirmed: args.confirm };
+    let index = send(&client, args.reason.text("price set"), change).await?;
+    Ok(Report::changed(format!("set the price to {price}"), details).with_field("index", index))
 }
 
-async fn send(client: &AdminClient, reason: String, change: PriceChange) -> anyhow::Result<()> {
+/// The expiry must match too, or a job that renews the price would let it lapse.
+fn is_in_effect(status: &PriceStatus, wanted: &Price) -> bool {
+    let tolerance_ms = (wanted.expires_at_ms - wanted.set_at_ms) / 100;
+    status.current == status.manual
+        && status.manual.as_ref().is_some_and(|manual| {
+            (&manual.currency, manual.price_nano) == (&wanted.currency, wanted.price_nano)
+                && manual.expires_at_ms.abs_diff(wanted.expires_at_ms) < tolerance_ms
+        })
+}
+
+/// Returns the log index of the change.
+async fn send(client: &AdminClient, reason: String, change: PriceChange) -> anyhow::Result<u64> {
     let request = PriceRequest { author: user_name(), reason, change };
-    client.post(paths::CHANGE_PRICE, &request).await.map(drop)
+    Ok(client.post(paths::CHANGE_PRICE, &request).await?.index)
 }
 
 fn listing(status: &PriceStatus, now_ms: u64) -> String {
@@ -169,6 +184,22 @@ mod tests {
         assert!(parse_price("0").is_err());
         assert_eq!(parse_currency(" eur").as_deref(), Ok("EUR"));
         assert!(parse_lifetime("0s").is_err());
+    }
+
+    #[test]
+    fn same_price_is_unchanged_only_until_renewing_it_matters() {
+        let price = |nano: u64, set_at_ms| Price {
+            currency: "USD".into(),
+            price_nano: nano.into(),
+            set_at_ms,
+            expires_at_ms: set_at_ms + 86_400_000,
+        };
+        let manual = Some(price(5, 0));
+        let status = PriceStatus { current: manual.clone(), feed: None, held: None, manual };
+        assert!(is_in_effect(&status, &price(5, 60_000)));
+        assert!(!is_in_effect(&status, &price(5, 3_600_000)));
+        assert!(!is_in_effect(&status, &price(6, 0)));
+        assert!(!is_in_effect(&PriceStatus { current: None, ..status }, &price(5, 0)));
     }
 
     #[test]

@@ -5,10 +5,12 @@ use raftpool_api::finance::funds::MoveRequest;
 use raftpool_api::paths;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::user_name;
+use serde_json::json;
 
 use crate::amount::AmountInput;
 use crate::arguments::{ConfigArgs, RequiredReason};
-use crate::wording::undone_lines;
+use crate::contract::Report;
+use crate::operation_id::{self, OperationId};
 
 /// The ledger account that holds the miners' balances.
 const BALANCE_ACCOUNT: &str = "mature";
@@ -21,7 +23,7 @@ pub(crate) struct AdjustArgs {
     /// The miner's address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
-    /// Amount to add, in atomic units or with the coin's symbol, such as "2.5 XEL"
+    /// Amount to add, with its unit, such as "2.5 XEL" or "250 atomic"
     #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse, group = "amount")]
     credit: Option<AmountInput>,
     /// Amount to subtract, from the balance or from a payment that has not been signed or sent
@@ -36,9 +38,11 @@ pub(crate) struct AdjustArgs {
     /// that the wallet does not show
     #[arg(long)]
     force: bool,
+    #[command(flatten)]
+    id: OperationId,
 }
 
-pub(super) async fn execute(args: &AdjustArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &AdjustArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Financial).await?;
     let coin = client.coin();
     let (from, to, verb) = match args.credit {
@@ -56,10 +60,12 @@ pub(super) async fn execute(args: &AdjustArgs, option: &CoinOption) -> anyhow::R
         amount_atomic: amount_atomic.into(),
         is_forced: args.force,
         number: None,
+        operation_id: args.id.get(&client).await?,
     };
     let changed = client.post(paths::MOVE_FUNDS, &request).await?;
-    let amount = coin.amount(amount_atomic);
-    println!("{amount} {verb} {} at log index {}", args.address, changed.index);
-    print!("{}", undone_lines(changed.undone, coin));
-    Ok(())
+    let done = format!("{} {verb} {}", coin.amount(amount_atomic), args.address);
+    let details = json!({
+        "from": from, "to": to, "miner": args.address, "amount_atomic": request.amount_atomic,
+    });
+    Ok(operation_id::report(&changed, &done, details, coin))
 }

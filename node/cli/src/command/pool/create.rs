@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, ensure};
+use anyhow::Context;
 use clap::Args;
 use raftpool_api::paths;
 use raftpool_client::admin_client::{AdminClient, is_not_running};
@@ -14,27 +14,34 @@ use raftpool_store::stored_identity;
 
 use crate::command::ledger::read_stopped;
 use crate::confirmation::confirm;
+use crate::contract::Report;
 
 #[derive(Debug, Args)]
 pub(crate) struct CreateArgs {
     /// Configuration file
     config: PathBuf,
     /// Do not prompt for confirmation
-    #[arg(long)]
+    #[arg(long, short = 'y')]
     yes: bool,
 }
 
-pub(super) async fn execute(args: &CreateArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &CreateArgs) -> anyhow::Result<Report> {
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let directory = &config.raw.node.data_directory;
     service::ensure_mounted(directory)?;
     recovery::create_service_directories(&config)?;
     recovery::write_as_owner(directory)?;
-    ensure!(
-        !has_pool(&config).await?,
-        "nothing was changed: {} already has a pool",
-        directory.display()
-    );
+    if has_pool(&config).await? {
+        return Ok(Report::unchanged(&format!("{} already has a pool", directory.display()), ()));
+    }
+    let next = if config.raw.cluster.is_some() {
+        "to create the pool, start the node and run `raftpool cluster init`"
+    } else {
+        "the node creates the pool when it starts"
+    };
+    if Permit::AnyWallet.is_given(directory) {
+        return Ok(Report::unchanged(&format!("the node has its permit; {next}"), ()));
+    }
     println!(
         "the new pool in {} will owe nothing: miners of a former pool with this wallet lose their \
          unpaid balances, unless you add them with `raftpool import`",
@@ -42,12 +49,7 @@ pub(super) async fn execute(args: &CreateArgs) -> anyhow::Result<()> {
     );
     confirm("Create an empty pool?", args.yes)?;
     Permit::AnyWallet.give(directory)?;
-    if config.raw.cluster.is_some() {
-        println!("to create the pool, start the node and run `raftpool cluster init`");
-    } else {
-        println!("the node creates the pool when it starts");
-    }
-    Ok(())
+    Ok(Report::changed(next, ()))
 }
 
 async fn has_pool(config: &Config) -> anyhow::Result<bool> {

@@ -1,5 +1,7 @@
 //! The estimated cost of incentives that `raftpool pool set` and `raftpool pool apply` print.
 
+use std::time::{Duration, Instant};
+
 use raftpool_api::dto::Decimal;
 use raftpool_api::paths;
 use raftpool_api::settings::types::AdminSettings;
@@ -7,16 +9,24 @@ use raftpool_api::settings::types::incentives::{ForecastRequest, IncentivesCost}
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::pool_coin::PoolCoin;
 
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
+
 pub(super) async fn print_estimate(
     client: &AdminClient,
     settings: AdminSettings,
 ) -> anyhow::Result<()> {
     println!("\nEstimated cost of these incentives over the last 30 full days:");
     let request = ForecastRequest { settings };
+    let mut shown_at = Instant::now();
     loop {
-        if let Some(cost) = client.post(paths::FORECAST, &request).await?.value.cost {
+        let response = client.post(paths::FORECAST, &request).await?.value;
+        if let Some(cost) = response.cost {
             println!("{}", cost_listing(&cost, client.coin()));
             return Ok(());
+        }
+        if shown_at.elapsed() >= PROGRESS_INTERVAL {
+            eprintln!("read {} miners", response.miners_read);
+            shown_at = Instant::now();
         }
     }
 }

@@ -9,12 +9,12 @@ use raftpool_api::settings::types::AdminSettings;
 use raftpool_client::admin_client::AdminClient;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
-use raftpool_server::system::now_ms;
-use raftpool_server::terminal::formatting::{ago, pluralize, sanitize};
-use serde_json::json;
+use raftpool_server::terminal::formatting::{date_time, pluralize, sanitize};
 
 use super::settings::{difference, listing};
-use crate::arguments::{OutputFormat, QueryArgs};
+use crate::arguments::ConfigArgs;
+use crate::contract::Report;
+use crate::period::Period;
 use crate::wording::describe_change;
 
 const PAGE_SIZE: u8 = 100;
@@ -22,28 +22,32 @@ const PAGE_SIZE: u8 = 100;
 #[derive(Debug, Args)]
 pub(crate) struct ChangesArgs {
     #[command(flatten)]
-    query: QueryArgs,
+    node: ConfigArgs,
+    #[command(flatten)]
+    period: Period,
     /// Maximum number of changes to list
     #[arg(long, value_name = "NUMBER", default_value_t = 20)]
     limit: usize,
 }
 
-pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.query.node.coin_client(option, Access::Ordinary).await?;
+pub(super) async fn execute(args: &ChangesArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let period_ms = args.period.range_ms()?;
+    let client = args.node.coin_client(option, Access::Ordinary).await?;
     // Fetch all changes: a settings change is shown as a diff from the previous one, which may be
     // arbitrarily far back.
     let changes = all_changes(&client).await?;
-    let entries = change_history(&changes, now_ms(), client.coin());
-    let shown = entries.len().min(args.limit);
-    match args.query.output {
-        OutputFormat::Text => client.print_report(&entries[..shown].concat()),
-        OutputFormat::Json => println!("{:#}", json!(changes[..shown])),
+    let entries = changes.iter().zip(change_history(&changes, client.coin()));
+    let mut entries = entries.filter(|(change, _)| period_ms.contains(&change.time_ms));
+    let (shown, mut text): (Vec<_>, String) = entries.by_ref().take(args.limit).unzip();
+    match entries.count() {
+        0 if shown.is_empty() => text += "no changes in this period",
+        0 => {}
+        older => {
+            let older = pluralize(older, "older change");
+            text += &format!("{older} not shown; raise --limit to see more");
+        }
     }
-    if shown < entries.len() && matches!(args.query.output, OutputFormat::Text) {
-        let older = pluralize(entries.len() - shown, "older change");
-        println!("{older} not shown; raise --limit to see more");
-    }
-    Ok(())
+    Ok(Report::new(text, shown).about(&client))
 }
 
 /// Fetches all changes, newest first.
@@ -66,11 +70,11 @@ async fn all_changes(client: &AdminClient) -> anyhow::Result<Vec<ChangeByHand>> 
 
 /// Formats one entry per change, with a diff for each settings change. `changes` must be ordered
 /// newest first.
-fn change_history(changes: &[ChangeByHand], now_ms: u64, coin: &PoolCoin) -> Vec<String> {
+fn change_history(changes: &[ChangeByHand], coin: &PoolCoin) -> Vec<String> {
     let mut entries = Vec::with_capacity(changes.len());
     let mut previous: Option<&AdminSettings> = None;
     for change in changes.iter().rev() {
-        let mut entry = headline(change, now_ms);
+        let mut entry = headline(change);
         if let Some(settings) = &change.settings {
             let lines = match previous {
                 None => listing(settings, coin),
@@ -88,12 +92,12 @@ fn change_history(changes: &[ChangeByHand], now_ms: u64, coin: &PoolCoin) -> Vec
     entries
 }
 
-fn headline(change: &ChangeByHand, now_ms: u64) -> String {
+fn headline(change: &ChangeByHand) -> String {
     let reversed = change.reversed_at_index;
     let reversed = reversed.map_or_else(String::new, |at| format!("; reversed at log index {at}"));
     format!(
         "{} at log index {}: {} by {}: {}{reversed}\n",
-        ago(change.time_ms, now_ms),
+        date_time(change.time_ms),
         change.index,
         describe_change(change),
         sanitize(&change.author),
@@ -106,6 +110,7 @@ mod tests {
     use std::path::Path;
 
     use raftpool_server::config::Config;
+    use serde_json::json;
 
     use super::*;
     use crate::testing::config_text;
@@ -137,11 +142,11 @@ mod tests {
             change(8, "payouts_paused", None),
             change(1, "settings_changed", Some(&first)),
         ];
-        let entries = change_history(&changes, 20_000, &PoolCoin::default());
+        let entries = change_history(&changes, &PoolCoin::default());
         let newest: Vec<&str> = entries[0].lines().collect();
         assert_eq!(
             newest[0],
-            "11 seconds ago at log index 9: settings changed (PPLNS fee (%): from 1 to 0.77) by otto: a b"
+            "1970-01-01 00:00 UTC at log index 9: settings changed (PPLNS fee (%): from 1 to 0.77) by otto: a b"
         );
         assert!(newest[1].starts_with("    - settings.pplns_fee_bps = "));
         assert_eq!(newest[2], "    + settings.pplns_fee_bps = 77  # 0.77%");

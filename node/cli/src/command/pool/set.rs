@@ -10,9 +10,10 @@ use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_client::coin_option::{Access, CoinOption};
 
 use self::assignment::Assignment;
-use super::settings::{Confirmation, difference, require_settings};
+use super::settings::{Confirmation, DRY_RUN, details, difference, require_settings};
 use super::{forecast, review};
 use crate::arguments::ConfigArgs;
+use crate::contract::{Report, UsageError};
 
 /// Maximum number of retries after concurrent changes of other settings.
 const RETRIES_MAX: usize = 20;
@@ -33,26 +34,29 @@ pub(crate) struct SetArgs {
     confirmation: Confirmation,
 }
 
-pub(super) async fn execute(args: &SetArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &SetArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client =
         args.node.coin_client(option, Access::financial_if(!args.confirmation.dry_run)).await?;
     let (current, coin) = (read_settings(&client).await?, client.coin());
-    let assignment = Assignment::parse(&args.key, &args.value.join(" "), &current, coin)?;
+    let assignment = Assignment::parse(&args.key, &args.value.join(" "), &current, coin)
+        .map_err(|error| UsageError(format!("{error:#}")))?;
     let proposed = assignment.applied_to(&current)?;
+    let details = details(&current, &proposed);
     if proposed == current {
-        println!("nothing to change: {} already has this value", assignment.key());
-        return Ok(());
+        let state = format!("{} already has this value", assignment.key());
+        return Ok(Report::unchanged(&state, details));
     }
     print!("{}", difference(&current, &proposed, coin));
     if proposed.0.get("incentives") != current.0.get("incentives") {
         forecast::print_estimate(&client, proposed.clone()).await?;
     }
     let is_ruin_certain = review::check(&client, &proposed).await?;
-    if args.confirmation.confirm(is_ruin_certain)? {
-        let index = submit(&client, &assignment, current, &args.confirmation).await?;
-        println!("changed {} at log index {index}", assignment.key());
+    if !args.confirmation.confirm(is_ruin_certain)? {
+        return Ok(Report::preview(DRY_RUN, details));
     }
-    Ok(())
+    let index = submit(&client, &assignment, current, &args.confirmation).await?;
+    let text = format!("changed {} at log index {index}", assignment.key());
+    Ok(Report::changed(text, details).with_field("index", index))
 }
 
 /// Applies the assignment and returns its log index. The ledger rejects a change if any setting

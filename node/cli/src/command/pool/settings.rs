@@ -19,12 +19,15 @@ use serde_json::{Value, json};
 
 use super::units::{fiat_of, meaning};
 use super::{forecast, review};
-use crate::arguments::{OptionalReason, OutputFormat, QueryArgs};
+use crate::arguments::{ConfigArgs, OptionalReason};
+use crate::contract::{Report, UsageError};
 
 /// A setting that may be unset. TOML cannot express a key without a value, so a diff shows
 /// [`NEVER`] instead.
 const APPROVAL_KEY: &str = "payout_approval_above_atomic";
 const NEVER: &str = "never";
+
+pub(super) const DRY_RUN: &str = "nothing was changed: this is a dry run";
 
 #[derive(Debug, Args)]
 pub(crate) struct ApplyArgs {
@@ -40,7 +43,7 @@ pub(super) struct Confirmation {
     #[command(flatten)]
     reason: OptionalReason,
     /// Skip the confirmation prompt
-    #[arg(long)]
+    #[arg(long, short = 'y')]
     yes: bool,
     /// Accept, without a prompt, a change that raises the reserve's risk of ruin to 100%
     #[arg(long)]
@@ -55,17 +58,15 @@ impl Confirmation {
     /// declines. Certain ruin has a prompt of its own, which `--yes` does not answer.
     pub(super) fn confirm(&self, is_ruin_certain: bool) -> anyhow::Result<bool> {
         if self.dry_run {
-            println!("nothing was changed: this is a dry run");
             return Ok(false);
         }
         if is_ruin_certain && !self.accept_ruin {
             let question = "The risk of ruin becomes 100%. Type \"ruin\" to accept that:";
             let response = if self.yes { None } else { crate::confirmation::ask(question)? };
-            ensure!(
-                response.as_deref() == Some("ruin"),
-                "nothing was changed: the risk of ruin would be 100%; fund the reserve or raise the \
-                 fee first, or pass --accept-ruin"
-            );
+            let problem = "nothing was changed: the risk of ruin would be 100%; fund the reserve or \
+                           raise the fee first, or pass --accept-ruin";
+            let response = response.ok_or_else(|| UsageError(problem.to_owned()))?;
+            ensure!(response == "ruin", problem);
         }
         crate::confirmation::confirm("Apply these settings to the whole pool?", self.yes)?;
         Ok(true)
@@ -82,18 +83,14 @@ impl Confirmation {
     }
 }
 
-pub(super) async fn show(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.node.coin_client(option, Access::Ordinary).await?;
-    let coin = client.coin();
+pub(super) async fn show(args: &ConfigArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let client = args.coin_client(option, Access::Ordinary).await?;
     let response = client.get(paths::SETTINGS).await?;
-    match args.output {
-        OutputFormat::Text => client.print_report(&describe_current(response, coin)?),
-        OutputFormat::Json => println!("{:#}", json!(response)),
-    }
-    Ok(())
+    let json = json!(response);
+    Ok(Report::new(describe_current(response, client.coin())?, json).about(&client))
 }
 
-pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let file = args.config.display();
     let config = Config::load_without_secrets(&args.config, environment()?)?;
     let client = AdminClient::new(&config, &args.config)?;
@@ -110,19 +107,27 @@ pub(super) async fn apply(args: &ApplyArgs, option: &CoinOption) -> anyhow::Resu
     if has_incentives && (incentives_changed || args.confirmation.dry_run) {
         forecast::print_estimate(&client, proposed.clone()).await?;
     }
+    let details = details(&current, &proposed);
     if changes.is_empty() {
-        println!("nothing to change: the settings in {file} are already in effect");
-        return Ok(());
+        let state = format!("the settings in {file} are already in effect");
+        return Ok(Report::unchanged(&state, details));
     }
     let is_ruin_certain = review::check(&client, &proposed).await?;
-    // Deployment scripts apply their file unattended, often before the reserve is funded.
-    if !args.confirmation.confirm(is_ruin_certain && !args.confirmation.yes)? {
-        return Ok(());
+    if !args.confirmation.confirm(is_ruin_certain)? {
+        return Ok(Report::preview(DRY_RUN, details));
     }
     let request = args.confirmation.request(current, proposed);
-    let changed = client.post(paths::CHANGE_SETTINGS, &request).await?;
-    println!("applied the settings from {file} at log index {}", changed.index);
-    Ok(())
+    let index = client.post(paths::CHANGE_SETTINGS, &request).await?.index;
+    let text = format!("applied the settings from {file} at log index {index}");
+    Ok(Report::changed(text, details).with_field("index", index))
+}
+
+/// Returns the JSON of a change: each setting that differs, with both values.
+pub(super) fn details(current: &AdminSettings, proposed: &AdminSettings) -> Value {
+    let changed = proposed.0.iter().filter(|(key, after)| current.0.get(*key) != Some(*after));
+    let items = changed
+        .map(|(key, after)| json!({"key": key, "before": current.0.get(key), "after": after}));
+    json!({"items": Vec::from_iter(items)})
 }
 
 pub(super) fn require_settings(response: SettingsInForce) -> anyhow::Result<AdminSettings> {
