@@ -105,7 +105,7 @@ impl NodeProcess {
     /// stdout.
     pub fn apply_settings(&self, lines: &str) -> Result<String> {
         self.replace_in_config("[settings]", &format!("[settings]\n{lines}"))?;
-        self.run_cli(&["pool", "apply"], &["--yes"])
+        self.run_cli(&["pool", "apply"], &["--yes", "--accept-ruin"])
     }
 
     fn args(&self, command: &[&str], options: &[&str]) -> Vec<String> {

@@ -4,6 +4,7 @@ mod guides;
 mod help;
 mod links;
 pub(crate) mod migration;
+mod retries;
 mod settings;
 mod support;
 
@@ -166,7 +167,7 @@ async fn fee_change_is_shown_and_applies_from_the_next_block() -> Result<()> {
     let original = std::fs::read_to_string(pool.config_file())?;
     let write = |text: String| std::fs::write(pool.config_file(), text);
     write(original.replace("pplns_fee_bps = 100", "pplns_fee_bps = 300"))?;
-    let unconfirmed = node.cli_error(&["pool", "apply"], &[])?;
+    let unconfirmed = node.usage_error(&["pool", "apply"], &[])?;
     ensure_contains(&unconfirmed, "pass --yes")?;
     ensure!(fee_bps(&pool).await? == json!(100), "changed without asking");
 

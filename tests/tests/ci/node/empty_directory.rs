@@ -93,7 +93,9 @@ async fn pool_create_gives_no_permit_while_the_node_does_not_respond() -> Result
     std::fs::remove_file(data.join("admin.sock"))?;
     let socket = UnixListener::bind(data.join("admin.sock"))?;
     std::thread::spawn(move || socket.incoming().for_each(drop));
-    let error = pool.node.cli_error(&["pool", "create"], &["--yes"])?;
+    let output = run(&["pool", "create", &pool.config_file().display().to_string(), "--yes"])?;
+    ensure!(output.status.code() == Some(3), "{output:?}");
+    let error = String::from_utf8(output.stderr)?;
     ensure_contains(&error, "cannot check whether the node has a pool")?;
     ensure!(!has_permit(&data)?);
     Ok(())
@@ -104,12 +106,13 @@ async fn used_wallet_gets_a_new_pool_only_on_purpose_and_only_once() -> Result<(
     let pool = Pool::start(hashing_options()).await?;
     let node = &pool.node;
     find_block(&pool).await?;
-    ensure_contains(&node.cli_error(&["pool", "create"], &["--yes"])?, "already has a pool")?;
+    ensure_contains(&node.run_cli(&["pool", "create"], &["--yes"])?, "already has a pool")?;
     lose_volume(node, pool.directory()).await?;
     init_config(&pool)?;
-    ensure_contains(&node.cli_error(&["pool", "create"], &[])?, "pass --yes")?;
+    ensure_contains(&node.usage_error(&["pool", "create"], &[])?, "pass --yes")?;
     ensure_creates_no_pool(&pool, "the xelis wallet holds block rewards").await?;
     node.run_cli(&["pool", "create"], &["--yes"])?;
+    ensure!(node.run_cli_json(&["pool", "create"], &[])?["changed"] == false);
     node.start(&[]).await?;
     find_block(&pool).await?;
     mine_until_paid(&pool).await?;

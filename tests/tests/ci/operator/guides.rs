@@ -75,7 +75,7 @@ async fn example_incentives_suit_the_advised_reserve_and_previews_name_the_effec
     let set = |arguments: &[&str]| node.run_cli(SET, &[arguments, &["--yes"]].concat());
     let deposit = async |account: &str, amount_atomic: u64| {
         pool.network.fund_wallet(amount_atomic).await?;
-        let amount = &amount_atomic.to_string();
+        let amount = &format!("{amount_atomic}atomic");
         let options =
             ["--from=deposits", "--to", account, "--amount", amount, "--force", "--reason=test"];
         node.run_cli(&["pool", "move"], &options)

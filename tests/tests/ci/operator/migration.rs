@@ -103,7 +103,7 @@ async fn balances_are_checked_imported_once_and_paid_once() -> Result<()> {
         (payouts["items"][0]["status"] == "confirmed").then_some(())
     })
     .await?;
-    ensure_contains(&import(node, &good, &["--already-paid=skip"])?, "Imported 0.00000000 XEL")?;
+    ensure_contains(&import(node, &good, &["--already-paid=skip"])?, "nothing to change")?;
     let changed = file(&format!("{first};0,6\n"))?;
     ensure_contains(&import_error(node, &changed, &[])?, "0.50000000 XEL was imported")?;
     mine_until_paid(&pool).await?;
@@ -132,7 +132,7 @@ async fn only_the_unrecorded_payment_is_deducted_and_only_once() -> Result<()> {
     let printed = import(node, &file, &["--already-paid=deduct"])?;
     ensure_contains(&printed, "Possibly already paid   0.20000000 XEL")?;
     ensure_contains(&printed, "Imported 0.65000000 XEL. Addresses: 2.")?;
-    ensure_contains(&import(node, &file, &["--already-paid=deduct"])?, "Addresses: 0.")?;
+    ensure_contains(&import(node, &file, &["--already-paid=deduct"])?, "nothing to change")?;
     let conflict = import_error(node, &file, &["--already-paid=import"])?;
     ensure_contains(&conflict, "0.60000000 XEL was imported")?;
     ensure!(balances(node).await? == 65_000_000);

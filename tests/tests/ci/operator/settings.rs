@@ -8,6 +8,7 @@ use raftpool_tests::cluster::{ClusterOptions, ClusterPool};
 use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::{MINERS, Pool, PoolOptions};
 use raftpool_tests::wait;
+use serde_json::json;
 
 const SET: &[&str] = &["pool", "set"];
 const SHOW: &[&str] = &["pool", "show"];
@@ -16,7 +17,7 @@ const SHOW: &[&str] = &["pool", "show"];
 async fn only_settings_written_in_the_file_are_reported_as_different() -> Result<()> {
     let mut pool = Pool::start(PoolOptions::default()).await?;
     let node = &pool.node;
-    ensure_contains(&node.cli_error(SET, &["donation", "5%"])?, "pass --yes")?;
+    ensure_contains(&node.usage_error(SET, &["donation", "5%"])?, "pass --yes")?;
     ensure_contains(&node.run_cli(SET, &["donation", "5%", "--dry-run"])?, "dry run")?;
     ensure_contains(&node.cli_error(SET, &["donation", "150%", "--yes"])?, "donation_bps")?;
     let rejected = node.cli_error(SET, &["pplns_fee", "101%", "--dry-run"])?;
@@ -30,7 +31,11 @@ async fn only_settings_written_in_the_file_are_reported_as_different() -> Result
     ensure_contains(&changed, "+ settings.donation_bps = 500  # 5%\n")?;
     ensure_contains(&node.run_cli(SET, &["donation_bps", "500"])?, "nothing to change")?;
     let unfunded = ["schemes", "pplns,pps", "--yes"];
-    ensure_contains(&node.cli_error(SET, &unfunded)?, "pass --accept-ruin")?;
+    ensure_contains(&node.usage_error(SET, &unfunded)?, "pass --accept-ruin")?;
+    let with_pps = "[settings]\nschemes = [\"pplns\", \"pps\"]";
+    node.replace_in_config("[settings]", with_pps)?;
+    ensure_contains(&node.usage_error(APPLY, &["--yes"])?, "pass --accept-ruin")?;
+    node.replace_in_config(with_pps, "[settings]")?;
     let accepted = node.run_cli(SET, &[&unfunded[..], &["--accept-ruin"]].concat())?;
     ensure_contains(&accepted, "the risk of ruin from 0.0000% to 100.0000%")?;
     node.run_cli(SET, &["schemes", "pplns,solo", "--yes"])?;
@@ -61,7 +66,7 @@ async fn window_whose_shares_the_node_cannot_verify_gets_a_warning() -> Result<(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn concurrent_changes_on_different_nodes_all_take_effect() -> Result<()> {
+async fn concurrent_changes_on_different_nodes_all_take_effect_once() -> Result<()> {
     let options = ClusterOptions { election_timeout_ms: 3_000, ..ClusterOptions::plain() };
     let pool = ClusterPool::start(options).await?;
     let keys = ["pplns_fee", "solo_fee", "pps_fee", "fpps_fee", "gateway.fee", "gateway.spread"];
@@ -74,6 +79,19 @@ async fn concurrent_changes_on_different_nodes_all_take_effect() -> Result<()> {
     for command in commands {
         command.await??;
     }
+    let deposits = (1..=3).map(|id| {
+        let member = pool.member(id)?;
+        let options =
+            ["--from=deposits", "--to=reserve", "--amount=1XEL", "--force", "--reason=x", "--id=a"];
+        let deposit = move || member.process.run_cli_json(&["pool", "move"], &options);
+        Ok(tokio::task::spawn_blocking(deposit))
+    });
+    let mut results = Vec::new();
+    for deposit in deposits.collect::<Result<Vec<_>>>()? {
+        results.push(deposit.await??);
+    }
+    ensure!(results.iter().filter(|it| it["changed"] == true).count() == 1, "{results:?}");
+    ensure!(results.iter().all(|it| it["index"] == results[0]["index"]), "{results:?}");
     pool.wait_for_same_ledger().await?;
     let shown = pool.member(1)?.process.run_cli(SHOW, &[])?;
     for key in keys {
@@ -124,7 +142,12 @@ async fn incentives_are_previewed_applied_funded_and_disabled() -> Result<()> {
     write("")?;
     ensure!(node.run_cli(APPLY, &[])?.starts_with("nothing to change"));
     node.run_cli(&["pool", "set"], &["incentives", "off", "--yes"])?;
-    ensure_contains(&node.run_cli(&["pool", "history"], &[])?, &format!("- {rebate}"))
+    let history = ["pool", "history"];
+    ensure!(node.run_cli_json(&history, &["--until=2020-01"])? == json!([]));
+    ensure_contains(&node.usage_error(&history, &["--since=1h", "--until=2h"])?, "is empty")?;
+    let recent = node.run_cli(&history, &["--since=1h"])?;
+    ensure_contains(&recent, " UTC at log index ")?;
+    ensure_contains(&recent, &format!("- {rebate}"))
 }
 
 const BRANDING_SET: &[&str] = &["branding", "set"];

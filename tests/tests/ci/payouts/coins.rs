@@ -249,9 +249,9 @@ fn change(node: &NodeProcess) -> Result<()> {
     let accounts = node.run_cli_json(&["pool", "accounts"], &[])?["accounts"].take();
     let fees = ["--from=fees_pplns", "--to=reserve", "--reason=test"];
     let args = |more: &[&'static str]| [&fees[..], more].concat();
-    let unnamed = node.cli_error(&["pool", "move"], &args(&["--amount=1"]))?;
+    let unnamed = node.usage_error(&["pool", "move"], &args(&["--amount=1atomic"]))?;
     ensure_contains(&unnamed, "requires --coin")?;
-    let other_unit = node.cli_error(&["pool", "move"], &args(&[SIM, "--amount=1 XEL"]))?;
+    let other_unit = node.usage_error(&["pool", "move"], &args(&[SIM, "--amount=1 XEL"]))?;
     ensure_contains(&other_unit, "expected SIM")?;
     let moved = node.run_cli(&["pool", "move"], &args(&[SIM, "--amount=0.000000000007 sim"]))?;
     ensure_contains(&moved, "0.000000000007 SIM moved")?;

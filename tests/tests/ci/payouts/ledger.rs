@@ -12,7 +12,7 @@ fn offer_pps(pool: &Pool) -> Result<()> {
     let options = [
         "--from=deposits",
         "--to=reserve",
-        "--amount=20000000000",
+        "--amount=200XEL",
         "--force",
         "--reason=sent from the cold wallet",
     ];
@@ -135,7 +135,7 @@ async fn invalid_fund_moves_and_exports_are_rejected() -> Result<()> {
         ("petty_cash", "reserve", "unknown account \"petty_cash\""),
     ] {
         let (from, to) = (format!("--from={from}"), format!("--to={to}"));
-        let options = ["--amount=5", &from, &to, "--reason=x"];
+        let options = ["--amount=5atomic", &from, &to, "--reason=x"];
         let error = pool.node.cli_error(&["pool", "move"], &options)?;
         ensure_contains(&error, expected_error)?;
     }

@@ -99,7 +99,7 @@ async fn steal(old: PoolView<'_>, chain_file: &Path) -> Result<()> {
 
     let early = with_new_wallet(network, chain_file, "early", "new").await?;
     switch_network(node, network, &early)?;
-    let rejected = node.cli_error(&["pool", "move-wallet"], &["--reason", "too early"])?;
+    let rejected = node.cli_error(&["pool", "move-wallet"], &["--reason=too early", "--yes"])?;
     ensure_contains(&rejected, "can still execute")?;
     switch_network(node, &early, network)?;
 

@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use raftpool_payout::AlarmKind;
+use raftpool_tests::command::ensure_contains;
 use raftpool_tests::processes::PoolOptions;
 use raftpool_tests::scenario::{PoolView, atomic, find_block, hashing_options, mine_until_paid};
 use serde_json::json;
@@ -36,7 +37,13 @@ async fn move_keeps_the_reserve_and_the_public_totals() -> Result<()> {
     let network = &with_new_wallet(&pool.network, &chain_file, "new", NEW_SEED).await?;
     let new = PoolView { network, node };
     switch_network(node, &pool.network, network)?;
-    run_all(new, ["raftpool pool move-wallet --reason TEXT"].into_iter(), &[]).await?;
+    let command = ["pool", "move-wallet"];
+    let preview = node.run_cli(&command, &["--reason=test", "--dry-run"])?;
+    ensure_contains(&preview, "remain in the wallet")?;
+    ensure_contains(&node.usage_error(&command, &["--reason=test"])?, "pass --yes")?;
+    let moved = node.run_cli_json(&command, &["--reason=test", "--yes"])?;
+    let again = node.run_cli_json(&command, &["--reason=test"])?;
+    ensure!(moved["changed"] == true && again["changed"] == false, "{moved}, then {again}");
     ensure!(node.stop().await, "the node did not stop cleanly");
     node.start(&[]).await?;
     let steps = [
@@ -48,7 +55,7 @@ async fn move_keeps_the_reserve_and_the_public_totals() -> Result<()> {
 
     let after = pool.api("/api/v1/pool").await?;
     ensure!(wallet_atomic(new).await? == u128::from(sent_atomic));
-    ensure!(after["accounts"]["reserve_atomic"] == deposit, "{after}");
+    ensure!(after["accounts"]["reserve_atomic"] == deposit.trim_end_matches("atomic"), "{after}");
     let paid_atomic = atomic(&before["accounts"]["paid_atomic"]);
     ensure!(paid_atomic > Some(0) && atomic(&after["accounts"]["paid_atomic"]) == paid_atomic);
     ensure!(after["totals"] == before["totals"], "{before}\n{after}");

@@ -21,7 +21,8 @@ async fn stray_block_is_distributed_as_previewed() -> Result<()> {
     let before = earned().await?;
 
     let hash = mine_stray((&pool).into()).await?;
-    let deposit = ["--from", "deposits", "--to", "reserve", "--amount", "1", "--reason", "stray"];
+    let deposit =
+        ["--from", "deposits", "--to", "reserve", "--amount=1atomic", "--reason", "stray"];
     ensure_contains(&node.cli_error(&["pool", "move"], &deposit)?, "only 0 XEL more")?;
     let printed =
         follow_runbook(&pool, "StrayBlocks", "The pool's miners found it", &[("HASH", &hash)])

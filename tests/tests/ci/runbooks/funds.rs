@@ -11,7 +11,7 @@ use raftpool_xelis_chain::{Address, Network};
 use serde_json::json;
 
 use crate::fixtures::runbooks::{
-    alarm, check_paid_exactly, follow_runbook, mine_block, send_coins, start,
+    alarm, check_paid_exactly, follow_runbook, mine_block, send_coins, start, wallet_atomic,
 };
 
 fn index_in(printed: &str) -> Result<&str> {
@@ -24,6 +24,12 @@ async fn unfunded_deposit_is_rejected_and_a_forced_one_is_reversed() -> Result<(
     let node = &pool.node;
     find_block(&pool).await?;
     check_paid_exactly(&pool).await?;
+    let held_atomic = wallet_atomic((&pool).into()).await?;
+    wait::until("the accounts have the wallet's balance", DEADLINE, || async {
+        let accounts = node.run_cli_json(&["pool", "accounts"], &[])?;
+        Ok((atomic(&accounts["wallet"]["balance_atomic"]) == Some(held_atomic)).then_some(()))
+    })
+    .await?;
     let typo = ["--from", "deposits", "--to", "bonus", "--amount", "5000XEL", "--reason", "pot"];
     let rejected = node.cli_error(&["pool", "move"], &typo)?;
     ensure_contains(&rejected, "the wallet holds only 0 XEL more")?;
@@ -37,7 +43,7 @@ async fn unfunded_deposit_is_rejected_and_a_forced_one_is_reversed() -> Result<(
     follow_runbook(&pool, "WalletBelowLiabilities", "Fix", &index).await?;
     ensure!(check_paid_exactly(&pool).await? == 2);
     ensure_contains(&node.run_cli(&["pool", "history"], &[])?, "gift; reversed at log index")?;
-    let again = node.cli_error(&["pool", "reverse"], &[index[0].1, "--reason", "again"])?;
+    let again = node.run_cli(&["pool", "reverse"], &[index[0].1, "--reason", "again"])?;
     ensure_contains(&again, "already reversed")
 }
 
@@ -157,7 +163,7 @@ async fn withdrawn_fees_are_paid_on_the_chain_once() -> Result<()> {
     let (pool, fees) = start_with_fees().await?;
     let (command, options) = (["pool", "withdraw-fees"], [RECIPIENT, "--reason", "profit"]);
     ensure_contains(&pool.node.run_cli(&command, &options)?, "of fees credited")?;
-    ensure_contains(&pool.node.cli_error(&command, &options)?, "none are available")?;
+    ensure_contains(&pool.node.run_cli(&command, &options)?, "no fees are available")?;
     check_received(&pool, fees).await
 }
 
@@ -177,8 +183,8 @@ async fn no_command_credits_an_address_that_the_pool_cannot_pay() -> Result<()> 
         std::fs::write(&file, format!("address,amount\n{address},0.001\n"))?;
         let file = file.display().to_string();
         let commands: [(&[&str], &[&str]); 3] = [
-            (&["miner", "adjust"], &[address, "--credit", "1"]),
-            (&["pool", "withdraw-fees"], &[address, "--amount", "1"]),
+            (&["miner", "adjust"], &[address, "--credit", "1atomic"]),
+            (&["pool", "withdraw-fees"], &[address, "--amount", "1atomic"]),
             (&["import"], &[file.as_str(), "--force"]),
         ];
         for (command, options) in commands {
@@ -200,7 +206,8 @@ async fn the_reward_of_an_orphaned_block_is_not_accepted_as_a_deposit() -> Resul
         Ok(pool.control("orphan", json!({"hash": lost})).await.ok())
     })
     .await?;
-    let deposit = ["--from", "deposits", "--to", "bonus", "--amount", "1000", "--reason", "gift"];
+    let deposit =
+        ["--from", "deposits", "--to", "bonus", "--amount=1000atomic", "--reason", "gift"];
     let rejected = wait::until("the wallet has rescanned", DEADLINE, || async {
         let rejected = pool.node.cli_error(&["pool", "move"], &deposit);
         let is_rescanning = matches!(&rejected, Ok(text) if text.contains("rescanning"));

@@ -39,7 +39,8 @@ async fn missed_fork_and_shortfall_are_shown_and_repaired() -> Result<()> {
     }
     check_paid_exactly(&pool).await?;
 
-    let unfunded = ["--from=deposits", "--to=reserve", "--amount=900", "--force", "--reason=test"];
+    let unfunded =
+        ["--from=deposits", "--to=reserve", "--amount=900atomic", "--force", "--reason=test"];
     pool.node.run_cli(&["pool", "move"], &unfunded)?;
     alarm(&pool, AlarmKind::WalletShortfall).await?;
     check_shown(&pool, &everywhere, "0.000009 XEL less").await?;

@@ -69,9 +69,10 @@ async fn poison_command_fails_its_dry_run_and_committed_one_is_skipped() -> Resu
     damaged.submit_and_wait(1).await?;
     let mut acknowledged = corrupt_record(&pool, leader).await?;
     ensure_quarantined(leader).await?;
-    let deposit = ["--from=deposits", "--to=reserve", "--amount=9", "--force", "--reason=test"];
+    let deposit =
+        ["--from=deposits", "--to=reserve", "--amount=9atomic", "--force", "--reason=test"];
     leader.run_cli(&["pool", "move"], &deposit)?;
-    let credit = [MINERS[1], "--credit=1", "--account=reserve", "--reason=test"];
+    let credit = [MINERS[1], "--credit=1atomic", "--account=reserve", "--reason=test"];
     let (code, printed) = run_command(leader, &["miner", "adjust"], &credit)?;
     ensure!(code != 0, "{printed}");
     ensure_contains(&printed, "would stop every node")?;

@@ -111,7 +111,7 @@ async fn move_wallet(
     std::fs::write(password_file, &new.login().password)?;
     wait::until_ok("the coin moves", || async {
         acknowledge_strays(node)?;
-        node.run_cli(&MOVE, &CHANGE)
+        node.run_cli(&MOVE, &[&CHANGE[..], &["--yes"]].concat())
     })
     .await?;
     wait::until_true("node 1 stops mining", || async {
@@ -140,7 +140,7 @@ async fn pay(
     wallet: &RegtestWallet,
     id: u64,
 ) -> Result<u64> {
-    let (payee, credit) = (fixture.payee.address().as_str(), CREDIT_ATOMIC.to_string());
+    let (payee, credit) = (fixture.payee.address().as_str(), format!("{CREDIT_ATOMIC}atomic"));
     fixture.daemon.generate(1, wallet.address()).await?;
     fixture.generate(COINBASE_LOCK_BLOCKS + 5).await?;
     let before = fixture.payee_balance().await?;

@@ -159,7 +159,7 @@ daemon_password_file = "daemon-password"
 
     async fn move_to(&self, wallet: &RegtestWallet, held: &Address) -> Result<()> {
         self.configure(wallet)?;
-        let printed = self.node.run_cli(&["pool", "move-wallet"], &["--reason", "test"])?;
+        let printed = self.node.run_cli(&["pool", "move-wallet"], &["--reason=test", "--yes"])?;
         ensure_contains(&printed, held.as_str())?;
         ensure!(self.node.stop().await, "the node did not stop cleanly");
         self.node.start(&[]).await

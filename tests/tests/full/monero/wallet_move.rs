@@ -43,7 +43,7 @@ async fn move_and_fail_over(pool: &Pool, root: &Path) -> Result<()> {
     }
     node.replace_in_config(&pool.wallet.url(), &new.url())?;
     std::fs::write(node.config_file().with_file_name("wallet-password"), &new.login().password)?;
-    let printed = node.retry_cli(&["pool", "move-wallet"], &["--reason=test"]).await?;
+    let printed = node.retry_cli(&["pool", "move-wallet"], &["--reason=test", "--yes"]).await?;
     let (listed, _) = printed.split_once("moved monero").context("nothing was moved")?;
     ensure_contains(listed, &format!("{funds} XMR remain in the wallet {former}"))?;
     ensure_contains(listed, block["hash"].as_str().context("hash")?)?;

@@ -75,7 +75,7 @@ impl Month {
         let amount_atomic = RESERVE_REWARDS * REWARD_ATOMIC + withdrawn_atomic;
         self.verdict.deposit_atomic = amount_atomic;
         self.stage.pool.network.fund_wallet(amount_atomic).await?;
-        let amount = format!("--amount={amount_atomic}");
+        let amount = format!("--amount={amount_atomic}atomic");
         self.stage.change("pool move", &["--from=deposits", "--to=reserve", &amount]).await?;
         self.stage.change("pool set", &["schemes", "pplns,pps,solo", "--yes"]).await
     }

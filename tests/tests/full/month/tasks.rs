@@ -200,7 +200,7 @@ impl Month {
     }
 
     async fn make_typo(&mut self) -> Result<()> {
-        let credit = format!("--credit={}", 2 * self.profile.approval_limit_atomic());
+        let credit = format!("--credit={}atomic", 2 * self.profile.approval_limit_atomic());
         let arguments = [&stranger(), &credit, "--account=reserve", "--reason=goodwill"];
         let (_, text) = self.stage.run(1, "miner adjust", &arguments).await?;
         let (_, index) = text.split_once("log index ").with_context(|| text.clone())?;
@@ -220,13 +220,13 @@ impl Month {
     }
 
     async fn withdraw_reserve(&mut self, address: String, amount_atomic: u64) -> Result<()> {
-        let amount = format!("--amount={amount_atomic}");
+        let amount = format!("--amount={amount_atomic}atomic");
         self.stage.change("pool move", &["--from=reserve", "--to=fees_pps", &amount]).await?;
         self.withdraw(address, amount_atomic).await
     }
 
     async fn withdraw(&mut self, address: String, amount_atomic: u64) -> Result<()> {
-        let amount = format!("--amount={amount_atomic}");
+        let amount = format!("--amount={amount_atomic}atomic");
         self.stage.change("pool withdraw-fees", &[&address, &amount]).await?;
         self.verdict.withdrawn_atomic += amount_atomic;
         self.verdict.changes.entry(address).or_default();

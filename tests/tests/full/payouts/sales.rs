@@ -107,7 +107,7 @@ async fn the_runbook_settles_refunds_even_after_the_bought_coins_are_gone() -> R
     let left_atomic = account_balance(&pool, "bought").await?;
     ensure!(left_atomic == bought_atomic - credit_atomic);
 
-    let left = left_atomic.to_string();
+    let left = format!("{left_atomic}atomic");
     let movement = ["--from", "bought", "--to", "reserve", "--amount", &left, "--reason", "test"];
     pool.node.run_cli(&["pool", "move"], &movement)?;
     let reserve_atomic = account_balance(&pool, "reserve").await?;

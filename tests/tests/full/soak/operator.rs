@@ -157,7 +157,7 @@ impl<'a> Operator<'a> {
     async fn top_up(&mut self, amount_atomic: u64) -> Result<Command> {
         let outcome = self.send_coins(amount_atomic).await?;
         let options = format!(
-            "--from deposits --to reserve --amount {amount_atomic} --coin xelis --reason reserve"
+            "--from deposits --to reserve --amount {amount_atomic}atomic --coin xelis --reason fund"
         );
         Ok(Command::new("pool move", options).once(outcome))
     }
@@ -178,8 +178,10 @@ impl<'a> Operator<'a> {
         })
         .await?;
         self.records.withdrawn_atomic += u128::from(WITHDRAWAL_ATOMIC);
-        let options =
-            format!("{} --amount {WITHDRAWAL_ATOMIC} --coin xelis --reason fees", fee_address()?);
+        let options = format!(
+            "{} --amount {WITHDRAWAL_ATOMIC}atomic --coin xelis --reason fees",
+            fee_address()?
+        );
         let outcome = Outcome::Withdrawn(self.records.withdrawn_atomic);
         Ok(Command::new("pool withdraw-fees", options).once(outcome))
     }

@@ -4,13 +4,13 @@
 use anyhow::Context;
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, Difference, DifferenceKind, MoveFunds, ReportDifferences};
-use raftpool_ledger::testing::report_block;
+use raftpool_ledger::testing::{Fault, report_block};
 use raftpool_ledger::view::LedgerView;
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::doubles::WALLET_SURPLUS_ATOMIC;
-use crate::socket::{AdminSocket, by_otto, finalized};
+use crate::socket::{AdminSocket, TestAdmin, by_otto, finalized};
 use crate::support::{ALICE, BOB, NOW_MS, hold_clock};
 
 const SETTINGS: &str = "/admin/v1/settings";
@@ -153,6 +153,49 @@ async fn deposit_above_surplus_needs_force_and_is_reversible_once() -> anyhow::R
     assert_eq!(changes[0]["change"], "move_reversed");
     assert_eq!(changes[1]["reversed_at_index"], reversed["index"]);
     assert_eq!(changes[2]["reversed_at_index"], Value::Null);
+    Ok(())
+}
+
+fn deposit_with_id(amount_atomic: u64) -> Value {
+    by_otto(json!({
+        "from": "deposits", "to": "reserve", "amount_atomic": amount_atomic.to_string(),
+        "operation_id": "ticket 7",
+    }))
+}
+
+#[tokio::test]
+async fn retry_on_another_node_acts_once_whether_or_not_the_first_was_applied() -> anyhow::Result<()>
+{
+    for (fault, is_applied) in [(Fault::UnknownApplied, true), (Fault::UnknownLost, false)] {
+        let (pool, socket) = finalized().await?;
+        let accounts = || LedgerView::new(&pool.cluster.state()).accounts();
+        let expected_atomic = accounts()?.reserve_atomic + 5;
+        pool.cluster.fail_next(1, fault);
+        assert_eq!(rejection(&socket, MOVE, &deposit_with_id(5)).await?, "outcome_unknown");
+
+        let other = AdminSocket::over(&pool.cluster).await?;
+        let retried = other.post(MOVE, &deposit_with_id(5)).await?;
+        assert_eq!(retried["is_repeat"] == true, is_applied);
+        let proposals = pool.cluster.proposal_count();
+        let again = socket.post(MOVE, &deposit_with_id(5)).await?;
+        assert_eq!((&again["index"], &again["is_repeat"]), (&retried["index"], &json!(true)));
+        let reversal = by_otto(json!({"index": again["index"], "operation_id": "ticket 7"}));
+        for (path, request) in [(MOVE, deposit_with_id(6)), (REVERSE, reversal)] {
+            assert_eq!(socket.try_post(path, &request).await?.1["parameter"], "operation_id");
+        }
+        assert_eq!(accounts()?.reserve_atomic, expected_atomic);
+        assert_eq!(pool.cluster.proposal_count(), proposals);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn operation_id_is_rejected_until_every_member_enforces_it() -> anyhow::Result<()> {
+    let TestAdmin { pool, socket } = TestAdmin::start().await?;
+    assert_eq!(socket.get("/admin/v1/fees").await?["has_operation_ids"], false);
+    let proposals = pool.cluster.proposal_count();
+    assert_eq!(socket.try_post(MOVE, &deposit_with_id(5)).await?.1["parameter"], "operation_id");
+    assert_eq!(pool.cluster.proposal_count(), proposals);
     Ok(())
 }
 

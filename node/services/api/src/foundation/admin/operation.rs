@@ -60,7 +60,9 @@ impl Admin {
         }
         match change.await {
             // An earlier request may have been committed in the meantime.
-            Err(error) if !error.is(problem::OUTCOME_UNKNOWN) && !error.is(problem::NODE_STOPPED) => {
+            Err(error)
+                if !error.is(problem::OUTCOME_UNKNOWN) && !error.is(problem::NODE_STOPPED) =>
+            {
                 self.first_result(operation, kind).await?.ok_or(error)
             }
             result => result,
@@ -73,9 +75,9 @@ impl Admin {
         kind: ChangeKind,
     ) -> AdminResult<Option<Changed>> {
         let id = operation.id.clone();
-        let read = self.reader.read(None, move |view| {
-            Ok((view.has_rule(Rule::OperationIds)?, view.operation(&id)?))
-        });
+        let read = self
+            .reader
+            .read(None, move |view| Ok((view.has_rule(Rule::OperationIds)?, view.operation(&id)?)));
         let (is_enforced, applied) = read.await?.value;
         if !is_enforced {
             let problem = "cannot be used until `raftpool cluster finalize` has ended the upgrade";
