@@ -19,6 +19,21 @@ You can override any key with an environment variable of the form `RAFTPOOL__SEC
 Relative paths are resolved from the directory of the configuration file. Unknown keys are rejected.
 ";
 
+/// Timers and sizes that only tests need to change. They are accepted, but not documented.
+const INTERNAL_KEYS: [&str; 11] = [
+    "buffer_bytes",
+    "check_interval_ms",
+    "log_entries_kept",
+    "observation_interval_ms",
+    "orphan_margin_heights",
+    "resend_interval_ms",
+    "retry_interval_ms",
+    "snapshot_bytes",
+    "snapshot_entries",
+    "step_interval_ms",
+    "template_poll_ms",
+];
+
 const COINS: &str = "
 ## `[coins.NAME]`
 
@@ -46,7 +61,11 @@ pub fn reference() -> String {
 
 /// Writes a coin's defaults and options.
 fn write_coin(text: &mut String, kind: &dyn CoinKind) {
-    let (name, defaults) = (&kind.coin().name, kind.defaults().trim());
+    let is_internal = |line: &str| INTERNAL_KEYS.iter().any(|key| line.starts_with(key));
+    let lines = Vec::from_iter(kind.defaults().trim().lines().filter(|line| !is_internal(line)));
+    let sections = lines.chunk_by(|_, next| !next.starts_with('['));
+    let sections = Vec::from_iter(sections.filter(|section| section.len() > 1));
+    let (name, defaults) = (&kind.coin().name, sections.concat().join("\n"));
     // Writing to a string cannot fail.
     let _ = write!(
         text,
@@ -129,7 +148,7 @@ impl<'a> Schema<'a> {
             let is_required = is_required(name);
             (name.clone(), Field { schema, is_required })
         });
-        fields.collect()
+        fields.filter(|(name, _)| !INTERNAL_KEYS.contains(&name.as_str())).collect()
     }
 
     /// Writes a section, followed by its subsections.

@@ -46,7 +46,7 @@ pub struct RawConfig {
     pub daemon: DaemonSection,
     /// The wallet that signs payouts. A leader without a wallet uses another node's wallet.
     pub wallet: Option<WalletSection>,
-    /// Polling and retry timing for block tracking and payouts.
+    /// Timing of payouts.
     #[serde(default)]
     pub payout: PayoutConfig,
     /// Miner connections, difficulty and share verification.
