@@ -20,7 +20,13 @@ macro_rules! pages {
 }
 
 pub(crate) fn pages() -> Vec<ManualPage> {
-    pages! {
+    let changelog = ManualPage {
+        topic: "changelog",
+        path: "CHANGELOG.md".into(),
+        summary: "each release's changes and required actions",
+        text: include_str!("../../../CHANGELOG.md"),
+    };
+    let mut pages = pages! {
         "index", "README.md", "all pages by reader, and common tasks";
         "mining", "mining/connect.md", "connect a XELIS or Monero miner";
         "payments", "mining/payments.md", "how miners are paid";
@@ -74,7 +80,9 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "other-pools", "reference/other-pools.md", "import files, logins and APIs of other pools";
         "health", "reference/health.md", "probes, and what miners see of an outage";
         "metrics", "reference/metrics.md", "metrics reference";
-    }
+    };
+    pages.push(changelog);
+    pages
 }
 
 /// Returns the runbooks of the alerts, followed by the recovery procedures.
