@@ -20,6 +20,7 @@ pub mod certificate_check;
 mod cluster;
 mod coin_defaults;
 mod coins;
+mod contact;
 mod dns;
 mod document;
 mod environment;
@@ -38,14 +39,17 @@ mod secrets;
 mod sections;
 mod settings;
 mod shared;
+mod startup;
 mod stratum;
 mod test_modes;
 #[cfg(test)]
 mod tests;
+mod upgrade;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use raftpool_api::input::trimmed;
 use raftpool_base::text;
@@ -64,6 +68,7 @@ pub use archive::ArchiveSection;
 pub use backup::BackupSection;
 pub use cluster::{ClusterSection, StorageSection};
 pub use coins::{CoinConfig, CoinSections};
+pub use contact::NodeContact;
 pub use dns::DnsSection;
 pub use environment::environment;
 pub use gateways::GatewaysSection;
@@ -80,11 +85,16 @@ pub use raftpool_config::text::read_secret;
 pub use reference::{example, reference};
 pub use sections::{LogFormat, LogSection, NodeSection, PoolSection, RawConfig};
 pub use shared::{CERTIFICATES_DIRECTORY, HostConfig, SharedConfig};
+pub(crate) use startup::StartupFiles;
 pub(crate) use stratum::mining_listeners;
 pub(crate) use test_modes::{MAINNET, TestMode};
+pub use upgrade::renaming_advice;
 
 /// The commented example file, verbatim. [`example`] adds the keys that it does not cover.
 pub const EXAMPLE: &str = include_str!("../../../ops/config/raftpool.toml");
+
+/// Name of the admin socket in the data directory.
+const ADMIN_SOCKET: &str = "admin.sock";
 
 /// A parsed and validated configuration.
 #[derive(Debug, Clone)]
@@ -95,6 +105,10 @@ pub struct Config {
     pub file: PathBuf,
     /// Whether the file or the environment sets `node.id`.
     pub has_node_id: bool,
+    /// The keys that the file or the environment sets.
+    written: toml::Table,
+    /// What [`Config::load`] has read.
+    pub(crate) startup: Option<Arc<StartupFiles>>,
     /// `backup.directory`, or its default at the time of loading.
     backup_directory: PathBuf,
     /// Wallet passwords by coin name; empty if secrets were not loaded. See [`Config::coin`].
@@ -108,7 +122,10 @@ impl Config {
         path: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, ConfigError> {
-        Self::load_without_secrets(path, environment)?.with_secrets()
+        let variables = Vec::from_iter(environment);
+        let mut config = Self::load_without_secrets(path, variables.clone())?;
+        config.startup = StartupFiles::new(path, &config.written, variables).map(Arc::new);
+        config.with_secrets()
     }
 
     /// Like [`Config::load`], but does not read secrets. Clients of the node use this, because the
@@ -149,9 +166,8 @@ impl Config {
                 ConfigError::Environment { variable, message }
             }
         })?;
-        let has_node_id = document::table(text, &overrides)
-            .map_or(true, |table| table.get("node").and_then(|node| node.get("id")).is_some());
-        Self::check(path, raw, has_node_id).map_err(|error| {
+        let written = document::table(text, &overrides).ok();
+        Self::check(path, raw, written).map_err(|error| {
             let ConfigError::Value { key, problem } = &error else {
                 return error;
             };
@@ -167,10 +183,17 @@ impl Config {
 
     /// Returns the path of the node's admin socket.
     pub fn admin_socket(&self) -> PathBuf {
-        self.raw.node.data_directory.join("admin.sock")
+        self.raw.node.data_directory.join(ADMIN_SOCKET)
     }
 
-    fn check(path: &Path, mut raw: RawConfig, has_node_id: bool) -> Result<Self, ConfigError> {
+    fn check(
+        path: &Path,
+        mut raw: RawConfig,
+        written: Option<toml::Table>,
+    ) -> Result<Self, ConfigError> {
+        let has_node_id = written
+            .as_ref()
+            .is_none_or(|table| table.get("node").and_then(|node| node.get("id")).is_some());
         raw.normalize_coins()?;
         raw.check()?;
         paths::resolve(&mut raw, path)?;
@@ -186,8 +209,15 @@ impl Config {
         }
         let default = || backup::default_directory(&raw.node.data_directory);
         let backup_directory = raw.backup.directory.clone().unwrap_or_else(default);
-        let wallet_passwords = BTreeMap::new();
-        Ok(Self { raw, file: path.into(), has_node_id, backup_directory, wallet_passwords })
+        Ok(Self {
+            raw,
+            file: path.into(),
+            has_node_id,
+            written: written.unwrap_or_default(),
+            startup: None,
+            backup_directory,
+            wallet_passwords: BTreeMap::new(),
+        })
     }
 
     /// Returns warnings about values that are valid but probably unintended.

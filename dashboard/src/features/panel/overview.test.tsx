@@ -5,7 +5,7 @@ import { SPAN } from "@/lib/time";
 import { renderPanel } from "@/testing/panel";
 import { recorded } from "@/testing/recorded";
 import { Overview } from "./overview";
-import { findingTasks, setupTasks } from "./tasks";
+import { findingTasks } from "./tasks";
 
 const GATEWAYS = recorded("/admin/v1/gateways");
 const HEALTH = {
@@ -108,7 +108,12 @@ test("a new pool's missing steps each lead to where they are done", async () => 
     },
   ];
   const public_name_problems = ["node 2 has no public name"];
-  const health = { findings: [], cluster: { nodes }, public_name_problems };
+  const health = {
+    findings: [],
+    cluster: { nodes },
+    public_name_problems,
+    lacks_backup_copy: true,
+  };
   const operator = { has_contact: false };
   renderPanel(<Overview />, { ...QUIET, "/admin/v1/health": health }, { operator });
   expect(await targetOf(todo.contact)).toBe("/panel/branding");
@@ -117,17 +122,6 @@ test("a new pool's missing steps each lead to where they are done", async () => 
     fireEvent.click((await task(title)).getByText("Show steps"));
     await screen.findByText(key);
   }
-});
-
-test.each([
-  [[{ backup_at_ms: 1 }, {}], ["remote backups"]],
-  [[{ backup_at_ms: 1 }, { backup_at_ms: 1, backup_copied_at_ms: 1 }], []],
-  [[{ backup_at_ms: 1, backup_copy_failures: 1 }], []],
-  [[{ backup_at_ms: 1 }, null], []],
-  [[{}], []],
-])("nodes whose backups are %j give the tasks %j", (all, keys) => {
-  const cluster = { nodes: all.map((gauges) => ({ vitals: gauges && { gauges } })) };
-  expect(setupTasks({ ...HEALTH, cluster } as never).map(({ key }) => key)).toEqual(keys);
 });
 
 test("an offline node is one sentence, with its cause folded", async () => {

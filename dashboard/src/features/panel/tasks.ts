@@ -132,7 +132,7 @@ export function operatorTasks(operator: Read<"/operator">): Task[] {
 }
 
 /** What the nodes' configuration files lack, although nothing has failed yet. */
-export function setupTasks({ cluster, public_name_problems }: Read<"/health">): Task[] {
+export function setupTasks({ lacks_backup_copy, public_name_problems }: Read<"/health">): Task[] {
   const tasks: Task[] = [];
   if (public_name_problems.length > 0) {
     tasks.push({
@@ -143,12 +143,7 @@ export function setupTasks({ cluster, public_name_problems }: Read<"/health">): 
       steps: messages.publicNamesSteps,
     });
   }
-  // A missing backup and a failing copy are findings, and a silent node may be the one that copies.
-  const gauges = cluster.nodes.map((node) => node.vitals?.gauges);
-  const isUncopied = gauges.every(
-    (it) => it && !it.backup_copied_at_ms && !it.backup_copy_failures,
-  );
-  if (isUncopied && gauges.some((it) => it?.backup_at_ms)) {
+  if (lacks_backup_copy) {
     const texts = { title: messages.remoteBackups, steps: messages.remoteBackupsSteps };
     tasks.push({ key: "remote backups", severity: "info", ...texts });
   }

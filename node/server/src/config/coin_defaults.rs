@@ -51,7 +51,7 @@ pub(super) fn currency_at(text: &str, offset: usize) -> Currency {
 }
 
 /// Returns the byte offset and the value of `pool.coin`.
-fn default_coin(document: &DeTable<'_>) -> (usize, String) {
+pub(super) fn default_coin(document: &DeTable<'_>) -> (usize, String) {
     if let Some(DeValue::Table(pool)) = document.get("pool").map(Spanned::get_ref)
         && let Some(coin) = pool.get("coin")
         && let DeValue::String(name) = coin.get_ref()

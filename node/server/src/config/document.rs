@@ -4,6 +4,8 @@
 //! An error's offset therefore identifies its source, and errors in the file keep their line and
 //! column.
 
+use std::collections::BTreeMap;
+
 use raftpool_ledger::coin::Currency;
 use raftpool_ledger::text::is_hidden;
 use serde::Deserialize;
@@ -12,7 +14,9 @@ use toml::de::{DeTable, DeValue, Deserializer, Error};
 
 use super::environment::Override;
 use super::sections::RawConfig;
-use super::{coin_defaults, settings};
+use super::{coin_defaults, renaming_advice, settings};
+
+const UNKNOWN_KEY: &str = "unknown field `";
 
 /// A parse error and its source.
 pub(super) enum ParseError {
@@ -22,13 +26,29 @@ pub(super) enum ParseError {
     InVariable { variable: String, message: String },
 }
 
-/// Deserializes the sections. Overrides take precedence over the file.
+/// Deserializes the sections. Overrides take precedence over the file. If the file has unknown keys,
+/// the error lists them, each on a line.
 pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, ParseError> {
+    let mut unknown = BTreeMap::new();
+    let sections = read_known(text, overrides, &mut unknown);
+    if unknown.is_empty() {
+        return sections;
+    }
+    Err(ParseError::InFile(Vec::from_iter(unknown.into_values()).join("\n  ")))
+}
+
+/// Skips the file's unknown keys, and adds their errors to `unknown`, by offset.
+fn read_known(
+    text: &str,
+    overrides: &[Override],
+    unknown: &mut BTreeMap<usize, String>,
+) -> Result<RawConfig, ParseError> {
     // A value such as 3 is parsed as a number first, and retried as a string if the key rejects it.
     let mut as_string = vec![false; overrides.len()];
     let mut typed_error = None;
     loop {
         let mut document = DeTable::parse(text).map_err(|error| file_error(text, &error))?;
+        remove_keys(document.get_mut(), unknown);
         for (number, entry) in overrides.iter().enumerate() {
             let offset = text.len() + 1 + number;
             apply_override(document.get_mut(), entry, as_string[number], offset)?;
@@ -50,6 +70,11 @@ pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Pars
         let Some((number, entry)) =
             number.and_then(|number| Some((number, overrides.get(number)?)))
         else {
+            if let Some(offset) = offset.filter(|_| error.message().starts_with(UNKNOWN_KEY))
+                && unknown.insert(offset, describe(text, &error)).is_none()
+            {
+                continue;
+            }
             return Err(file_error(text, &error));
         };
         if !as_string[number] {
@@ -63,6 +88,23 @@ pub(super) fn read(text: &str, overrides: &[Override]) -> Result<RawConfig, Pars
         let (sections, key) = entry.path()?;
         let currency = coin_defaults::currency_in(text, sections);
         return Err(entry.error(with_unit_hint(reason, key, currency)));
+    }
+}
+
+/// Removes the keys that begin at these offsets.
+fn remove_keys(table: &mut DeTable<'_>, offsets: &BTreeMap<usize, String>) {
+    let entries = std::mem::replace(table, DeTable::new()).into_iter();
+    for (key, mut value) in entries.filter(|(key, _)| !offsets.contains_key(&key.span().start)) {
+        let values = match value.get_mut() {
+            DeValue::Array(items) => Vec::from_iter(items.iter_mut().map(Spanned::get_mut)),
+            single => vec![single],
+        };
+        for value in values {
+            if let DeValue::Table(inner) = value {
+                remove_keys(inner, offsets);
+            }
+        }
+        table.insert(key, value);
     }
 }
 
@@ -127,9 +169,13 @@ pub(super) fn with_offset(value: DeValue<'_>, offset: usize) -> DeValue<'_> {
 }
 
 fn file_error(text: &str, error: &Error) -> ParseError {
+    ParseError::InFile(describe(text, error))
+}
+
+fn describe(text: &str, error: &Error) -> String {
     let reason = with_suggestion(error.message());
     let Some(span) = error.span() else {
-        return ParseError::InFile(reason);
+        return reason;
     };
     let reason = repetition(text, span.start).unwrap_or(reason);
     let before_value = text.get(..span.start).unwrap_or_default().trim_end();
@@ -150,7 +196,7 @@ fn file_error(text: &str, error: &Error) -> ParseError {
         Some((offset, hint)) => (offset, format!("{hint}; {reason}")),
         None => (span.start, reason),
     };
-    ParseError::InFile(format!("{}: {reason}", line_and_column(text, offset)))
+    format!("{}: {reason}", line_and_column(text, offset))
 }
 
 /// Names the section or key on the line at `offset` if it repeats an earlier one, which happens when
@@ -221,18 +267,18 @@ fn lookalike_hint(text: &str, byte: usize) -> Option<String> {
 /// name.
 fn with_suggestion(message: &str) -> String {
     let message = message.trim();
-    let Some(rest) = message.strip_prefix("unknown field `") else {
+    let Some(rest) = message.strip_prefix(UNKNOWN_KEY) else {
         return message.to_owned();
     };
     let mut names = rest.split('`').step_by(2);
     let Some(unknown) = names.next() else {
         return message.to_owned();
     };
-    let nearest = rest
-        .split('`')
-        .skip(2)
-        .step_by(2)
-        .max_by(|a, b| similarity(unknown, a).total_cmp(&similarity(unknown, b)));
+    if let Some(advice) = renaming_advice(unknown, |present| names.clone().any(|it| it == present))
+    {
+        return format!("unknown key `{unknown}`; {advice}");
+    }
+    let nearest = names.max_by(|a, b| similarity(unknown, a).total_cmp(&similarity(unknown, b)));
     match nearest {
         Some(nearest) if similarity(unknown, nearest) > 0.6 => {
             format!("unknown key `{unknown}`; did you mean `{nearest}`?")

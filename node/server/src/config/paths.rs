@@ -105,7 +105,7 @@ pub(super) fn beside(config: &Path, path: impl AsRef<Path>) -> PathBuf {
 
 /// Resolves one path. A path that needs shell expansion or has surrounding whitespace is rejected
 /// unless it exists literally.
-fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigError> {
+pub(super) fn resolved(config: &Path, key: &str, path: &Path) -> Result<PathBuf, ConfigError> {
     let resolved = crate::host::service::locate(beside(config, path));
     let text = path.to_string_lossy();
     let needs_expansion = text.starts_with(['~', '$', '%']);

@@ -9,6 +9,7 @@ mod location;
 mod monero;
 mod price;
 mod public;
+mod running;
 mod test_modes;
 
 use std::path::Path;

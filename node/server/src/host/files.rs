@@ -154,6 +154,13 @@ pub fn write_new(path: &Path, content: &[u8]) -> io::Result<()> {
     file.finish()
 }
 
+/// Like [`write_new`], for a file that only its owner can access.
+pub fn write_new_private(path: &Path, content: &[u8]) -> io::Result<()> {
+    let mut file = AtomicFile::new(path, PRIVATE)?;
+    file.write_all(content)?;
+    file.finish()
+}
+
 #[cfg(test)]
 mod tests {
     use std::os::unix::fs::{lchown, symlink};

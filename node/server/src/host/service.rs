@@ -71,6 +71,18 @@ pub(crate) fn locate(path: PathBuf) -> PathBuf {
     [path, copy].into_iter().find(|path| File::open(path).is_ok()).unwrap_or(original)
 }
 
+/// Returns the paths of the secrets that differ from the running service's copies. Only root can
+/// compare them.
+pub fn replaced_secrets() -> Vec<String> {
+    let copies = std::fs::read_dir(CREDENTIALS).into_iter().flatten().flatten();
+    let replaced = copies.filter_map(|copy| {
+        let original = Path::new(SECRETS).join(copy.file_name());
+        let differs = std::fs::read(&original).ok()? != std::fs::read(copy.path()).ok()?;
+        differs.then(|| original.display().to_string())
+    });
+    replaced.collect()
+}
+
 /// Runs `systemctl ARGUMENTS raftpool`, which waits until the node listens.
 pub fn systemctl(arguments: &[&str]) -> anyhow::Result<()> {
     let status = Command::new("systemctl").args(arguments).arg(UNIT).status();

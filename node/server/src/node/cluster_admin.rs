@@ -83,6 +83,9 @@ impl ClusterAdmin {
         reporter: Arc<Reporter>,
         coins: NodeCoins,
     ) -> Arc<Self> {
+        if let Some(startup) = &config.startup {
+            reporter.observed.startup.get_or_init(|| startup.clone());
+        }
         let admin = Arc::new(Self {
             raft: raft.clone(),
             reporter,

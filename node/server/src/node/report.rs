@@ -200,7 +200,8 @@ impl Reporter {
         let faults = alarms.into_iter().map(Fault::from).collect();
         let dns = coin.dns.lock().clone();
         let outcomes = Some(coin.outcomes.lock().clone());
-        let gauges = coin.gauges.lock().clone();
+        let mut gauges = coin.gauges.lock().clone();
+        gauges.changed_keys = self.observed.startup.get().map(|startup| startup.changed_keys());
         let delayed_providers = coin.delayed_providers().into_iter().map(Into::into).collect();
         let miner_access = self.miner_access(live, report.serving);
         let health =

@@ -25,6 +25,7 @@ use super::coin::NodeCoins;
 use super::gauges::{SharedGauges, coin_gauges, node_gauges};
 use super::onboarding::NodeGateways;
 use super::outcomes::OutcomeWatch;
+use crate::config::StartupFiles;
 use crate::host::disk::{Level, Space};
 
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -40,6 +41,7 @@ pub(super) struct Observations {
     pub(super) clock_offset_ms: Mutex<Option<i64>>,
     pub(super) notifications: OnceLock<raftpool_notify::Metrics>,
     pub(super) backups: Arc<BackupProblems>,
+    pub(super) startup: OnceLock<Arc<StartupFiles>>,
     pub(super) archive: OnceLock<Arc<NodeArchive>>,
     pub(super) gateways: OnceLock<Arc<NodeGateways>>,
 }
@@ -143,6 +145,9 @@ impl HealthSampler {
             *coin.gauges.lock() = gauges;
         }
         self.sample_outcomes();
+        if let Some(startup) = self.observed.startup.get() {
+            startup.compare();
+        }
     }
 
     fn sample_outcomes(&self) {

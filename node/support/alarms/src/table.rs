@@ -411,6 +411,9 @@ checks! {
     /// No operator would receive an alarm.
     NoChannel "no_channel" => None, Info, Pool, 60 min, Fault, Once, Minutes(2), []
         => "No operator receives alarms";
+    /// A node's configuration or secrets have changed since it started.
+    RestartPending "restart_pending" => None, Info, Node, 60 min, Decision, Once, Minutes(2), []
+        => "Changed files await a restart";
     /// A running node does not serve miners.
     NotServing "not_serving" => None, Warning, Coin, 5 min,
         Fault, Once, Minutes(2), [JobsStopped, DrainedTooLong]

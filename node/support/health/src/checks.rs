@@ -104,6 +104,13 @@ pub fn findings(
     found.all
 }
 
+/// Describes the restart that changed keys or files await, if there are any.
+pub fn restart_summary(changed: &[String]) -> Option<String> {
+    (!changed.is_empty()).then(|| {
+        format!("a restart is pending; changed, but not in effect: {}", changed.join(", "))
+    })
+}
+
 fn pause_finding(reason: &str) -> HealthFinding {
     HealthFinding::new(Alert::PayoutsPaused, None, format!("payouts are paused: {reason}"))
 }
@@ -285,6 +292,9 @@ impl FindingCollector {
         }
         if gauges.stopped_at_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < HOUR_MS) {
             self.add(Alert::NodeStoppedBefore, "had a fatal error or hung within the last hour");
+        }
+        if let Some(summary) = gauges.changed_keys.as_deref().and_then(restart_summary) {
+            self.add(Check::RestartPending, summary);
         }
         if gauges.is_ledger_unreadable {
             self.add(Alert::LedgerUnreadable, "cannot read the ledger");

@@ -136,6 +136,21 @@ impl ClusterStatus {
         self.nodes.iter().filter(|node| !node.is_mining_only)
     }
 
+    /// Returns the keys that await a restart of the responding node, if it can tell.
+    pub fn own_changed_keys(&self) -> Option<&[String]> {
+        self.node(self.node_id)?.vitals.as_ref()?.gauges.changed_keys.as_deref()
+    }
+
+    /// Returns whether there are backups, and no node has tried to copy one off its host. A missing
+    /// backup and a failing copy are findings instead.
+    pub fn lacks_backup_copy(&self) -> bool {
+        let gauges = || self.trusted_nodes().map(|node| Some(&node.vitals.as_ref()?.gauges));
+        // A node without a report may be the one that copies.
+        gauges().all(|it| {
+            it.is_some_and(|it| it.backup_copied_at_ms.is_none() && it.backup_copy_failures == 0)
+        }) && gauges().flatten().any(|it| it.backup_at_ms.is_some())
+    }
+
     /// Returns the findings that affect the cluster's health, each as one line.
     pub fn problem_lines(&self) -> Vec<String> {
         self.findings

@@ -127,6 +127,9 @@ impl HealthFinding {
                 "add or enable a contact of an active operator; see `raftpool help notifications`"
                     .into()
             }
+            _ if self.is(Check::RestartPending) => {
+                format!("run `raftpool config check`{place}, and then restart it")
+            }
             _ if self.is(Check::Recurring) => {
                 "follow the next step in each one's alarm; see `raftpool help health`".into()
             }

@@ -51,7 +51,8 @@ mod service;
 pub use assessment::{Assessment, Mining};
 pub use causes::causes;
 pub use checks::{
-    BACKUP_AGE_MS_MAX, evaluate, findings, mark_recovery, public_health, update_pause,
+    BACKUP_AGE_MS_MAX, evaluate, findings, mark_recovery, public_health, restart_summary,
+    update_pause,
 };
 pub use closure::Closing;
 pub use cluster::{ClusterNode, ClusterStatus, Endpoint, Health, PublicInfo, is_open_phase};

@@ -107,6 +107,9 @@ pub struct Gauges {
     pub stopped_at_ms: Option<u64>,
     /// The node's latest crashes and losses of the cluster; null if it has had none.
     pub interruptions: Option<Episodes>,
+    /// Up to ten configuration keys whose values or files have changed since the node started; null
+    /// if it cannot tell.
+    pub changed_keys: Option<Vec<String>>,
     /// Whether the node cannot read its ledger.
     pub is_ledger_unreadable: bool,
     /// How long the oldest pending notification has been due.

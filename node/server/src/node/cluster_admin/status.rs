@@ -142,6 +142,21 @@ impl ClusterControl for CoinControl {
         raft.is_mining_only(raft.identity().node_id)
     }
 
+    fn compare_files(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {
+            let Some(startup) = self.admin.config.startup.clone() else {
+                return;
+            };
+            let comparison = tokio::task::spawn_blocking(move || startup.compare());
+            // A file system that hangs must not hide the status.
+            if let Ok(Ok(keys)) = tokio::time::timeout(STATUS_CACHE_TTL, comparison).await {
+                self.admin.cached.lock().await.take_if(|(_, statuses)| {
+                    statuses[&self.coin.id].own_changed_keys().is_some_and(|known| known != keys)
+                });
+            }
+        })
+    }
+
     fn status(&self) -> BoxFuture<'_, ClusterStatus> {
         Box::pin(async {
             // A visitor must neither cancel nor delay the survey for which others are waiting.

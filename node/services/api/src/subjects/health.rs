@@ -28,6 +28,8 @@ pub struct PoolHealth {
     pub cluster: ClusterStatus,
     /// Describes each node whose public name is missing or repeated.
     pub public_name_problems: Vec<String>,
+    /// Whether the nodes have backups, and none has tried to copy one off its host.
+    pub lacks_backup_copy: bool,
 }
 
 impl PoolHealth {
@@ -43,6 +45,7 @@ impl PoolHealth {
             are_payouts_delayed,
             delayed_methods: delayed_methods.names(),
             findings,
+            lacks_backup_copy: cluster.lacks_backup_copy(),
             cluster,
             public_name_problems,
         }

@@ -40,6 +40,33 @@ fn voter_that_is_not_replicating_is_a_finding_and_adds_nothing_to_the_majority()
 }
 
 #[test]
+fn changed_files_are_a_note_about_their_node() {
+    let mut report = NodeHealth::default();
+    report.gauges.changed_keys = Some(Vec::new());
+    assert_eq!(findings(&cluster(report.clone()), None, NOW_MS), []);
+    report.gauges.changed_keys = Some(vec!["wallet.url".into()]);
+    let mut status = cluster(report);
+    evaluate(&mut status, None, NOW_MS);
+    let keys = Vec::from_iter(status.findings.iter().map(|finding| finding.key.as_str()));
+    assert_eq!((keys, status.health), (vec!["3/restart_pending"], Health::Healthy));
+    assert_eq!(status.own_changed_keys(), None);
+}
+
+#[test]
+fn backups_lack_a_copy_only_if_every_node_reports_no_attempt() {
+    let lacks =
+        |gauges| cluster(NodeHealth { gauges, ..NodeHealth::default() }).lacks_backup_copy();
+    assert!(lacks(Gauges::default()));
+    assert!(!lacks(Gauges { backup_copied_at_ms: Some(1), ..Gauges::default() }));
+    assert!(!lacks(Gauges { backup_copy_failures: 1, ..Gauges::default() }));
+    let mut status = cluster(NodeHealth::default());
+    status.nodes[2].vitals = None;
+    assert!(!status.lacks_backup_copy());
+    status.nodes = vec![status.nodes[1].clone()];
+    assert!(!status.lacks_backup_copy(), "there is no backup");
+}
+
+#[test]
 fn findings_are_sorted_by_severity() {
     assert_eq!(findings(&cluster(NodeHealth::default()), None, NOW_MS), []);
     let daemon = |healthy, height| Daemon {

@@ -100,7 +100,13 @@ fn screen_health(health: &mut NodeHealth) {
     let mut api_certificate_problems = std::mem::take(&mut gauges.api_certificate_problems);
     api_certificate_problems.truncate(ITEMS_MAX);
     api_certificate_problems.iter_mut().for_each(clean);
+    let mut changed_keys = gauges.changed_keys.take();
+    if let Some(keys) = &mut changed_keys {
+        keys.truncate(ITEMS_MAX);
+        keys.iter_mut().for_each(clean);
+    }
     *gauges = Gauges {
+        changed_keys,
         certificates,
         api_certificate_problems,
         disk_full_in_ms: gauges.disk_full_in_ms,

@@ -17,6 +17,12 @@ pub trait ClusterControl: Send + Sync + 'static {
     /// the other nodes is cached for about a second.
     fn status(&self) -> BoxFuture<'_, ClusterStatus>;
 
+    /// Makes the next status show whether this node's files have changed by now. For operators only,
+    /// because it reads them.
+    fn compare_files(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
+
     /// Returns the open connections of a miner's workers. For operators only, because it queries
     /// every node and the result contains IP addresses.
     fn connections(&self, query: ConnectionsQuery) -> BoxFuture<'_, Connections>;

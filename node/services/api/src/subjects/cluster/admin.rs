@@ -16,6 +16,8 @@ use crate::foundation::node::types::MemberChange;
 use crate::foundation::{At, JsonBody, Problem, QueryParams, parse_body, problem};
 
 pub(crate) async fn status(admin: Admin, _: QueryParams) -> AdminResult<Json<ClusterStatus>> {
+    // A script asks right after it has edited a file.
+    admin.control.compare_files().await;
     Ok(Json(status_of_all_coins(&admin, |_, _| {}).await))
 }
 
