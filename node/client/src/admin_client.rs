@@ -5,6 +5,8 @@
 
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::Context;
@@ -16,7 +18,7 @@ use raftpool_api::node::types::MemberChange;
 use raftpool_api::paths::{self, Get, Post};
 use raftpool_base::error::causes;
 use raftpool_ledger::command::Settings;
-use raftpool_server::config::{Config, environment};
+use raftpool_server::config::{Config, NodeContact, environment};
 use raftpool_server::node::LastStop;
 use raftpool_server::system::user_name;
 use reqwest::{Method, RequestBuilder, Response, Url};
@@ -56,6 +58,8 @@ pub struct AdminClient {
     socket: PathBuf,
     config_file: PathBuf,
     coin: PoolCoin,
+    /// Whether a probe has timed out, if the client gives up after that.
+    has_hung: Option<Arc<AtomicBool>>,
 }
 
 /// A failed admin request.
@@ -81,8 +85,9 @@ pub enum AdminClientError {
     NoResponse {
         socket: PathBuf,
         is_change: bool,
+        /// `None` if the request was not sent, because the node had already hung.
         #[source]
-        source: reqwest::Error,
+        source: Option<reqwest::Error>,
     },
     /// The response does not have the expected format.
     #[error(
@@ -123,22 +128,35 @@ impl AdminClientError {
 }
 
 impl AdminClient {
-    /// Creates a client for the node described by a configuration file.
+    /// Creates a client for the node described by a configuration file, which may have errors in
+    /// other keys than the data directory.
     pub fn from_config_file(config_file: &Path) -> anyhow::Result<Self> {
-        let config = Config::load_without_secrets(config_file, environment()?)?;
-        Self::new(&config, config_file)
+        Self::reaching(NodeContact::read(config_file, environment()?)?, config_file)
     }
 
     /// Creates a client for the node described by `config`, which was read from `config_file`.
     pub fn new(config: &Config, config_file: &Path) -> anyhow::Result<Self> {
-        let socket = config.admin_socket();
+        Self::reaching(config.contact(), config_file)
+    }
+
+    /// Makes all requests fail at once after the node has hung, for a command that continues after
+    /// a failure.
+    #[must_use]
+    pub fn giving_up_after_hang(self) -> Self {
+        Self { has_hung: Some(Arc::default()), ..self }
+    }
+
+    fn reaching(
+        NodeContact { socket, kind }: NodeContact,
+        config_file: &Path,
+    ) -> anyhow::Result<Self> {
         let http = reqwest::Client::builder()
             .unix_socket(socket.as_path())
             .timeout(TIMEOUT)
             .build()
             .context("cannot create the admin socket client")?;
-        let coin = config.raw.default_kind().coin().into();
-        Ok(Self { http, socket, config_file: config_file.into(), coin })
+        let coin = kind.coin().into();
+        Ok(Self { http, socket, config_file: config_file.into(), coin, has_hung: None })
     }
 
     /// Returns a client for the coin that the operator selected. Prints a note to standard error if
@@ -170,6 +188,7 @@ impl AdminClient {
             socket: self.socket.clone(),
             config_file: self.config_file.clone(),
             coin,
+            has_hung: self.has_hung.clone(),
         }
     }
 
@@ -323,6 +342,10 @@ impl AdminClient {
         request: RequestBuilder,
         is_change: bool,
     ) -> Result<Response, AdminClientError> {
+        if self.has_hung.as_ref().is_some_and(|has_hung| has_hung.load(Ordering::Relaxed)) {
+            let socket = self.socket.clone();
+            return Err(AdminClientError::NoResponse { socket, is_change: false, source: None });
+        }
         let response = self.watch(request.send(), is_change).await?;
         if response.status().is_success() {
             return Ok(response);
@@ -350,8 +373,10 @@ impl AdminClient {
                 if let Err(source) = probe.send().await
                     && source.is_timeout()
                 {
-                    let socket = self.socket.clone();
-                    return AdminClientError::NoResponse { socket, is_change, source };
+                    if let Some(has_hung) = &self.has_hung {
+                        has_hung.store(true, Ordering::Relaxed);
+                    }
+                    return self.classify_error(source, is_change);
                 }
             }
         };
@@ -381,7 +406,7 @@ impl AdminClient {
                 AdminClientError::NotRunning { advice: self.advice(), socket }
             }
             Some(ErrorKind::PermissionDenied) => AdminClientError::PermissionDenied(socket),
-            _ => AdminClientError::NoResponse { socket, is_change, source: error },
+            _ => AdminClientError::NoResponse { socket, is_change, source: Some(error) },
         }
     }
 }
@@ -509,10 +534,22 @@ mod tests {
         assert!(error.is_unreachable() && !error.is_outcome_unknown());
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn client_that_gives_up_waits_for_a_hung_node_only_once() {
+        let directory = tempfile::tempdir().unwrap();
+        let socket = directory.path().join("admin.sock");
+        let _never_accepts = tokio::net::UnixListener::bind(&socket).unwrap();
+        let client = client_of(socket).giving_up_after_hang();
+        assert!(is_unresponsive(&client.coins().await.unwrap_err()));
+        let hung_at = tokio::time::Instant::now();
+        assert!(is_unresponsive(&client.for_coin(PoolCoin::default()).coins().await.unwrap_err()));
+        assert_eq!(hung_at.elapsed(), Duration::ZERO);
+    }
+
     fn client_of(socket: PathBuf) -> AdminClient {
         let http = reqwest::Client::builder().unix_socket(socket.as_path()).timeout(TIMEOUT);
         let (config_file, coin) = (PathBuf::new(), PoolCoin::default());
-        AdminClient { http: http.build().unwrap(), socket, config_file, coin }
+        AdminClient { http: http.build().unwrap(), socket, config_file, coin, has_hung: None }
     }
 
     #[test]
