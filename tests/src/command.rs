@@ -43,10 +43,16 @@ fn error_with_code<Arg: AsRef<OsStr> + Debug>(args: &[Arg], code: i32) -> Result
     Ok(String::from_utf8(output.stderr)?)
 }
 
-/// Checks that `text` contains `expected`.
+/// Checks that `text` contains `expected`, which `raftpool status` may have wrapped.
 pub fn ensure_contains(text: &str, expected: &str) -> Result<()> {
-    ensure!(text.contains(expected), "`{expected}` is not in: {text}");
+    let is_found = text.contains(expected) || unwrapped(text).contains(expected);
+    ensure!(is_found, "`{expected}` is not in: {text}");
     Ok(())
+}
+
+/// Joins the lines of each row that `raftpool status` prints.
+pub fn unwrapped(text: &str) -> String {
+    text.replace("\n             ", " ")
 }
 
 /// CLI commands for one node, which need not be running. Its configuration file is inserted between

@@ -21,19 +21,15 @@ mod service;
 mod storage;
 mod wallet_limit;
 
-use std::path::Path;
-
 use raftpool_client::admin_client::AdminClient;
 use raftpool_server::config::{CoinConfig, Config};
 use raftpool_server::finding::{Finding, Severity};
 
+use crate::restart::Restart;
+
 /// Runs all checks and returns the findings, most severe first.
-///
-/// # Errors
-/// Fails if the admin socket client cannot be created.
-pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Result<Vec<Finding>> {
-    let client = AdminClient::new(config, config_file)?;
-    let finished = closure::finished_coins(config, &client).await;
+pub(crate) async fn examine(config: &Config, client: &AdminClient) -> Vec<Finding> {
+    let finished = closure::finished_coins(config, client).await;
     let mut active = config.coins();
     active.retain(|coin| !finished.contains(&coin.kind.coin().name));
     let closed = |name: &String| Finding::fine(name, "closed; it needs no daemon or wallet");
@@ -47,7 +43,7 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
         chains.extend(examine_chain(coin).await);
         chains.extend(price::examine(coin).await);
     }
-    let node = node::examine(&client, &finished, &mut chains).await;
+    let node = node::examine(client, &finished, &mut chains).await;
     let mut findings = host::examine(config);
     if !node.is_running {
         findings.extend(host::examine_for_start(config).await);
@@ -59,23 +55,29 @@ pub(crate) async fn examine(config: &Config, config_file: &Path) -> anyhow::Resu
     for mode in config.raw.test_modes_on_mainnet() {
         findings.push(Finding::problem(&mode.key, mode.problem, mode.advice));
     }
-    findings.extend(accounts::examine(&config.raw));
-    findings.extend(accounts::examine_bot(&config.raw).await);
-    findings.extend(gateways::examine(&config.raw).await);
-    findings.extend(names::examine(config, &client).await);
-    findings.extend(storage::examine(config).await);
-    findings.extend(chains);
-    findings.extend(identity::examine(config, &client, node.is_running).await);
-    findings.extend(wallet_limit::examine(config, &active, &client, node.is_running).await);
+    findings.extend(names::examine(config, client).await);
+    findings.extend(identity::examine(config, client, node.is_running).await);
+    let mut configured = accounts::examine(&config.raw);
+    configured.extend(accounts::examine_bot(&config.raw).await);
+    configured.extend(gateways::examine(&config.raw).await);
+    configured.extend(storage::examine(config).await);
+    configured.extend(chains);
+    configured.extend(wallet_limit::examine(config, &active, client, node.is_running).await);
+    configured.extend(config.upgrade_notes().into_iter().map(|(key, it)| Finding::note(&key, it)));
+    if let Some(summary) = Restart::query(client, &config.file).await.summary() {
+        findings.push(Finding::warning("restart", summary, "restart the node"));
+        configured.iter_mut().for_each(withhold_confirmation);
+    }
+    findings.extend(configured);
     if node.is_running {
-        findings.extend(members::examine(&client).await);
-        findings.extend(public_ports::examine(config, &client).await);
-        findings.extend(regions::examine(&client).await);
+        findings.extend(members::examine(client).await);
+        findings.extend(public_ports::examine(config, client).await);
+        findings.extend(regions::examine(client).await);
     }
     drop_contradicted_probes(&mut findings);
     // The sort is stable, so findings of equal severity stay in startup order.
     findings.sort_by_key(|finding| finding.severity);
-    Ok(findings)
+    findings
 }
 
 /// Checks a coin's daemons and wallet.
@@ -85,6 +87,14 @@ pub(crate) async fn examine_chain(coin: &CoinConfig) -> Vec<Finding> {
         finding.subject = coin.key(&finding.subject);
     }
     findings
+}
+
+/// A check of the files says nothing about a node that started with others.
+fn withhold_confirmation(finding: &mut Finding) {
+    if finding.severity == Severity::Fine {
+        finding.is_note = true;
+        finding.seen.insert_str(0, "after the restart: ");
+    }
 }
 
 /// Remote storage is probed as the invoking user, so root can write where the node cannot.

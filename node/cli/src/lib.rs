@@ -10,6 +10,7 @@
 //! | `arguments`, `amount`, `period`, `operation_id`, `output_file`, `confirmation` | Arguments, parsers and the prompt that several commands share |
 //! | `change` | Tells whether the ledger has applied a change or ignored it |
 //! | `doctor` | Checks a host and a node from outside |
+//! | `restart` | Whether edited files await a restart of the node |
 //! | `wording` | Today's terms for released names |
 
 #![forbid(unsafe_code)]
@@ -29,6 +30,7 @@ mod operation_id;
 mod output_file;
 mod own_address;
 mod period;
+mod restart;
 #[cfg(test)]
 mod testing;
 mod wording;

@@ -1,20 +1,26 @@
 //! `raftpool config`
 
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand, ValueEnum};
+use raftpool_client::admin_client::AdminClient;
 use raftpool_server::config::{
     CERTIFICATES_DIRECTORY, Config, Membership, NewNode, NewWallet, environment, example, reference,
 };
+use raftpool_server::host::files::write_new_private;
 use raftpool_server::host::service;
 use raftpool_server::host::unix_user::NodeUser;
 use raftpool_server::new_pool::Permit;
+use raftpool_server::system::runtime;
 use raftpool_server::terminal::formatting::error_chain;
 use raftpool_store::stored_identity;
+use serde_json::json;
 
 use super::examples;
+use crate::contract::{Report, UsageError};
+use crate::output_file::OutputFile;
+use crate::restart::Restart;
 
 /// Name of the wallet password file, next to the configuration file.
 const PASSWORD_FILE: &str = "wallet-password";
@@ -25,6 +31,9 @@ const CONTAINER_PASSWORD_FILE: &str = "/run/secrets/wallet-password";
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConfigCommand {
     /// Validate a configuration file, including overrides from environment variables
+    ///
+    /// If the node is running, also says whether its configuration or secrets have changed since it
+    /// started, so that a restart is pending.
     #[command(after_help = examples::CONFIG_CHECK)]
     Check {
         /// Configuration file
@@ -40,7 +49,7 @@ pub(crate) enum ConfigCommand {
     /// /etc/raftpool/raftpool.toml, where it replaces the installed example. No other file is
     /// overwritten. With --output, the command also permits the node to create one pool on a new
     /// wallet, and prints the next steps. Otherwise, run `raftpool pool create` before a new pool's
-    /// first start.
+    /// first start. If the file already has this content, nothing changes, and no permit is given.
     #[command(after_help = examples::CONFIG_INIT)]
     Init(Box<InitArgs>),
 }
@@ -96,69 +105,88 @@ pub(crate) struct InitArgs {
     /// /run/secrets/wallet-password, and the site on all interfaces
     #[arg(long, conflicts_with = "output")]
     container: bool,
-    /// Output file; defaults to standard output
-    #[arg(long, short, value_name = "FILE")]
-    output: Option<PathBuf>,
+    /// Output file, which other users cannot read; defaults to -, which is standard output
+    #[arg(long, short, value_name = "FILE", value_parser = OutputFile::parse)]
+    output: Option<OutputFile>,
 }
 
-pub(super) fn execute(command: &ConfigCommand) -> anyhow::Result<ExitCode> {
+pub(super) fn execute(command: &ConfigCommand) -> anyhow::Result<Report> {
     match command {
-        ConfigCommand::Example => print!("{}", example()),
-        ConfigCommand::Reference => print!("{}", reference()),
-        ConfigCommand::Init(arguments) => init(arguments)?,
-        ConfigCommand::Check { config } => check(config)?,
+        ConfigCommand::Example => Ok(Report::new(example(), ())),
+        ConfigCommand::Reference => Ok(Report::new(reference(), ())),
+        ConfigCommand::Init(arguments) => init(arguments),
+        ConfigCommand::Check { config } => check(config),
     }
-    Ok(ExitCode::SUCCESS)
 }
 
-fn check(file: &Path) -> anyhow::Result<()> {
+fn check(file: &Path) -> anyhow::Result<Report> {
     let config = Config::load(file, environment()?)?;
-    if let Some(accounts) = &config.raw.accounts {
+    let raw = &config.raw;
+    if let Some(accounts) = &raw.accounts {
         accounts.read_keys()?;
-        config.raw.transports()?;
+        raw.transports()?;
     }
-    println!(
-        "{} is valid: node {} of a {} pool paying to {}",
+    let (id, pool) = (raw.node.id, &raw.pool);
+    let mut text = format!(
+        "{} is valid: node {id} of a {} pool paying to {}\n",
         file.display(),
-        config.raw.node.id,
-        config.raw.pool.network,
-        config.raw.pool.address,
+        pool.network,
+        pool.address,
     );
-    match &config.raw.cluster {
-        Some(cluster) => println!("the other nodes reach it at {}", cluster.address),
-        None => println!("note: no [cluster] section, so this node runs standalone"),
+    let mut notes = Vec::new();
+    match &raw.cluster {
+        Some(cluster) => text += &format!("the other nodes reach it at {}\n", cluster.address),
+        None => notes.push("no [cluster] section, so this node runs standalone".to_owned()),
     }
-    if config.raw.wallet.is_none() {
-        println!("note: no [wallet] section, so this node sends no payouts");
+    if raw.wallet.is_none() {
+        notes.push("no [wallet] section, so this node sends no payouts".to_owned());
     }
-    for coin in config.coins().iter().skip(1) {
+    notes.extend(config.upgrade_notes().into_iter().map(|(key, note)| format!("{key}: {note}")));
+    let mut coins = Vec::new();
+    for coin in config.coins() {
         let (name, pool) = (&coin.kind.coin().name, &coin.sections.pool);
-        println!("it also mines {name} on {}, paying to {}", pool.network, pool.address);
+        if !coins.is_empty() {
+            text +=
+                &format!("it also mines {name} on {}, paying to {}\n", pool.network, pool.address);
+        }
+        coins.push(json!({"name": name, "network": pool.network, "address": pool.address}));
     }
-    for warning in config.warnings() {
-        println!("warning: {warning}");
-    }
+    let restart = runtime()?.block_on(async {
+        anyhow::Ok(Restart::query(&AdminClient::new(&config, file)?, file).await)
+    })?;
+    notes.extend(restart.summary());
     // The file is still usable, and a failure here would stop a rolling upgrade.
-    for mode in config.raw.test_modes_on_mainnet() {
-        println!("critical: {mode}");
+    let critical = Vec::from_iter(raw.test_modes_on_mainnet().iter().map(ToString::to_string));
+    let warnings = config.warnings();
+    for (label, lines) in [("note", &notes), ("warning", &warnings), ("critical", &critical)] {
+        text.extend(lines.iter().map(|line| format!("{label}: {line}\n")));
     }
-    Ok(())
+    Ok(Report::new(text, restart)
+        .with_field("node_id", id)
+        .with_field("coins", coins)
+        .with_field("notes", notes)
+        .with_field("warnings", warnings)
+        .with_field("critical", critical))
 }
 
-fn init(arguments: &InitArgs) -> anyhow::Result<()> {
-    match (arguments.kind, &arguments.cluster_address, &arguments.wallet) {
+fn init(arguments: &InitArgs) -> anyhow::Result<Report> {
+    let conflict = match (arguments.kind, &arguments.cluster_address, &arguments.wallet) {
         (NodeKind::Single, Some(_), _) => {
-            bail!("cannot use --cluster-address with `single`: use `member` for a cluster node")
+            Some("cannot use --cluster-address with `single`: use `member` for a cluster node")
         }
-        (NodeKind::Edge, _, Some(_)) => {
-            bail!(
-                "cannot use --wallet with `edge`: an edge node sends no payouts; use `member` for \
-                 a node that does"
-            )
-        }
-        _ => {}
+        (NodeKind::Edge, _, Some(_)) => Some(
+            "cannot use --wallet with `edge`: an edge node sends no payouts; use `member` for a \
+             node that does",
+        ),
+        _ => None,
+    };
+    if let Some(conflict) = conflict {
+        bail!(UsageError(conflict.into()));
     }
-    let file = arguments.output.as_deref();
+    let file = match &arguments.output {
+        Some(OutputFile::File(file)) => Some(file.as_path()),
+        Some(OutputFile::Stdout) | None => None,
+    };
     let is_service = file.is_some_and(service::is_config);
     let (state_directory, password_file) = if is_service {
         (service::STATE_DIRECTORY, service::WALLET_PASSWORD)
@@ -186,42 +214,57 @@ fn init(arguments: &InitArgs) -> anyhow::Result<()> {
         }),
     };
     let text = node.to_text(file.unwrap_or(Path::new("configuration")))?;
-    let Some(file) = file else {
-        print!("{text}");
-        return Ok(());
-    };
-    if is_service && raftpool_base::text::read(file).is_ok_and(|text| is_example(&text)) {
-        service::create_directory(&data_directory)?;
-        NodeUser::of(&data_directory)?.replace_config(file, &text)?;
+    match file {
+        Some(file) => write(arguments, file, &text, &data_directory),
+        None => Ok(Report::new(&text, json!({"configuration": text}))),
+    }
+}
+
+fn write(
+    arguments: &InitArgs,
+    file: &Path,
+    text: &str,
+    data_directory: &Path,
+) -> anyhow::Result<Report> {
+    let (shown, is_service) = (file.display().to_string(), service::is_config(file));
+    let details = |has_permit: bool| json!({"file": shown, "is_permit_given": has_permit});
+    let existing = file.is_file().then(|| raftpool_base::text::read(file).ok()).flatten();
+    // No permit either: a script that runs again after the ledger is lost must not get an empty pool.
+    if existing.as_deref() == Some(text) {
+        return Ok(Report::unchanged(&format!("{shown} has this configuration"), details(false)));
+    }
+    if is_service && existing.is_some_and(|text| is_example(&text)) {
+        service::create_directory(data_directory)?;
+        NodeUser::of(data_directory)?.replace_config(file, text)?;
     } else {
-        raftpool_server::host::files::write_new(file, text.as_bytes()).with_context(|| {
-            let shown = file.display();
+        write_new_private(file, text.as_bytes()).with_context(|| {
             format!("cannot write {shown} (an existing file is never overwritten)")
         })?;
     }
+    let data_directory = file.with_file_name("").join(data_directory);
     // The file may be meant for another host or user, so it is of use without the permit.
-    if arguments.kind != NodeKind::Edge
-        && let Err(error) = permit_pool(&file.with_file_name("").join(data_directory), is_service)
-    {
-        eprintln!(
-            "warning: cannot permit a new pool: {}; run `raftpool pool create` before a new pool's \
-             first start",
-            error_chain(&error)
-        );
-    }
-    print_next_steps(arguments, file, is_service);
-    Ok(())
+    let has_permit = arguments.kind != NodeKind::Edge
+        && permit_pool(&data_directory, is_service).unwrap_or_else(|error| {
+            eprintln!(
+                "warning: cannot permit a new pool: {}; run `raftpool pool create` before a new \
+                 pool's first start",
+                error_chain(&error)
+            );
+            false
+        });
+    Ok(Report::changed(next_steps(arguments, file, is_service), details(has_permit)))
 }
 
-fn permit_pool(data_directory: &Path, is_service: bool) -> anyhow::Result<()> {
+/// Returns whether a permit was needed.
+fn permit_pool(data_directory: &Path, is_service: bool) -> anyhow::Result<bool> {
     if stored_identity(data_directory)?.is_some() {
-        return Ok(());
+        return Ok(false);
     }
     service::ensure_mounted(data_directory)?;
     if is_service {
         service::create_directory(data_directory)?;
     }
-    Permit::NewWallet.give(data_directory)
+    Permit::NewWallet.give(data_directory).map(|()| true)
 }
 
 /// Returns whether a configuration is the installed example, whose pool address is empty.
@@ -230,38 +273,44 @@ fn is_example(text: &str) -> bool {
     table.get("pool").and_then(|pool| pool.get("address")?.as_str()) == Some("")
 }
 
-fn print_next_steps(arguments: &InitArgs, file: &Path, is_service: bool) {
+fn next_steps(arguments: &InitArgs, file: &Path, is_service: bool) -> String {
     let (shown, id) = (file.display(), arguments.id);
-    println!("Created {shown}. Next steps:");
+    let mut lines = vec![format!("Created {shown}. Next steps:")];
     if arguments.wallet.is_some() {
         let secret = service::secret_behind(Path::new(service::WALLET_PASSWORD));
         let secret = secret.filter(|_| is_service).unwrap_or(file.with_file_name(PASSWORD_FILE));
-        println!("- write the wallet's RPC password to {}, and keep it private", secret.display());
+        lines.push(format!(
+            "- write the wallet's RPC password to {}, and keep it private",
+            secret.display()
+        ));
     }
     if arguments.kind != NodeKind::Single {
         let directory = file.with_file_name(CERTIFICATES_DIRECTORY);
         let directory = directory.display();
-        println!(
+        lines.push(format!(
             "- issue the node's certificate: `raftpool cluster issue {id} --ca CA --out \
              {directory} --with-ca`"
+        ));
+        lines.push(
+            "- set `miner_host` in [public] to the name at which miners reach this node".into(),
         );
-        println!("- set `miner_host` in [public] to the name at which miners reach this node");
     }
-    println!("- check the setup: `raftpool doctor {shown}`");
-    println!("- start the node: `{}`", service::start_command(file));
+    lines.push(format!("- check the setup: `raftpool doctor {shown}`"));
+    lines.push(format!("- start the node: `{}`", service::start_command(file)));
     let address = arguments.cluster_address.as_deref().unwrap_or_default();
     let add = format!("`raftpool cluster add {id} {address}`");
     match arguments.kind {
         NodeKind::Single => {}
-        NodeKind::Member => println!(
+        NodeKind::Member => lines.push(format!(
             "- if the pool is already running: on one of its nodes, run {add} and then `raftpool \
              cluster promote`\n\
              - if this is the first node of a new pool: run `raftpool cluster init {shown}`\n\
              To add a node to a running pool, `raftpool cluster invite` and `raftpool cluster join` \
              replace this file and all of these steps."
-        ),
-        NodeKind::Edge => println!("- on a cluster member, run {add}; do not promote this node"),
+        )),
+        NodeKind::Edge => lines.push(format!("- on a cluster member, run {add}; do not promote this node")),
     }
+    lines.join("\n")
 }
 
 #[cfg(test)]

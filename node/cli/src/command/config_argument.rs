@@ -11,6 +11,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command, CommandFactory, Parser, ValueHint};
 use raftpool_api::input::trimmed;
 use raftpool_ledger::bans::IpNetwork;
+use raftpool_server::config::renaming_advice;
 use raftpool_server::host::service::CONFIG_FILE;
 use raftpool_server::terminal::output;
 
@@ -204,7 +205,8 @@ impl<'a> Line<'a> {
         found.unwrap_or(&root).clone()
     }
 
-    /// Shows CONFIG as optional in the help and in the usage of an error.
+    /// Shows CONFIG as optional in the help and in the usage of an error, and names the replacement
+    /// of a removed command or flag.
     fn describe(&self, mut error: clap::Error, args: &[OsString]) -> clap::Error {
         let flags = args.iter().take_while(|arg| *arg != "--");
         if let Some(flag) =
@@ -213,6 +215,18 @@ impl<'a> Line<'a> {
         {
             let request = [&["raftpool"], self.names.as_slice(), &[flag]].concat();
             return documented().try_get_matches_from(request).err().unwrap_or(error);
+        }
+        let is_valid = |name: &str| match name.strip_prefix("--") {
+            Some(long) => self.command.get_arguments().any(|arg| arg.get_long() == Some(long)),
+            None => self.command.find_subcommand(name).is_some(),
+        };
+        let unknown =
+            error.get(ContextKind::InvalidSubcommand).or(error.get(ContextKind::InvalidArg));
+        if let Some(advice) = unknown.and_then(|name| renaming_advice(&name.to_string(), is_valid))
+        {
+            error.remove(ContextKind::SuggestedSubcommand);
+            error.remove(ContextKind::SuggestedArg);
+            error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![advice.into()]));
         }
         if takes_config(self.command) && error.get(ContextKind::Usage).is_some() {
             let usage = self.documented().render_usage();

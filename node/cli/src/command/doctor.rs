@@ -1,17 +1,14 @@
 //! `raftpool doctor`
 
-use std::process::ExitCode;
-
 use clap::Args;
+use raftpool_client::admin_client::AdminClient;
 use raftpool_server::config::{Config, environment};
 use raftpool_server::finding::{Severity, format_findings};
 
 use super::examples;
-use crate::arguments::{OutputFormat, QueryArgs};
+use crate::arguments::ConfigArgs;
+use crate::contract::{Exit, Report};
 use crate::doctor::examine;
-
-/// Exit code when the node cannot work or is not working.
-const EXIT_PROBLEM: u8 = 2;
 
 /// Diagnose a running node, or a host before a node starts on it
 ///
@@ -23,19 +20,17 @@ const EXIT_PROBLEM: u8 = 2;
 #[command(after_help = examples::DOCTOR)]
 pub(crate) struct DoctorArgs {
     #[command(flatten)]
-    query: QueryArgs,
+    node: ConfigArgs,
 }
 
-pub(super) async fn execute(DoctorArgs { query: args }: &DoctorArgs) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(&args.node.config, environment()?)?;
-    let findings = examine(&config, &args.node.config).await?;
-    match args.output {
-        OutputFormat::Text => print!("{}", format_findings(&findings)),
-        OutputFormat::Json => println!("{}", serde_json::to_string_pretty(&findings)?),
-    }
-    Ok(match findings.first().map(|finding| finding.severity) {
-        Some(Severity::Problem) => ExitCode::from(EXIT_PROBLEM),
-        Some(Severity::Warning) => ExitCode::FAILURE,
-        _ => ExitCode::SUCCESS,
-    })
+pub(super) async fn execute(DoctorArgs { node }: &DoctorArgs) -> anyhow::Result<Report> {
+    let config = Config::load_without_secrets(&node.config, environment()?)?;
+    let client = AdminClient::new(&config, &node.config)?.giving_up_after_hang();
+    let findings = examine(&config, &client).await;
+    let exit = match findings.first().map(|finding| finding.severity) {
+        Some(Severity::Problem) => Exit::Critical,
+        Some(Severity::Warning) => Exit::Failure,
+        _ => Exit::Success,
+    };
+    Ok(Report::new(format_findings(&findings), &findings).with_exit(exit))
 }

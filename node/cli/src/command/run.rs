@@ -4,7 +4,6 @@ mod diverged;
 mod supervisor;
 
 use std::path::PathBuf;
-use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::Args;
@@ -25,9 +24,6 @@ use super::examples;
 /// The node stores its ledger in the configured data directory, accepts miner connections, serves
 /// the API, settles found blocks and sends payouts. On Ctrl-C or SIGTERM, it moves its miners to
 /// other nodes and shuts down gracefully; a second signal stops it immediately. SIGHUP is ignored.
-///
-/// Exit codes: 0 if the node was stopped or removed from its cluster;
-/// 64 if the configuration is invalid; 1 if the node failed.
 #[derive(Debug, Args)]
 #[command(after_help = examples::RUN)]
 pub(crate) struct RunArgs {
@@ -47,7 +43,7 @@ impl RunArgs {
     }
 }
 
-pub(super) fn execute(args: &RunArgs, load_hooks: TestHooksLoader) -> anyhow::Result<ExitCode> {
+pub(super) fn execute(args: &RunArgs, load_hooks: TestHooksLoader) -> anyhow::Result<()> {
     let mut config = Config::load(&args.config, environment()?)?;
     raftpool_server::log_queue::install().context("cannot start the log thread")?;
     log_as_configured(&config.raw.log)
@@ -97,7 +93,7 @@ async fn serve(
     config: Config,
     load_hooks: TestHooksLoader,
     runtimes: &Runtimes,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<()> {
     // A repair can make the start take hours. Until then a signal ends the process, which is safe.
     let node = supervisor::while_starting(Node::start(config, load_hooks()?, runtimes)).await?;
     let mut stop = ShutdownSignal::listen(args.exit_on_stdin_close)?;
@@ -119,7 +115,7 @@ async fn serve(
     node.shutdown().await;
     result?;
     tracing::info!("stopped");
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 /// Waits for a shutdown request. After a signal, disconnects the miners gracefully, unless a second

@@ -3,14 +3,14 @@
 mod report;
 mod text;
 
-use std::process::ExitCode;
-
 use clap::Args;
+use raftpool_health::Verdict;
 use raftpool_server::system::now_ms;
 
 use super::examples;
-use crate::arguments::{OutputFormat, QueryArgs};
-use report::Report;
+use crate::arguments::ConfigArgs;
+use crate::contract::{Exit, Report};
+use report::PoolReport;
 
 /// Show whether the pool works, its main figures and its problems
 ///
@@ -25,18 +25,16 @@ use report::Report;
 #[command(after_help = examples::STATUS)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
-    query: QueryArgs,
-    /// Print JSON, like `--output json`
-    #[arg(long, conflicts_with = "output")]
-    json: bool,
+    node: ConfigArgs,
 }
 
-pub(super) async fn execute(StatusArgs { query, json }: &StatusArgs) -> anyhow::Result<ExitCode> {
-    let report = Report::collect(&query.node.client()?).await;
-    if *json || query.output == OutputFormat::Json {
-        println!("{}", serde_json::to_string_pretty(&report)?);
-    } else {
-        print!("{}", text::describe(&report, now_ms()));
-    }
-    Ok(ExitCode::from(report.state as u8))
+pub(super) async fn execute(StatusArgs { node }: &StatusArgs) -> anyhow::Result<Report> {
+    let report = PoolReport::collect(&node.client()?.giving_up_after_hang(), &node.config).await;
+    let exit = match report.state {
+        Verdict::Working => Exit::Success,
+        Verdict::NeedsAttention => Exit::Failure,
+        Verdict::Stopped => Exit::Critical,
+        Verdict::Unknown => Exit::Unreachable,
+    };
+    Ok(Report::new(text::describe(&report, now_ms()), &report).with_exit(exit))
 }

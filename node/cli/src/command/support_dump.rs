@@ -10,18 +10,22 @@ mod collect;
 mod pseudonyms;
 mod redact;
 
-use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::io::{IsTerminal, Write};
+use std::path::PathBuf;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::Args;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use raftpool_server::host::files::{AtomicFile, PRIVATE};
+use raftpool_server::host::files::{PRIVATE, write_new_private};
 use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::error_chain;
+use raftpool_server::terminal::output::Output;
+use serde_json::json;
 
 use crate::arguments::ConfigArgs;
+use crate::contract::{Report, UsageError, is_json};
+use crate::output_file::OutputFile;
 use collect::{LogSource, collect};
 use pseudonyms::Pseudonyms;
 use redact::Redactor;
@@ -37,9 +41,10 @@ use redact::Redactor;
 pub(crate) struct SupportArgs {
     #[command(flatten)]
     node: ConfigArgs,
-    /// Output file, which must not exist; defaults to `raftpool-support-TIME.tar.gz`
-    #[arg(long, value_name = "FILE")]
-    output: Option<PathBuf>,
+    /// Output file, which must not exist, or - for standard output; defaults to
+    /// `raftpool-support-TIME.tar.gz`
+    #[arg(long, value_name = "FILE", value_parser = OutputFile::parse)]
+    output: Option<OutputFile>,
     /// Read the last 8 MiB of this log file instead of the systemd journal
     #[arg(long, value_name = "FILE", conflicts_with_all = ["unit", "without_log"])]
     log: Option<PathBuf>,
@@ -51,7 +56,11 @@ pub(crate) struct SupportArgs {
     without_log: bool,
 }
 
-pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<Report> {
+    ensure!(
+        args.output != Some(OutputFile::Stdout) || !(is_json() || std::io::stdout().is_terminal()),
+        UsageError("`--output -` prints a compressed archive: redirect it, and omit --json".into())
+    );
     let log = match (&args.log, args.without_log) {
         (Some(file), _) => LogSource::File(file.clone()),
         (None, true) => LogSource::None,
@@ -59,20 +68,25 @@ pub(super) async fn execute(args: &SupportArgs) -> anyhow::Result<ExitCode> {
     };
     let dump = collect(&args.node.config, &log).await;
     let now_ms = now_ms();
-    let default = || PathBuf::from(format!("raftpool-support-{}.tar.gz", now_ms / 1_000));
-    let file = args.output.clone().unwrap_or_else(default);
+    let default = || OutputFile::File(format!("raftpool-support-{}.tar.gz", now_ms / 1_000).into());
     let names: Vec<String> = dump.names().map(str::to_owned).collect();
-    let missing = dump.missing().to_vec();
-    dump.write(&file, now_ms)?;
-    println!("{} contains {}", file.display(), names.join(", "));
-    for item in missing {
-        println!("not collected: {item}");
-    }
-    println!(
-        "the archive contains no passwords, keys or tokens, and has pseudonyms for wallet, IP and \
-         email addresses; names, labels and reasons are as people entered them"
-    );
-    Ok(ExitCode::SUCCESS)
+    let missing = dump.missing.clone();
+    let mut text = format!("contains {}\n", names.join(", "));
+    text.extend(missing.iter().map(|item| format!("not collected: {item}\n")));
+    text += "the archive contains no passwords, keys or tokens, and has pseudonyms for wallet, IP \
+             and email addresses; names, labels and reasons are as people entered them";
+    let archive = dump.compress(now_ms)?;
+    let OutputFile::File(file) = args.output.clone().unwrap_or_else(default) else {
+        // The error is recorded, and reported when the command ends.
+        let _ = Output.write_all(&archive);
+        eprintln!("the archive {text}");
+        return Ok(Report::none());
+    };
+    write_new_private(&file, &archive)
+        .with_context(|| format!("cannot create {} (the file must not exist)", file.display()))?;
+    let file = file.display().to_string();
+    let details = json!({"file": file, "contents": names, "missing": missing});
+    Ok(Report::new(format!("{file} {text}"), details))
 }
 
 /// The contents of an archive.
@@ -111,25 +125,16 @@ impl Dump {
         }
     }
 
-    /// Returns the items that could not be collected, each with the reason.
-    fn missing(&self) -> &[String] {
-        &self.missing
-    }
-
     fn names(&self) -> impl Iterator<Item = &str> {
         self.files.iter().map(|(name, _)| name.as_str())
     }
 
-    /// Writes the archive to a new file that only its owner can read. Fails if the file exists.
-    fn write(mut self, file: &Path, created_at_ms: u64) -> anyhow::Result<()> {
+    fn compress(mut self, created_at_ms: u64) -> anyhow::Result<Vec<u8>> {
         if !self.missing.is_empty() {
             let lines = self.missing.join("\n") + "\n";
             self.add("missing.txt", lines);
         }
-        let opened = AtomicFile::new(file, PRIVATE).with_context(|| {
-            format!("cannot create {} (the file must not exist)", file.display())
-        })?;
-        let mut archive = tar::Builder::new(GzEncoder::new(opened, Compression::default()));
+        let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));
         for (name, content) in &self.files {
             let mut header = tar::Header::new_gnu();
             header.set_size(content.len() as u64);
@@ -138,7 +143,6 @@ impl Dump {
             let path = format!("raftpool-support/{name}");
             archive.append_data(&mut header, path, content.as_slice())?;
         }
-        let written = archive.into_inner()?.finish()?;
-        written.finish().context("cannot write the archive to disk")
+        Ok(archive.into_inner()?.finish()?)
     }
 }

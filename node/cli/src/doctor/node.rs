@@ -3,8 +3,6 @@
 use raftpool_alarms::{AlarmKind, Alert, Check};
 use raftpool_api::cluster::miner_addresses::public_name_problems;
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus, Health};
-use raftpool_api::dto::enums::DifferenceKind;
-use raftpool_api::payouts::reconcile::Difference;
 use raftpool_api::status::types::Status;
 use raftpool_api::{At, paths};
 use raftpool_client::admin_client::{AdminClient, is_invalid_response, is_not_running};
@@ -12,7 +10,6 @@ use raftpool_client::pool_coin::PoolCoin;
 use raftpool_health::{HealthFinding, Severity, causes};
 use raftpool_server::finding::{self, Finding, error_chain};
 use raftpool_server::host::disk::forecast_text;
-use raftpool_server::terminal::formatting::pluralize;
 
 /// A node holds its load to three quarters of its capacity for as long as it can raise difficulties.
 const VERIFICATION_PERCENT_MAX: u64 = 90;
@@ -37,11 +34,13 @@ pub(super) async fn examine(
             let mut causes = causes(&status);
             // This host's wallet is checked directly.
             causes.retain(|it| !it.is(Check::WalletCheck) || it.node_id != Some(status.node_id));
+            // So is its pending restart.
+            causes.retain(|it| !it.is(Check::RestartPending) || it.node_id != Some(status.node_id));
             for coin in &coins {
                 omit_diagnosed_daemons(&mut causes, status.node_id, coin, chains);
                 withdraw_contradicted_verdicts(&causes, status.node_id, coin, chains);
             }
-            cluster_findings(&status, &causes)
+            cluster_findings(&status, &causes, &coins)
         }
         Err(error) if is_not_running(&error) => {
             let message = "not running; checking the host instead";
@@ -71,7 +70,7 @@ pub(super) async fn examine(
             findings.extend(own.and_then(|node| capacity_finding(node, coin)));
         }
         match client.get(paths::STATUS).await {
-            Ok(At { value: status, .. }) => findings.extend(payout_findings(&status, coin)),
+            Ok(At { value: status, .. }) => findings.extend(payout_progress(&status, coin)),
             Err(error) => {
                 let advice = "check the node's log: it cannot read its ledger";
                 let subject = coin.key("payouts");
@@ -79,7 +78,9 @@ pub(super) async fn examine(
             }
         }
         if let Ok(At { value: accounts, .. }) = client.get(paths::ACCOUNTS).await {
-            findings.extend(accounts.differences.iter().map(|it| difference_finding(it, coin)));
+            // The cluster's findings judge these.
+            let details = accounts.differences.into_iter().map(|difference| difference.detail);
+            findings.extend(details.map(|detail| Finding::note(&coin.key("audit"), detail)));
         }
     }
     // An unreadable ledger is reported above.
@@ -128,14 +129,19 @@ fn withdraw_contradicted_verdicts(
     }
 }
 
-fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Finding> {
+fn cluster_findings(
+    status: &ClusterStatus,
+    causes: &[HealthFinding],
+    coins: &[PoolCoin],
+) -> Vec<Finding> {
     if !status.is_member {
         let message = status.waiting_for.clone();
         let message = message.unwrap_or_else(|| "the node is not a member of a cluster".into());
         let advice = "see `raftpool help clusters`";
         return vec![Finding::warning("cluster", message, advice)];
     }
-    let mut findings: Vec<_> = causes.iter().map(convert_finding).collect();
+    let mut findings: Vec<_> =
+        causes.iter().map(|it| convert_finding(it, status.node_id, coins)).collect();
     findings.extend(disk_findings(status));
     if status.health == Health::Healthy && !causes.iter().any(HealthFinding::is_retrospective) {
         let message = match status.nodes.len() {
@@ -145,7 +151,6 @@ fn cluster_findings(status: &ClusterStatus, causes: &[HealthFinding]) -> Vec<Fin
         findings.push(Finding::fine("cluster", message));
     }
     findings.extend(latency_finding(status));
-    findings.extend(key_finding(status));
     findings.extend(public_name_finding(status));
     findings
 }
@@ -179,30 +184,32 @@ fn disk_findings(status: &ClusterStatus) -> Vec<Finding> {
     texts.map(|text| Finding::note("disk forecast", text)).collect()
 }
 
-fn convert_finding(finding: &HealthFinding) -> Finding {
+/// Presents a finding of the health model. Some are graver here than in `status`, because `doctor`
+/// passes only a node that is ready for real funds and has nothing waiting for its operator.
+fn convert_finding(finding: &HealthFinding, own_id: u64, coins: &[PoolCoin]) -> Finding {
+    let coin = coins.iter().find(|coin| finding.coin.as_ref() == Some(&coin.name));
+    let key = |name: &str| coin.map_or_else(|| name.to_owned(), |coin| coin.key(name));
+    let line = finding.line();
     let advice = match &finding.runbook {
         Some(runbook) => format!("see `raftpool help {runbook}`"),
-        None if finding.is(Check::NoChannel) => finding.next_step(),
+        None if finding.is(Check::NoChannel) || finding.is(Check::RestartPending) => {
+            finding.next_step()
+        }
         None => "run `raftpool cluster status` to see every node".to_owned(),
     };
-    match finding.severity {
-        Severity::Critical => Finding::problem("cluster", finding.line(), &advice),
-        // It is not urgent, but the node is not set up for real funds.
-        Severity::Warning if finding.kind() == Some(AlarmKind::SingleDisk) => {
-            Finding::problem("backup", finding.line(), &advice)
+    match (finding.severity, finding.kind(), finding.alert()) {
+        (Severity::Critical, ..) => Finding::problem("cluster", line, &advice),
+        (_, Some(AlarmKind::SingleDisk), _) => Finding::problem("backup", line, &advice),
+        (_, Some(AlarmKind::AccountsKey), _) if finding.node_id == Some(own_id) => {
+            Finding::problem("accounts", &finding.summary, &advice)
         }
-        Severity::Warning => Finding::warning("cluster", finding.line(), &advice),
-        Severity::Info => Finding::note("status", format!("{}; {advice}", finding.line())),
+        (_, Some(AlarmKind::StrayBlocks), _) => Finding::warning(&key("blocks"), line, &advice),
+        (.., Some(Alert::PayoutsPaused | Alert::ApprovalWanted)) => {
+            Finding::warning(&key("payouts"), line, &advice)
+        }
+        (Severity::Warning, ..) => Finding::warning("cluster", line, &advice),
+        (Severity::Info, ..) => Finding::note("status", format!("{line}; {advice}")),
     }
-}
-
-/// Reports a missing accounts key as a problem. It is only a warning for the cluster, but it
-/// disables part of this node.
-fn key_finding(status: &ClusterStatus) -> Option<Finding> {
-    let own = status.nodes.iter().find(|node| node.id == status.node_id)?;
-    let fault = own.fault(AlarmKind::AccountsKey)?;
-    let advice = "see `raftpool help AccountsKeyMismatch`";
-    Some(Finding::problem("accounts", fault.detail.clone(), advice))
 }
 
 fn public_name_finding(status: &ClusterStatus) -> Option<Finding> {
@@ -222,80 +229,24 @@ fn latency_finding(status: &ClusterStatus) -> Option<Finding> {
     (!times.is_empty()).then(|| Finding::note("latency", format!("round-trip time to {times}")))
 }
 
-fn difference_finding(difference: &Difference, coin: &PoolCoin) -> Finding {
-    let subject = coin.key("audit");
-    if difference.kind == DifferenceKind::Surplus {
-        return Finding::note(&subject, &difference.detail);
-    }
-    let advice = format!("run {}", coin.command("payout reconcile"));
-    Finding::warning(&subject, &difference.detail, &advice)
-}
-
-fn payout_findings(status: &Status, coin: &PoolCoin) -> Vec<Finding> {
-    let (mut findings, subject) = (Vec::new(), coin.key("payouts"));
-    if let Some(reason) = &status.payouts_paused_reason {
-        let advice = match &status.resume_blocker {
-            None => format!("{} shows how to resume payouts", coin.command("payout status")),
-            Some(blocker) => format!(
-                "{}; after a restore, run {}",
-                coin.qualify_commands(blocker),
-                coin.command("payout recover")
-            ),
-        };
-        let message = format!("paused: {reason}");
-        findings.push(Finding::warning(&subject, message, &advice));
-    }
-    let open = Vec::from_iter(status.open_payouts.iter().map(|open| &open.payout.summary));
-    // Alarms are already among the cluster's findings. This shows progress before any alarm is
-    // raised.
-    if let Some(step) = &status.payout_step
-        && !open.is_empty()
-    {
-        let ids: Vec<_> = open.iter().map(|payout| payout.id.to_string()).collect();
-        let message = match ids.as_slice() {
-            [id] => format!("payout {id}: {step}"),
-            _ => format!("payouts {} are open; latest step: {step}", ids.join(", ")),
-        };
-        findings.push(Finding::note(&subject, message));
-    }
-    for payout in open.iter().filter(|payout| payout.awaits_approval) {
-        let advice = format!("run {}", coin.approve_or_reject(payout.id, open.len()));
-        let message = format!("payout {} is awaiting approval", payout.id);
-        findings.push(Finding::warning(&subject, message, &advice));
-    }
-    let strays = status.stray_blocks.unacknowledged;
-    if strays > 0 {
-        let message = format!("the ledger lacks {} of the pool", pluralize(strays, "stray block"));
-        let advice = format!("list them with {}", coin.command("block list-stray"));
-        findings.push(Finding::warning(&coin.key("blocks"), message, &advice));
-    }
-    findings
+/// Shows the progress of open payouts before any alarm is raised.
+fn payout_progress(status: &Status, coin: &PoolCoin) -> Option<Finding> {
+    let step = status.payout_step.as_ref()?;
+    let ids = Vec::from_iter(status.open_payouts.iter().map(|it| it.payout.summary.id.to_string()));
+    let message = match ids.as_slice() {
+        [] => return None,
+        [id] => format!("payout {id}: {step}"),
+        _ => format!("payouts {} are open; latest step: {step}", ids.join(", ")),
+    };
+    Some(Finding::note(&coin.key("payouts"), message))
 }
 
 #[cfg(test)]
 mod tests {
     use raftpool_health::{Gauges, NodeHealth};
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
-
-    fn payout(id: u64, awaits_approval: bool) -> Value {
-        json!({
-            "id": id, "status": "reserved", "nonce": id, "payees": 1, "debit_atomic": "2",
-            "transfer_atomic": "1", "reserved_at_ms": 0, "awaits_approval": awaits_approval,
-            "pool_fee_budget_atomic": "0", "transfers": [], "variants": [], "approvals": [],
-            "approvals_needed": 1, "moved": [],
-        })
-    }
-
-    fn findings(all: &[Value], coin: &PoolCoin) -> Vec<Finding> {
-        let status = json!({
-            "node_id": 1, "leader_id": 1, "term": 1, "is_current": true, "changes": [],
-            "stray_blocks": {"kept": 0, "unacknowledged": 0}, "payout_step": "waiting",
-            "leader_errors": [], "open_payouts": all,
-        });
-        payout_findings(&serde_json::from_value(status).unwrap(), coin)
-    }
 
     #[test]
     fn saturated_verifier_is_not_fine() {
@@ -335,25 +286,14 @@ mod tests {
     }
 
     #[test]
-    fn all_open_payouts_are_listed_and_advice_includes_id() {
-        let all = [payout(3, false), payout(4, true), payout(5, true)];
-        let found = findings(&all, &PoolCoin::sample());
-        let message: Vec<_> = found.iter().map(|finding| finding.seen.as_str()).collect();
-        let expected = [
-            "payouts 3, 4, 5 are open; latest step: waiting",
-            "payout 4 is awaiting approval",
-            "payout 5 is awaiting approval",
-        ];
-        assert_eq!(message, expected);
-        let advice = found[2].advice.as_deref().unwrap();
-        assert!(advice.contains("approve 5 --coin"), "{advice}");
-    }
-
-    #[test]
-    fn advice_omits_id_for_single_payout() {
-        let found = findings(&[payout(3, true)], &PoolCoin::default());
-        assert_eq!(found[0].seen, "payout 3: waiting");
-        let advice = "run `raftpool payout approve` or `raftpool payout reject`";
-        assert_eq!(found[1].advice.as_deref(), Some(advice));
+    fn payout_that_waits_for_an_operator_is_a_warning_about_its_coin() {
+        let coins = [PoolCoin::default(), PoolCoin::sample()];
+        for alert in [Alert::PayoutsPaused, Alert::ApprovalWanted] {
+            let cause = HealthFinding::new(alert, None, "");
+            let cause = HealthFinding { coin: Some(coins[1].name.clone()), ..cause };
+            let found = convert_finding(&cause, 1, &coins);
+            assert_eq!(found.subject, "coins.monero.payouts");
+            assert_eq!(found.severity, finding::Severity::Warning);
+        }
     }
 }

@@ -48,8 +48,13 @@ async fn doctor_checks_running_and_stopped_nodes() -> Result<()> {
     let (findings, _) = run_doctor(&pool, &[("RAFTPOOL__SETTINGS__PPLNS_FEE_BPS", "250")])?;
     ensure!(severity(&findings, "settings")? == "warning");
     pool.node.run_cli(&["payout", "pause"], &["--reason", "an audit"])?;
-    let (findings, code) = run_doctor(&pool, &[])?;
-    ensure!(severity(&findings, "payouts")? == "warning" && code == Some(1), "{findings:?}");
+    // The node caches the status that `doctor` reads.
+    wait::until_ok("the pause is a warning", || async {
+        let (findings, code) = run_doctor(&pool, &[])?;
+        ensure!(severity(&findings, "payouts")? == "warning" && code == Some(1), "{findings:?}");
+        Ok(())
+    })
+    .await?;
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
     let (findings, _) = run_doctor(&pool, &[])?;
@@ -157,7 +162,7 @@ fn config_init_writes_a_valid_file_and_never_overwrites() -> Result<()> {
     ensure!(written.status.success(), "{written:?}");
     ensure_contains(&String::from_utf8(written.stdout)?, "raftpool cluster issue 2")?;
     let before = std::fs::read(file)?;
-    let again = run(&args)?;
+    let again = run(&[&args[..], &["--daemon", "http://127.0.0.1:1"]].concat())?;
     ensure!(!again.status.success() && std::fs::read(file)? == before, "{again:?}");
     ensure_contains(&String::from_utf8(again.stderr)?, "never overwritten")?;
     let checked = run(&["config", "check", file])?;

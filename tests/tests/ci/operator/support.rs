@@ -116,6 +116,9 @@ copy_command = ["false", "--user", "backup:hunter2", "{path}"]
     ensure_contains(&String::from_utf8(overwrite.stderr)?, "the file must not exist")?;
 
     ensure!(pool.stop_node().await, "the node did not stop cleanly");
+    let config = pool.config_file().display().to_string();
+    let piped = run(&["support-dump", &config, "--without-log", "--output", "-"])?;
+    ensure!(piped.status.success() && piped.stdout.starts_with(b"\x1f\x8b"), "{piped:?}");
     let files = dump(&pool, "stopped.tar.gz")?;
     ensure!(!files["log.txt"].contains(&pseudonym), "two archives share a pseudonym");
     for file in ["cluster.json", "metrics.txt"] {

@@ -171,3 +171,16 @@ fn advice_is_completed_only_for_another_file() {
     assert_eq!(note("raftpool doctor /etc/raftpool/raftpool.toml", &advice), None);
     assert_eq!(note("raftpool doctor b.toml", &[advice[0], "raftpool run b.toml"]), None);
 }
+
+#[test]
+fn removed_command_or_flag_names_its_replacement() {
+    for (line, present) in [
+        ("raftpool payout release c 4", "cancel"),
+        ("raftpool token make c", "create"),
+        ("raftpool notice test c", "notification"),
+        ("raftpool cluster issue 1 --with-authority", "--with-ca"),
+    ] {
+        let error = super::parse_installed(line.split(' ')).unwrap_err().to_string();
+        assert!(error.contains(&format!("it was renamed to `{present}`")), "{error}");
+    }
+}

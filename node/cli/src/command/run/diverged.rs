@@ -4,8 +4,6 @@
 //! show only that it is down. Instead, the node does not start, and reports the reason through its
 //! probes and metrics.
 
-use std::process::ExitCode;
-
 use anyhow::Context;
 use axum::Router;
 use axum::http::StatusCode;
@@ -24,7 +22,7 @@ pub(super) async fn serve_probes(
     args: &RunArgs,
     config: &Config,
     last: &LastStop,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<()> {
     let mut stop = ShutdownSignal::listen(args.exit_on_stdin_close)?;
     let file = file_of_last_stop(&config.raw.node.data_directory);
     tracing::error!(
@@ -59,7 +57,7 @@ pub(super) async fn serve_probes(
         served = served => served.context("cannot serve probes")?,
         _ = stop.received() => supervisor::notify_stopping(),
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 /// Creates a router that reports live but not ready. With diagnostics, it also serves the reason, and

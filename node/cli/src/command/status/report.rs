@@ -1,5 +1,7 @@
 //! Collects the node's reports into the result of `raftpool status`, which is also its JSON output.
 
+use std::path::Path;
+
 use raftpool_api::cluster::types::{ClusterNode, ClusterStatus};
 use raftpool_api::dto::Decimal;
 use raftpool_api::paths;
@@ -11,8 +13,10 @@ use raftpool_health::{Closing, Gauges, Offer, Problem, Service, Verdict, problem
 use raftpool_server::terminal::formatting::error_chain;
 use serde::Serialize;
 
+use crate::restart::Restart;
+
 #[derive(Default, Serialize)]
-pub(super) struct Report {
+pub(super) struct PoolReport {
     pub(super) state: Verdict,
     /// Why the state is unknown.
     pub(super) error: Option<String>,
@@ -24,6 +28,8 @@ pub(super) struct Report {
     /// The newest backup that was copied off its node.
     pub(super) backup_copied_at_ms: Option<u64>,
     pub(super) problems: Vec<Problem>,
+    #[serde(flatten)]
+    pub(super) restart: Restart,
 }
 
 #[derive(Serialize)]
@@ -88,15 +94,17 @@ pub(super) struct LedgerFigures {
     pub(super) payouts: PayoutState,
 }
 
-impl Report {
+impl PoolReport {
     /// A failure is part of the report, because a script expects one in any case.
-    pub(super) async fn collect(client: &AdminClient) -> Self {
+    pub(super) async fn collect(client: &AdminClient, config_file: &Path) -> Self {
         let failed = |error| Self { error: Some(error_chain(&error)), ..Self::default() };
-        Self::query(client).await.unwrap_or_else(failed)
+        Self::query(client, config_file).await.unwrap_or_else(failed)
     }
 
-    async fn query(client: &AdminClient) -> anyhow::Result<Self> {
-        let cluster = client.get(paths::CLUSTER).await?;
+    async fn query(client: &AdminClient, config_file: &Path) -> anyhow::Result<Self> {
+        let mut cluster = client.get(paths::CLUSTER).await?;
+        let restart = Restart::of(&cluster, config_file);
+        restart.amend(&mut cluster);
         // The findings say why the ledger, which lists the coins, cannot be read.
         let listed = client.coins().await.unwrap_or_else(|_| vec![client.coin().clone()]);
         let problems = problems(&cluster);
@@ -119,6 +127,7 @@ impl Report {
             backup_at_ms: gauges(&cluster).filter_map(|it| it.backup_at_ms).max(),
             backup_copied_at_ms: gauges(&cluster).filter_map(|it| it.backup_copied_at_ms).max(),
             problems,
+            restart,
         })
     }
 }

@@ -10,12 +10,12 @@ use raftpool_health::{Problem, Severity};
 use raftpool_ledger::sales::provider_title;
 use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 
-use super::report::{CoinReport, NodeLoad, NodeReport, Report, ShareFigures};
+use super::report::{CoinReport, NodeLoad, NodeReport, PoolReport, ShareFigures};
 
-const COLUMNS: usize = 100;
+const COLUMNS: usize = 80;
 const LABEL_COLUMNS: usize = 13;
 
-pub(super) fn describe(report: &Report, now_ms: u64) -> String {
+pub(super) fn describe(report: &PoolReport, now_ms: u64) -> String {
     if let Some(error) = &report.error {
         return format!("The pool's state is unknown.\n\n{}", row("Problem", error));
     }
@@ -52,7 +52,7 @@ fn verdict(CoinReport { coin, service, serving_node_ids, closure, .. }: &CoinRep
     };
     let verdict = match (service.is_mining_stopped, service.are_payouts_delayed) {
         _ if service.is_cut_off && serving_node_ids.is_empty() => {
-            "THIS NODE IS CUT OFF, and cannot tell whether the pool works. Check another node."
+            "THIS NODE IS CUT OFF, and cannot tell whether the pool works. Try another node."
         }
         _ if service.is_cut_off => "THIS NODE IS CUT OFF, but miners can mine on other nodes.",
         _ if outstanding == Some(&None) => {
@@ -221,7 +221,7 @@ fn next_payout(coin: &CoinReport, payouts: &PayoutState, now_ms: u64) -> String 
     if miners == 0 { when } else { format!("{when}: {due}") }
 }
 
-fn nodes(report: &Report) -> String {
+fn nodes(report: &PoolReport) -> String {
     if report.nodes.is_empty() {
         return "this node is not a member of a cluster yet".to_owned();
     }
@@ -240,7 +240,7 @@ fn nodes(report: &Report) -> String {
     }
 }
 
-fn backup(report: &Report, now_ms: u64) -> String {
+fn backup(report: &PoolReport, now_ms: u64) -> String {
     let Some(at_ms) = report.backup_at_ms else {
         return "none".to_owned();
     };
@@ -276,7 +276,13 @@ fn hashrate(hashes_per_second: u64) -> String {
 /// Formats a label and its text, which wraps between words and may come from a daemon or wallet.
 fn row(label: &str, text: &str) -> String {
     let mut lines: Vec<String> = Vec::new();
-    for word in sanitize(text).split_whitespace() {
+    // A command stays on one line, so that it can be pasted.
+    let (text, mut is_code) = (sanitize(text), false);
+    let words = text.split(|character: char| {
+        is_code ^= character == '`';
+        character.is_whitespace() && !is_code
+    });
+    for word in words.filter(|word| !word.is_empty()) {
         match lines.last_mut() {
             Some(line) if LABEL_COLUMNS + line.len() + word.len() < COLUMNS => {
                 *line = format!("{line} {word}");

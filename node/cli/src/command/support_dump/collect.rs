@@ -66,7 +66,12 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
     let config = variables.and_then(|found| Config::load_without_secrets(config_file, found));
     match config {
         Ok(config) => {
-            add_node_info(&mut dump, &config, config_file).await;
+            match AdminClient::new(&config, config_file) {
+                Ok(client) => {
+                    add_node_info(&mut dump, &config, &client.giving_up_after_hang()).await
+                }
+                Err(error) => dump.try_add::<String>("node", Err(error)),
+            }
             for (_, file) in config.raw.secret_files() {
                 redaction.remember_file(&read_lossy(&file).unwrap_or_default());
             }
@@ -82,16 +87,13 @@ pub(super) async fn collect(config_file: &Path, log: &LogSource) -> Dump {
     dump
 }
 
-async fn add_node_info(dump: &mut Dump, config: &Config, config_file: &Path) {
-    let directory = &config.raw.node.data_directory;
-    dump.add("data-directory.txt", listing(directory));
-    let findings = doctor::examine(config, config_file).await;
-    dump.try_add("findings.json", findings.and_then(|found| pretty(&found)));
-    match AdminClient::new(config, config_file) {
-        Ok(client) => add_responses(dump, &client).await,
-        Err(error) => dump.try_add::<String>("admin socket responses", Err(error)),
-    }
-    dump.try_add("metrics.txt", metrics(config).await);
+async fn add_node_info(dump: &mut Dump, config: &Config, client: &AdminClient) {
+    dump.add("data-directory.txt", listing(&config.raw.node.data_directory));
+    // In parallel, because a hung node makes both wait.
+    let metrics = tokio::spawn(metrics(config.raw.health.listen.unwrap_or(config.raw.api.listen)));
+    dump.try_add("findings.json", pretty(&doctor::examine(config, client).await));
+    add_responses(dump, client).await;
+    dump.try_add("metrics.txt", metrics.await.unwrap_or_else(|error| Err(error.into())));
 }
 
 /// Adds the node's raw responses from its admin socket.
@@ -128,8 +130,7 @@ fn pretty(value: &impl serde::Serialize) -> anyhow::Result<String> {
     Ok(serde_json::to_string_pretty(value)? + "\n")
 }
 
-async fn metrics(config: &Config) -> anyhow::Result<String> {
-    let listen = config.raw.health.listen.unwrap_or(config.raw.api.listen);
+async fn metrics(listen: SocketAddr) -> anyhow::Result<String> {
     let url = format!("http://{}/metrics", connect_address(listen));
     let client = raftpool_server::system::local_http_client().timeout(METRICS_TIMEOUT).build()?;
     let response = client.get(url).send().await?.error_for_status()?;

@@ -146,7 +146,7 @@ async fn a_coin_without_daemons_is_one_problem_and_leaves_the_other_working() ->
     let verdicts = "xelis        Miners can mine, and payouts are running.\n\
                     other        MINERS CANNOT MINE, and PAYOUTS ARE DELAYED.\n";
     ensure!(code == 2 && printed.starts_with(verdicts), "{printed}");
-    ensure!(printed.lines().all(|line| line.len() <= 100), "{printed}");
+    ensure!(printed.lines().all(|line| line.len() <= 80), "{printed}");
     ensure!(printed.matches("-> ").count() == 1, "{printed}");
     let words = Vec::from_iter(printed.split_whitespace()).join(" ");
     ensure_contains(&words, "CRITICAL node 1: Other: daemon local is not in use: no response yet")?;

@@ -197,7 +197,7 @@ impl Fixture {
         wait::until_ok("the status of the pool's name", || async {
             let printed = self.run(host, &["status"], &[]).await?;
             ensure_contains(&printed, "can mine")?;
-            ensure!(printed.contains(UNLISTED) == is_expected, "{printed}");
+            ensure!(ensure_contains(&printed, UNLISTED).is_ok() == is_expected, "{printed}");
             Ok(())
         })
         .await

@@ -17,7 +17,7 @@ async fn isolated_node_claims_nothing_about_the_pool() -> Result<()> {
     let node = MockNode::start()?;
     node.expect(cluster, Experience::CutOff, Some("InsufficientMembers"))?;
     let expected = "\
-THIS NODE IS CUT OFF, and cannot tell whether the pool works. Check another node.
+THIS NODE IS CUT OFF, and cannot tell whether the pool works. Try another node.
 
 Nodes        1 of 3 reachable from this node; no leader is known
 ";
