@@ -106,6 +106,8 @@ pub enum AdminClientError {
         status: u16,
         title: String,
         detail: String,
+        /// Whether the node proposed a change, and timed out or stopped before it knew the outcome.
+        may_be_applied: bool,
     },
 }
 
@@ -114,7 +116,7 @@ impl AdminClientError {
     pub fn is_outcome_unknown(&self) -> bool {
         matches!(
             self,
-            Self::NoResponse { is_change: true, .. } | Self::Rejected { status: 504, .. }
+            Self::NoResponse { is_change: true, .. } | Self::Rejected { may_be_applied: true, .. }
         )
     }
 
@@ -353,6 +355,7 @@ impl AdminClient {
         let problem: ProblemBody = self.watch(response.json(), is_change).await?;
         Err(AdminClientError::Rejected {
             status: problem.status,
+            may_be_applied: is_change && (problem.status == 504 || problem.code == "node_stopped"),
             title: problem.title,
             detail: self.coin.qualify_commands(&problem.detail),
         })
