@@ -39,6 +39,34 @@ fn reserve(ledger: &TestLedger) -> Reserve {
     ledger.view().reserve().unwrap().unwrap()
 }
 
+/// A risk of 0.1 % at a fee of 2 % needs ln(1,000) / 0.04 = 172.69 rewards, and 5 rewards have a
+/// risk of exp(-0.2) = 81.87 %.
+#[test]
+fn reserve_is_assessed_before_its_first_share_and_not_after_the_coin_closes() {
+    let mut ledger = TestLedger::before_version_3();
+    ledger.apply_ok(finalize_at(COMMAND_VERSION, 1));
+    ledger.apply_ok(change_settings(Settings {
+        pps_offered: true,
+        pps_fee_bps: 200,
+        reserve_ruin_per_million: 1_000,
+        ..sample_settings()
+    }));
+    ledger.apply_ok(move_funds(Account::Deposits, Account::Reserve, 5 * REWARD));
+    assert!(reserve(&ledger).is_income_unknown);
+
+    let share = Share { expected_reward_atomic: REWARD, ..sample_share("a", 1, 100) };
+    ledger.apply_ok(record_block(block_hash(1), 1, share));
+    let low = ledger.view().reserve_in_use().unwrap().unwrap();
+    assert_eq!((low.level, low.is_income_unknown), (ReserveLevel::Low, false));
+    assert_eq!(low.required_atomic.unwrap() * 100 / REWARD, 17_269);
+    assert_eq!(low.ruin_per_million / 100, 8_187);
+    assert_eq!(reserve(&ledger), low);
+
+    ledger.apply_ok(raftpool_ledger::testing::close_coin(true));
+    assert_eq!(ledger.view().reserve().unwrap(), None);
+    assert_eq!(ledger.view().reserve_in_use().unwrap().unwrap().level, ReserveLevel::Safe);
+}
+
 #[test]
 fn one_orphan_leaves_a_funded_reserve_safe() {
     let reserve = reserve(&mined(COMMAND_VERSION, 41, |height| height == 41));

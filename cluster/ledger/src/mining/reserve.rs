@@ -21,7 +21,7 @@ use crate::accounting::fees::set_aside_bps;
 use crate::storage::arithmetic::WHOLE_BPS;
 use crate::storage::error::CommandError;
 use crate::storage::key;
-use crate::storage::reader::{LedgerView, Result as ViewResult};
+use crate::storage::reader::LedgerView;
 use crate::storage::record::load;
 use crate::storage::state::{StateError, StateRead};
 use crate::storage::version::Rule;
@@ -66,30 +66,35 @@ pub struct Reserve {
     /// Ledger time at which the reserve was last exhausted or recovered, or 0 if it was never
     /// exhausted.
     pub changed_at_ms: u64,
-    /// Expected block income as of the latest share, or 0 before the first share.
+    /// Expected block income as of the latest share, or an estimate before the first share.
     pub expected_income_atomic: u64,
+    /// Whether no block reward is known yet. The required balance is then only the floor, and a risk
+    /// below certainty says nothing.
+    pub is_income_unknown: bool,
     /// Number of final blocks used to compute the required balance. With fewer than
     /// [`INCOMES_MIN`], the expected income is used instead.
     pub blocks: u64,
 }
 
-/// Computes the status of the reserve.
-pub(crate) fn read(state: &dyn StateRead, settings: &Settings) -> Result<Reserve, StateError> {
-    assess(state, settings, load(state, &key::reserve())?.unwrap_or_default())
-}
-
+/// Computes the status of the reserve. `estimate` gives the expected income before the first share,
+/// and has no effect on whether the reserve is exhausted.
 pub(crate) fn assess(
     state: &dyn StateRead,
     settings: &Settings,
-    reserve_state: row::Reserve,
+    estimate: impl FnOnce() -> Result<u64, StateError>,
 ) -> Result<Reserve, StateError> {
+    let reserve_state = load(state, &key::reserve())?.unwrap_or_default();
+    let expected_income_atomic = match reserve_state.expected_income_atomic {
+        0 => estimate()?,
+        known_atomic => known_atomic,
+    };
     let accounts = load(state, &key::accounts())?.unwrap_or_default();
     let held = accounts.amounts.get(&Account::Reserve.into());
     let held_atomic = held.map_or(0, |held| held.unsigned_abs());
     let incomes = load(state, &key::reserve_incomes())?.unwrap_or_default();
     let funds = LedgerView::new(state).own_funds()?;
     let spendable = above_floor_atomic(settings, funds.spendable_atomic(Account::Reserve));
-    let swing = weighted_income(&incomes.amounts_atomic, reserve_state.expected_income_atomic);
+    let swing = weighted_income(&incomes.amounts_atomic, expected_income_atomic);
     let margin = margin_per_million(&incomes, lowest_fee_bps(settings));
     let required = required_atomic(swing, margin, settings.reserve_ruin_per_million);
     // Only a PPS or FPPS share updates the record, and none arrives while the reserve is exhausted.
@@ -110,7 +115,9 @@ pub(crate) fn assess(
         ruin_per_million: ruin_per_million(spendable, swing, margin),
         level,
         changed_at_ms: reserve_state.changed_at_ms,
-        expected_income_atomic: reserve_state.expected_income_atomic,
+        expected_income_atomic,
+        is_income_unknown: expected_income_atomic == 0
+            && incomes.amounts_atomic.len() < INCOMES_MIN,
         blocks: u64::try_from(incomes.amounts_atomic.len()).unwrap_or(u64::MAX),
     })
 }
@@ -207,34 +214,6 @@ fn lowest_fee_bps(settings: &Settings) -> u32 {
     let offered = offered.into_iter().filter(|(is_offered, _)| *is_offered);
     let fee_bps = offered.map(|(_, fee_bps)| fee_bps).min().unwrap_or(0);
     fee_bps * (WHOLE_BPS - set_aside_bps(settings)) / WHOLE_BPS
-}
-
-/// Reserve queries.
-impl LedgerView<'_> {
-    /// Returns the status of the reserve, or `None` before the first `ChangeSettings`.
-    pub fn reserve(&self) -> ViewResult<Option<Reserve>> {
-        let settings = self.settings()?;
-        let reserve = settings.map(|settings| read(self.state, &settings));
-        reserve.transpose()
-    }
-
-    /// Returns the status of the reserve if PPS or FPPS is offered, or if it has a balance.
-    pub fn reserve_in_use(&self) -> ViewResult<Option<Reserve>> {
-        let Some(settings) = self.settings()? else {
-            return Ok(None);
-        };
-        let reserve = read(self.state, &settings)?;
-        if settings.pps_offered || settings.fpps_offered {
-            return Ok(Some(reserve));
-        }
-        // No share draws on it, so it cannot run out.
-        Ok((reserve.held_atomic > 0).then_some(Reserve {
-            required_atomic: Some(0),
-            ruin_per_million: 0,
-            level: ReserveLevel::Safe,
-            ..reserve
-        }))
-    }
 }
 
 #[cfg(test)]

@@ -1052,9 +1052,9 @@ impl Model {
             view.reserve().unwrap().is_some_and(|reserve| reserve.level >= ReserveLevel::Exhausted);
         let settings = self.settings.clone().unwrap_or_default();
         let spendable = self.accounts.reserve.saturating_sub(settings.reserve_floor_atomic);
-        let is_empty = spendable == 0 && (settings.pps_offered || settings.fpps_offered);
+        let is_used = (settings.pps_offered || settings.fpps_offered) && !view.is_closed().unwrap();
         let is_refilling = self.pps.is_exhausted && spendable < 10 * self.pps.income;
-        assert_eq!(is_exhausted, is_empty || is_refilling);
+        assert_eq!(is_exhausted, is_used && (spendable == 0 || is_refilling));
     }
 
     fn compare_block_delays(&self, view: &LedgerView<'_>) {

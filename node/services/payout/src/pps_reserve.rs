@@ -1,6 +1,5 @@
 //! Alarms for the level of the PPS and FPPS reserve.
 
-use raftpool_ledger::command::Settings;
 use raftpool_ledger::reserve::{Reserve, ReserveLevel};
 
 use crate::alarm::{AlarmKind, Alarms};
@@ -16,16 +15,9 @@ const STOPPED: &str = "the PPS and FPPS reserve is exhausted and PPLNS is not of
     and FPPS miners are disconnected: add funds to the reserve, or offer PPLNS";
 
 /// Raises or clears the reserve alarms according to the current level.
-pub(crate) fn update_alarms(
-    alarms: &Alarms,
-    settings: &Settings,
-    reserve: Option<Reserve>,
-    now_ms: u64,
-) {
-    let is_offered = settings.pps_offered || settings.fpps_offered;
-    let level = reserve.filter(|_| is_offered).map(|reserve| reserve.level);
+pub(crate) fn update_alarms(alarms: &Alarms, reserve: Option<Reserve>, now_ms: u64) {
     let has_margin = reserve.is_some_and(|reserve| reserve.required_atomic.is_some());
-    let (kind, detail) = match level {
+    let (kind, detail) = match reserve.map(|reserve| reserve.level) {
         None | Some(ReserveLevel::Safe) => {
             alarms.clear(AlarmKind::ReserveLow);
             return alarms.clear(AlarmKind::ReserveExhausted);

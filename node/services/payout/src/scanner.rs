@@ -89,7 +89,7 @@ impl Scanner {
         })?;
         self.update_stray_alarm(strays.unacknowledged)?;
         let settings = settings.ok_or(WaitReason::NoSettings)?;
-        crate::pps_reserve::update_alarms(&self.alarms, &settings, reserve, self.ctx.now_ms());
+        crate::pps_reserve::update_alarms(&self.alarms, reserve, self.ctx.now_ms());
         crate::luck::update_alarm(&self.ctx, &self.alarms)?;
         let identity =
             self.ctx.check_identity(&settings.network, &settings.pool_address, &self.alarms);

@@ -106,7 +106,7 @@ impl LedgerView<'_> {
             return Ok(None);
         };
         let is_reserve_exhausted = (settings.pps_offered || settings.fpps_offered)
-            && reserve::read(self.state, &settings)?.level >= ReserveLevel::Exhausted;
+            && reserve::assess(self.state, &settings, || Ok(0))?.level >= ReserveLevel::Exhausted;
         let network_fees_atomic =
             if settings.fpps_offered { network::average_fees_atomic(self.state)? } else { 0 };
         let has_rates = self.has_rule(Rule::JobTerms)?;

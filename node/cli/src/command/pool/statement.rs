@@ -82,7 +82,12 @@ pub(super) fn statement(
 /// Formats the reserve's risk of depletion and the audit's differences.
 fn warnings(response: &AccountsAndReserve, coin: &PoolCoin) -> String {
     let mut text = String::new();
-    if let Some(reserve) = &response.reserve {
+    if let Some(reserve) = &response.reserve
+        && reserve.is_income_unknown
+        && reserve.ruin_per_million == 0
+    {
+        text += "\nPPS and FPPS reserve: its risk is unknown until the first block reward\n";
+    } else if let Some(reserve) = &response.reserve {
         let required = match reserve.required_atomic {
             None => "no amount is sufficient, because blocks earn no more than shares are paid"
                 .to_owned(),

@@ -5,7 +5,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{
     Account, BatchId, ChangeSettings, CreditShares, Scheme, Settings, Share,
 };
-use raftpool_ledger::testing::{Fault, move_funds};
+use raftpool_ledger::testing::{Fault, move_funds, record_block, sample_share};
 use raftpool_ledger::view::{NetworkFees, NetworkSample};
 use raftpool_ledger::{Cluster, Outcome};
 use raftpool_payout::testing::Scanner;
@@ -318,4 +318,23 @@ async fn low_or_exhausted_reserve_raises_alarm() {
     change(offers(false, true));
     scanner.step().await;
     assert_eq!(scanner.alarms(), []);
+}
+
+#[tokio::test]
+async fn small_reserve_raises_alarm_before_its_first_share() {
+    let fixture = PayoutFixture::with(Settings {
+        pps_offered: true,
+        pps_fee_bps: 200,
+        reserve_ruin_per_million: 1_000,
+        ..settings()
+    });
+    let share = Share { expected_reward_atomic: 650, ..sample_share(&miner(1), 1, 10) };
+    assert!(!matches!(fixture.propose(record_block([1; 32], 1, share)), Outcome::Rejected(_)));
+    // The alarm ends at 1.5 times ln(1,000) / 0.04 rewards, which is 259.04.
+    for (deposit_atomic, is_low) in [(259 * 650, true), (650, false)] {
+        fixture.propose(move_funds(Account::Deposits, Account::Reserve, deposit_atomic));
+        let mut scanner = fixture.scanner();
+        scanner.step().await;
+        assert_eq!(scanner.alarms().contains(&AlarmKind::ReserveLow), is_low);
+    }
 }

@@ -54,6 +54,7 @@ impl Reserve {
             required_atomic: reserve.required_atomic.map(Decimal::from),
             ruin_per_million: reserve.ruin_per_million,
             expected_income_atomic: reserve.expected_income_atomic.into(),
+            is_income_unknown: reserve.is_income_unknown,
             blocks: reserve.blocks,
             changed_at_ms: (reserve.changed_at_ms > 0).then_some(reserve.changed_at_ms),
         }))

@@ -150,8 +150,13 @@ pub struct Reserve {
     pub required_atomic: Option<Decimal>,
     /// Probability that the balance above the floor is ever exhausted, in millionths.
     pub ruin_per_million: u32,
-    /// Expected income from a block, as of the latest share.
+    /// Expected income from a block, as of the latest PPS or FPPS share. Before the first, it is the
+    /// latest known block reward.
     pub expected_income_atomic: Decimal,
+    /// Whether no block reward is known yet. The required balance, a risk below certainty and the
+    /// level "safe" then say nothing.
+    #[serde(default)]
+    pub is_income_unknown: bool,
     /// Number of final blocks on which the required reserve is based. With fewer than 20, it is
     /// based on the expected income instead.
     pub blocks: u64,

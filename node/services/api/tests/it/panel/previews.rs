@@ -263,6 +263,12 @@ async fn a_change_of_the_reserve_gives_its_size_and_risk_before_and_after() -> R
     funded.assert_says("from 0.0000% to 1.831");
     assert!(funded.preview["acknowledgement"].is_null());
     funded.confirm("ok").await?;
+    // Nobody has mined PPS yet.
+    let finance = fixture.read("/accounts").await?["reserve"].take();
+    assert_eq!(finance["level"], "low");
+    assert_eq!(crate::support::decimal(&finance["required_atomic"])? / 1_000_000, 17_269);
+    assert_eq!(finance["ruin_per_million"].as_u64().map(|it| it / 10), Some(1_831));
+    assert_eq!(fixture.pool.json("/api/v1/reserve").await?["reserve"], finance);
 
     fixture.require_approvals(true)?;
     let cheap = review(&fixture, json!({"pps_fee_bps": 20})).await?;

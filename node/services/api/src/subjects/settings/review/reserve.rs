@@ -16,9 +16,9 @@ pub(super) fn review(
 ) -> Result<Consequences, StateError> {
     let current = before.settings()?.unwrap_or_default();
     let proposed = after.settings()?.unwrap_or_default();
-    let (old, new) = (before.reserve_forecast()?, after.reserve_forecast()?);
+    let (old, new) = (before.reserve()?, after.reserve()?);
     let currency = after.currency()?;
-    let held_atomic = after.reserve()?.map_or(0, |it| it.held_atomic);
+    let held_atomic = after.reserve_in_use()?.map_or(0, |it| it.held_atomic);
     let mut review = Consequences::default();
     let floor_atomic = proposed.reserve_floor_atomic;
     if floor_atomic > current.reserve_floor_atomic && floor_atomic >= held_atomic {
@@ -41,6 +41,7 @@ pub(super) fn review(
         risk(new),
         currency.amount(held_atomic),
         match new.map(|it| it.level) {
+            Some(ReserveLevel::Safe) if is_unknown(new) => "may not be enough",
             None | Some(ReserveLevel::Safe) => "is enough",
             Some(ReserveLevel::Low) => "raises an alarm",
             Some(ReserveLevel::Exhausted) => "is exhausted, so such work is credited under PPLNS",
@@ -82,7 +83,7 @@ fn is_default_funded(settings: &Settings) -> bool {
 fn required(currency: Currency, reserve: Option<Reserve>) -> String {
     match reserve.map_or(Some(0), |it| it.required_atomic) {
         None => "more than any amount".to_owned(),
-        Some(_) if reserve.is_some_and(lacks_rewards) => {
+        Some(_) if is_unknown(reserve) => {
             "an amount that depends on the first block reward".to_owned()
         }
         Some(atomic) => currency.amount(atomic).to_string(),
@@ -91,14 +92,14 @@ fn required(currency: Currency, reserve: Option<Reserve>) -> String {
 
 fn risk(reserve: Option<Reserve>) -> String {
     let per_million = reserve.map_or(0, |it| it.ruin_per_million);
-    if per_million < CERTAIN_PER_MILLION && reserve.is_some_and(lacks_rewards) {
+    if per_million < CERTAIN_PER_MILLION && is_unknown(reserve) {
         return "unknown".to_owned();
     }
     format!("{}.{:04}%", per_million / 10_000, per_million % 10_000)
 }
 
-fn lacks_rewards(reserve: Reserve) -> bool {
-    reserve.expected_income_atomic == 0 && reserve.blocks == 0
+fn is_unknown(reserve: Option<Reserve>) -> bool {
+    reserve.is_some_and(|it| it.is_income_unknown)
 }
 
 #[cfg(test)]
@@ -116,6 +117,7 @@ mod tests {
             level: ReserveLevel::Safe,
             changed_at_ms: 0,
             expected_income_atomic: 0,
+            is_income_unknown: true,
             blocks: 0,
         };
         assert_eq!(risk(Some(new)), "unknown");
