@@ -6,7 +6,9 @@ export const destination = {
   unreadable: "(this node cannot decrypt the account)",
   unsigned: "Awaiting your wallet’s signature",
   unsignedText:
-    "Payouts go to your wallet until you sign, after a wait of 7 days if this destination was active. If you did not choose this destination, do not sign, and secure your account.",
+    "Payouts go to your wallet until you sign. If you did not choose this destination, do not sign, and secure your account.",
+  waitingText: (time: string) =>
+    `Your balance waits for your signature until ${time}, and is then paid to your wallet. If you did not choose this destination, do not sign, and secure your account.`,
   pending: (time: string) => `Takes effect on ${time}`,
   active: "Active",
   review: "Review and sign",

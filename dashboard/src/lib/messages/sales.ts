@@ -8,6 +8,7 @@ export const sales = {
   views: { label: "Show", payouts: "Payouts", fees: "Fees and referrals" },
   walletUntil: (provider: string, time: string) => `Wallet now, ${provider} from ${time}`,
   waitsUntil: (time: string) => `Your balance waits until ${time}. Check this account before then.`,
+  onceSigned: (provider: string) => `${provider} after you sign`,
   walletUntilSigned: (provider: string) => `Wallet now, ${provider} after you sign`,
   change: "Change method",
   choice: "Receive payouts by",

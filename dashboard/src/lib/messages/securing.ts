@@ -21,7 +21,7 @@ export const securing = {
     turnOnAlerts: "Turn on alerts",
   },
   gatewaysStop: (providers: string) =>
-    `${providers} payouts stop until your wallet signs again. After 7 days without a signature, the balance goes to that wallet; if you have lost it, contact the pool operator first.`,
+    `${providers} payouts stop until your wallet signs again. A balance that is paid that way now waits 7 days for the signature, and then goes to that wallet; if you have lost it, contact the pool operator first.`,
   gatewaysEnd: (providers: string) =>
     `${providers} payouts end, and the balance is paid to the wallet instead. To get them back, you need a new signature and must wait 48 hours.`,
   commissionsEnd: "Your referral commissions stop until you select a commission address again.",

@@ -6,6 +6,7 @@ import { useState } from "react";
 import type { Challenge } from "@/api/ownership";
 import { signing } from "@/lib/messages";
 import { destination } from "@/lib/messages/destination";
+import { formatMoment } from "@/lib/time";
 import { Button } from "../button";
 import { Dialog } from "../dialog";
 import { Form, Warning } from "../form";
@@ -16,6 +17,8 @@ type Props = {
   sign: (signed: { text: string; signature: string }) => Promise<unknown>;
   /** Reloads the destination that the page shows. */
   reload: () => Promise<unknown>;
+  /** The time until which the balance waits for the signature, if it does. */
+  waitsUntil_ms?: number | null | undefined;
   /** The text for another kind of destination, such as a commission address. */
   words?: Record<
     "unsigned" | "unsignedText" | "review" | "signTitle" | "signText" | "submit",
@@ -24,14 +27,14 @@ type Props = {
 };
 
 export function UnsignedDestination(props: Props) {
-  const { words = destination } = props;
+  const { words = destination, waitsUntil_ms } = props;
   const [isOpen, setOpen] = useState(false);
   const close = () => setOpen(false);
   return (
     <div className="flex flex-col gap-3">
       <Warning>
         <b className="block font-semibold">{words.unsigned}</b>
-        {words.unsignedText}
+        {waitsUntil_ms ? destination.waitingText(formatMoment(waitsUntil_ms)) : words.unsignedText}
       </Warning>
       <Button kind="primary" className="self-start" onClick={() => setOpen(true)}>
         {words.review}

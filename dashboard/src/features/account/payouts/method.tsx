@@ -38,7 +38,13 @@ export function MethodPanel({ method, terms }: Props) {
   const [chosen, choose] = useState(isOnboarding ? "stripe" : current);
   const choices = new Set([...(terms?.providers ?? []), ...(provider ? [provider] : [])]);
   const isOffered = terms?.providers.some((offered) => offered === chosen);
-  const shownTerms = terms && isOffered && <Offer terms={terms} />;
+  const isInEffect = provider && !method.awaits_signature && !method.effective_at_ms;
+  const shownTerms = terms && isOffered && (
+    <>
+      <Offer terms={terms} />
+      {isInEffect && <Note>{messages.pending}</Note>}
+    </>
+  );
   return (
     <Panel title={messages.title}>
       <div className="flex flex-col gap-4">
@@ -53,6 +59,7 @@ export function MethodPanel({ method, terms }: Props) {
           </p>
           {method.awaits_signature ? (
             <UnsignedDestination
+              waitsUntil_ms={method.wallet_payouts_from_ms}
               request={() => requestDestinationChallenge(address)}
               sign={(signed) => signDestination(address, signed)}
               reload={() => queryClient.invalidateQueries({ queryKey: ["account"] })}
@@ -98,10 +105,12 @@ function currentOf({
   awaits_signature,
   effective_at_ms,
   is_balance_waiting,
+  wallet_payouts_from_ms,
   obstacle,
 }: PayoutMethod): string {
   if (!provider || obstacle === "not_offered") return messages.wallet;
   const name = PROVIDERS[provider];
+  if (wallet_payouts_from_ms) return messages.onceSigned(name);
   if (awaits_signature) return messages.walletUntilSigned(name);
   if (!effective_at_ms || is_balance_waiting) return name;
   return messages.walletUntil(name, formatMoment(effective_at_ms));

@@ -64,6 +64,15 @@ test("the terms are stated before PayPal is confirmed, and the waiting period af
   expect(sent().map(({ body }) => body)).toEqual([{ provider: "paypal", email: "a@b.org" }]);
 });
 
+test.each([
+  [null, "Wallet now, PayPal after you sign", /Payouts go to your wallet until you sign\. If/],
+  [1e12, "PayPal after you sign", /Your balance waits for your signature until .*2001/],
+])("a balance waits for a signature only if the schedule says so: %s", async (at, title, text) => {
+  show({ provider: "paypal", awaits_signature: true, wallet_payouts_from_ms: at }, TERMS);
+  await screen.findByText(title);
+  screen.getByText(text);
+});
+
 test("an unsigned destination shows no start date until its message is signed", async () => {
   const text = "Sign in at pool.example to send your payouts to PayPal a@b.org.";
   const signature = "0123456789abcdef".repeat(8);

@@ -1,4 +1,4 @@
-import { useQueryClient } from "@tanstack/react-query";
+import { useQuery, useQueryClient } from "@tanstack/react-query";
 import {
   type MinerSettings,
   removeDestination,
@@ -6,6 +6,7 @@ import {
   settingsQuery,
   signDestination,
 } from "@/api/ownership";
+import { minerQuery } from "@/api/queries";
 import { useChange } from "@/api/settings-change";
 import { destination as messages } from "@/lib/messages/destination";
 import { PROVIDERS } from "@/lib/sale";
@@ -24,6 +25,7 @@ export function DestinationSection({ address, destination }: Props) {
   const { provider, account, awaits_signature, effective_at_ms } = destination;
   const queryClient = useQueryClient();
   const { queryKey } = settingsQuery(address);
+  const miner = useQuery(minerQuery(address)).data;
   const removal = useChange(address, (_: null) => removeDestination(address));
   return (
     <Section title={messages.title} text={messages.text}>
@@ -40,6 +42,7 @@ export function DestinationSection({ address, destination }: Props) {
         </p>
         {awaits_signature ? (
           <UnsignedDestination
+            waitsUntil_ms={miner?.wallet_payouts_from_ms}
             request={() => requestDestinationChallenge(address)}
             sign={(signed) => signDestination(address, signed)}
             reload={() => queryClient.invalidateQueries({ queryKey })}

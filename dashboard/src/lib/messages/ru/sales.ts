@@ -7,6 +7,7 @@ export const sales = {
   views: { label: "Показать", payouts: "Выплаты", fees: "Скидки и рефералы" },
   walletUntil: (provider, time) => `Сейчас кошелёк, ${provider} с ${time}`,
   waitsUntil: (time) => `Выплата баланса отложена до ${time}. Проверьте этот аккаунт заранее.`,
+  onceSigned: (provider) => `${provider} после подписи`,
   walletUntilSigned: (provider) => `Сейчас кошелёк, ${provider} после подписи`,
   change: "Изменить способ",
   choice: "Получать выплаты через",

@@ -7,6 +7,7 @@ export const sales = {
   views: { label: "显示", payouts: "收款", fees: "费率与推荐" },
   walletUntil: (provider, time) => `目前为钱包，${time} 起改用 ${provider}`,
   waitsUntil: (time) => `您的余额将保留至 ${time}。请在此之前核对该收款账户。`,
+  onceSigned: (provider) => `签名后使用 ${provider}`,
   walletUntilSigned: (provider) => `目前为钱包，签名后改用 ${provider}`,
   change: "更改收款方式",
   choice: "选择收款方式",

@@ -21,7 +21,7 @@ export const securing = {
     turnOnAlerts: "开启提醒",
   },
   gatewaysStop: (providers) =>
-    `${providers} 支付将暂停，直到您的钱包重新签名。若 7 天内未签名，余额将支付到该钱包；如果钱包已丢失，请先联系矿池运营方。`,
+    `${providers} 支付将暂停，直到您的钱包重新签名。目前以此方式支付的余额将保留 7 天以等待签名，之后支付到该钱包；如果钱包已丢失，请先联系矿池运营方。`,
   gatewaysEnd: (providers) =>
     `${providers} 支付将终止，余额改为支付到钱包。如需恢复，须重新签名并等待 48 小时。`,
   commissionsEnd: "推荐佣金将停止，直到您重新选择佣金地址。",

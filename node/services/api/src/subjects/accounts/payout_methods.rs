@@ -65,6 +65,9 @@ pub(crate) async fn choose_payout_method(
         Provider::Stripe => onboarded(&caller, &input.ticket.unwrap_or_default()).await?,
         _ => email(&input.email.unwrap_or_default())?,
     };
+    if let Some(index) = index_if_chosen(&caller, &miner, provider, &account).await? {
+        return Ok(no_content(index));
+    }
     let destination = SetDestination {
         miner,
         provider: provider.into(),
@@ -146,6 +149,7 @@ pub(super) fn methods(
             is_balance_waiting: effective_at_ms.is_some()
                 && view.is_sold_without(&[], &owned.miner)?,
             awaits_signature: destination.is_some_and(awaits_signature),
+            wallet_payouts_from_ms: view.wallet_payouts_from_ms(&owned.miner)?,
             quote: quote.ok().map(|quote| SaleQuote::new(quote, &currency)),
             obstacle: quote.err().map(|reason| reason.name().to_owned()),
         });
@@ -167,6 +171,27 @@ async fn eligible(caller: &Caller, typed: &str, provider: Provider) -> Result<St
         return Err(Problem::field("provider", why));
     }
     Ok(miner)
+}
+
+/// Returns the current log index if the address already has this destination. Replacing it would end
+/// its payments until a new signature and waiting period, and the ledger cannot compare encrypted
+/// accounts.
+async fn index_if_chosen(
+    caller: &Caller,
+    miner: &str,
+    provider: Provider,
+    account: &str,
+) -> Result<Option<u64>, Problem> {
+    // It may have just been changed through another node.
+    caller.service.linearize().await?;
+    let miner = miner.to_owned();
+    let stored = caller.read(None, move |view| view.destination(&miner)).await?;
+    let is_chosen = stored.value.is_some_and(|(user, it)| {
+        user == caller.user
+            && it.provider() == provider
+            && caller.service.accounts.open_destination(user, &it).as_deref() == Some(account)
+    });
+    Ok(is_chosen.then_some(stored.index))
 }
 
 /// Limits the calls to a gateway, whose own rate limit the pool's sales need. Behind a private

@@ -65,6 +65,9 @@ pub struct PayoutMethod {
     pub is_balance_waiting: bool,
     /// Whether the address is paid on chain until its wallet signs for the destination.
     pub awaits_signature: bool,
+    /// The time until which the balance waits for that signature instead, because payments through
+    /// the provider were stopped; null if it does not wait.
+    pub wallet_payouts_from_ms: Option<u64>,
     /// The sale that is due now; null if there is none.
     pub quote: Option<SaleQuote>,
     /// Why no sale is due: `no_destination`, `not_offered`, `pending`, `unsigned`, `paused`,

@@ -70,6 +70,27 @@ async fn only_signature_over_stored_destination_confirms_it() -> Result<()> {
 }
 
 #[tokio::test]
+async fn choosing_the_current_destination_again_changes_nothing() -> Result<()> {
+    let pool = TestPool::with_accounts().await?;
+    offer_gateways(&pool)?;
+    let carol = owner(&pool, "carol", CAROL).await?;
+    choose_paypal(&pool, &carol, CAROL).await?;
+    let stored = || LedgerView::new(&pool.cluster.state()).destination(CAROL);
+    let before = stored()?;
+    let retyped = json!({"provider": "paypal", "email": " Carol@Example.org"});
+    carol.put(&payout_method_path(CAROL), retyped).await?.expect(204)?;
+    assert_eq!(stored()?, before);
+    assert_eq!(state(&carol).await?, json!([false, null]));
+
+    let other = json!({"provider": "paypal", "email": "caroline@example.org"});
+    carol.put(&payout_method_path(CAROL), other).await?.expect(204)?;
+    let methods = read(&carol, &format!("{ACCOUNT}/payout-methods")).await?;
+    let wait = pick(&methods["items"][0], &["awaits_signature", "wallet_payouts_from_ms"]);
+    assert_eq!(wait, json!([true, null]), "the wallet is paid at once");
+    Ok(())
+}
+
+#[tokio::test]
 async fn secured_account_needs_new_signature_to_resume_sales() -> Result<()> {
     const NEW: &str = "an entirely different passphrase";
     let pool = TestPool::with_accounts().await?;
@@ -85,6 +106,8 @@ async fn secured_account_needs_new_signature_to_resume_sales() -> Result<()> {
     carol.post(&secure, body).await?.expect(204)?;
     carol.log_in("carol", NEW).await?.expect(201)?;
     assert_eq!(submit(&carol, used).await?.code(), "refused");
+    let methods = read(&carol, &format!("{ACCOUNT}/payout-methods")).await?;
+    assert_eq!(methods["items"][0]["wallet_payouts_from_ms"], NOW_MS + 9 * DAY_MS);
     assert_eq!(state(&carol).await?, json!([true, "unsigned"]));
     sign(&wallet(&pool).await?, MINER).await?;
     assert_eq!(state(&carol).await?, json!([false, null]));
