@@ -2,6 +2,7 @@ import { screen, within } from "@testing-library/react";
 import { afterEach, expect, test } from "vitest";
 import { resetPoolTime } from "@/lib/clock";
 import { DOZEN, openSite } from "@/testing/coins";
+import { recordedResponses } from "@/testing/recorded";
 
 const TITLE = "The pool no longer mines Dozen";
 const closed = (is_finished: boolean) => ({
@@ -19,6 +20,20 @@ test("a closed coin's home page gives the reason and offers no way to start", as
   main.getByText(/every balance will be paid/);
   const targets = screen.getAllByRole("link").map((link) => link.getAttribute("href"));
   expect(targets).not.toContain("/coins/dozen/start");
+});
+
+test.each([
+  [DOZEN, true],
+  [closed(true), false],
+])("only an open coin has forecasts of blocks and earnings: %#", async (coin, isShown) => {
+  const responses = Object.entries(recordedResponses()).map(([path, body]) => [
+    path.replace("/api/v1/", "/api/v1/coins/dozen/"),
+    body,
+  ]);
+  await openSite("/coins/dozen/", [coin], Object.fromEntries(responses));
+  await screen.findAllByText(/ effort$/);
+  expect(Boolean(screen.queryByText("Next block"))).toBe(isShown);
+  expect(Boolean(screen.queryByText(/^per k?H\/s$/))).toBe(isShown);
 });
 
 test("its start page leads to the coins that are still mined", async () => {

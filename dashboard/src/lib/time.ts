@@ -32,9 +32,10 @@ export function formatDuration(ms: number): string {
 /** An approximate duration in one rounded unit, for estimates. */
 export function formatRoughly(ms: number, locale = LOCALE): string {
   if (!Number.isFinite(ms)) return "–";
-  if (ms < MINUTE) return seconds(Math.max(1, Math.round(ms / SECOND)));
-  if (ms < HOUR) return minutes(Math.round(ms / MINUTE));
-  if (ms < 2 * DAY) return hours(Math.round(ms / HOUR));
+  // What rounds up to a larger unit is given in that unit.
+  if (ms < MINUTE - SECOND / 2) return seconds(Math.max(1, Math.round(ms / SECOND)));
+  if (ms < HOUR - MINUTE / 2) return minutes(Math.round(ms / MINUTE));
+  if (ms < 2 * DAY - HOUR / 2) return hours(Math.round(ms / HOUR));
   if (ms < 100 * DAY) return days(Math.round(ms / DAY));
   const [unit, length_ms] = ms < 2 * YEAR ? (["month", MONTH] as const) : (["year", YEAR] as const);
   const format = new Intl.NumberFormat(locale, {

@@ -174,6 +174,7 @@ function stateOf(rig: Rig, pool: Pool): PoolState {
     } as Network,
     nodes: undefined,
     isReserveStopped: false,
+    isClosed: false,
     now_ms: rig.now_ms,
   };
 }

@@ -4,7 +4,13 @@ import { isPaidPerShare } from "@/lib/earnings";
 import { SPAN } from "@/lib/time";
 import { SEED, seeded } from "@/testing/random";
 import { recorded } from "@/testing/recorded";
-import { firstPayout, nextPayout, type PoolState, type Service } from "./next-payout";
+import {
+  describePayout,
+  firstPayout,
+  nextPayout,
+  type PoolState,
+  type Service,
+} from "./next-payout";
 
 const { SECOND, MINUTE, HOUR, DAY } = SPAN;
 const CONFIRM_MS = 2 * HOUR;
@@ -63,6 +69,7 @@ function stateWith(payouts: Partial<Pool["payouts"]> = {}, more: Partial<Pool> =
     } as Network,
     nodes: WORKING,
     isReserveStopped: false,
+    isClosed: false,
     now_ms: 0,
   };
 }
@@ -83,9 +90,38 @@ test("the missing amount has to be mined, and then waits for a payout", () => {
   expect(next({ ...IDLE, immature_atomic: "500" })).toEqual(between(NEXT_RUN_MS, 3 * HOUR));
   expect(next({ ...IDLE, is_payout_requested: true })).toEqual(between(NEXT_RUN_MS, NEXT_RUN_MS));
   expect(next({ ...READY, wallet_payouts_from_ms: DAY })).toEqual(between(DAY, DAY + HOUR));
-  const waiting = { amount_atomic: READY.balance_atomic, until_ms: DAY };
-  expect(next({ ...READY, waiting })).toMatchObject({ kind: "expected", high_ms: DAY + HOUR });
   expect(next(READY, stateWith({ next_earliest_at_ms: -1 }))).toEqual({ kind: "due" });
+});
+
+test("funds that wait count from the end of their wait, and earnings are paid meanwhile", () => {
+  const waiting = (payable_atomic: string, until_ms: number) => ({
+    waiting: { amount_atomic: "400", payable_atomic, until_ms },
+  });
+  expect(next({ ...READY, ...IDLE, ...waiting("600", DAY) })).toEqual(between(DAY, DAY + HOUR));
+  expect(next({ ...READY, ...waiting("600", DAY) })).toEqual(between(4 * HOUR, 5 * HOUR));
+  // The whole balance reaches the minimum after five hours, and the payable part after nine.
+  expect(next(waiting("100", DAY))).toEqual(between(9 * HOUR, 10 * HOUR));
+  expect(next(waiting("100", 7 * HOUR))).toEqual(between(7 * HOUR, 8 * HOUR));
+  expect(next({ balance_atomic: "1400", ...waiting("1000", DAY) })).toEqual(next(READY));
+});
+
+test("a balance that the daily limit keeps out is not called due", () => {
+  expect(next({ ...READY, waits_for_daily_limit: true })).toEqual({ kind: "limit" });
+});
+
+test("a closed coin has no forecast, but still states a payout that is on its way", () => {
+  const state = { ...stateWith(), isClosed: true };
+  expect(next(READY, state)).toEqual({ kind: "closed" });
+  expect(next({ in_flight_atomic: "7" }, state)).toEqual({ kind: "sending", amount: 7n });
+});
+
+test.each([
+  [59.7 * MINUTE, 1.1 * HOUR, "Next payout in about 1 h"],
+  [2 * MINUTE, 40 * HOUR, "Next payout within 40 h"],
+  [HOUR, 40 * HOUR, "Next payout in 1 h to 40 h"],
+])("a range from %i to %i ms reads %s", (low_ms, high_ms, text) => {
+  const range = { kind: "expected", isLuck: false, assumesNonstop: false } as const;
+  expect(describePayout({ ...range, low_ms, high_ms }).replaceAll("\u00a0", " ")).toBe(text);
 });
 
 test.each([

@@ -1,17 +1,20 @@
 // When a miner can expect the next payout.
 
 import type { Miner, Network, Nodes, Pool } from "@/api/types";
-import { parseAtomic } from "@/lib/amount";
+import { formatShortAmount, parseAtomic } from "@/lib/amount";
 import { workUntil } from "@/lib/block-wait";
 import { adapter } from "@/lib/coin";
 import { expectedBlockTime, isPaidPerShare } from "@/lib/earnings";
+import { miner as messages } from "@/lib/messages";
 import { NONSTOP, routineOf } from "@/lib/routine";
-import { SPAN } from "@/lib/time";
+import { formatRoughly, SPAN } from "@/lib/time";
 
 type Wait = { low_ms: number; high_ms: number };
 
 export type NextPayout =
   | { kind: "outage" | "held" | "paused" | "delayed" | "limit" | "due" | "fee" | "unknown" }
+  /** A closed coin has no forecast. */
+  | { kind: "closed" }
   /** The amount that is in an open payout, or that a balance which is not growing lacks. */
   | { kind: "approval" | "sending" | "short"; amount: bigint }
   | ({
@@ -32,6 +35,8 @@ type Forecast =
  * holds too often or too seldom for a percentage, as forecasts.test.ts measures.
  */
 const LUCK_PART_MIN = 0.8;
+/** The start of a wider range tells nothing. Luck alone spreads one by a factor of at most 58. */
+const RANGE_RATIO_MAX = 100;
 
 export type Service = Pick<Nodes, "is_mining_stopped" | "is_cut_off" | "delayed_methods">;
 
@@ -41,6 +46,7 @@ export type PoolState = {
   nodes: Service | undefined;
   /** Whether the pool rejects PPS and FPPS shares. */
   isReserveStopped: boolean;
+  isClosed: boolean;
   now_ms: number;
 };
 
@@ -57,6 +63,7 @@ const PRECEDENCE: NextPayout["kind"][] = [
   "fee",
   "short",
   "unknown",
+  "closed",
 ];
 
 /** The balance at which the miner's payout method pays; null while that is unknown. */
@@ -84,7 +91,17 @@ export function firstPayout(miners: readonly Miner[], state: PoolState): NextPay
 }
 
 export function nextPayout(miner: Miner, state: PoolState): NextPayout {
-  return obstacleOf(miner, state) ?? forecast(miner, state);
+  return obstacleOf(miner, state) ?? (state.isClosed ? { kind: "closed" } : forecast(miner, state));
+}
+
+export function describePayout(next: Exclude<NextPayout, { kind: "closed" }>): string {
+  const words = messages.unpaid.next;
+  if ("amount" in next) return words[next.kind](formatShortAmount(next.amount));
+  if (next.kind !== "expected") return words[next.kind];
+  const low = formatRoughly(next.low_ms);
+  const high = formatRoughly(next.high_ms);
+  if (next.high_ms > RANGE_RATIO_MAX * next.low_ms) return words.within(high);
+  return low === high ? words.expected(high) : words.between(low, high);
 }
 
 /** What a block pays its miners after the fee of this miner's scheme; 0 if that is unknown. */
@@ -155,24 +172,34 @@ function forecast(miner: Miner, state: PoolState): NextPayout {
 }
 
 function forecastFor(minimum: bigint, miner: Miner, state: PoolState): Forecast {
-  const after = (wait: Wait, luck_ms = 0, assumesNonstop = false): Forecast => {
+  const { waiting } = miner;
+  const balance = BigInt(miner.balance_atomic) - BigInt(miner.debt_atomic);
+  const payable = waiting ? BigInt(waiting.payable_atomic) : balance;
+  const isLimited = miner.waits_for_daily_limit || miner.next_sale?.state === "daily_limit";
+  if (payable >= minimum && isLimited) return { kind: "limit" };
+  const whole = forecastOfRest(minimum - balance, waiting?.until_ms ?? 0, miner, state);
+  if (!waiting) return whole;
+  // Earnings alone may reach the minimum before the wait ends.
+  const earned = forecastOfRest(minimum - payable, 0, miner, state);
+  if (earned.kind === "due") return earned;
+  if (earned.kind !== "expected" || whole.kind !== "expected") return whole;
+  const sooner = earned.high_ms < whole.high_ms ? earned : whole;
+  return { ...sooner, low_ms: Math.min(earned.low_ms, whole.low_ms) };
+}
+
+/** When a balance that lacks `rest` is paid, if that cannot be before the time `from_ms`. */
+function forecastOfRest(rest: bigint, from_ms: number, miner: Miner, state: PoolState): Forecast {
+  const after = ({ low_ms, high_ms }: Wait, luck_ms = 0, assumesNonstop = false): Forecast => {
+    const least_ms = from_ms > 0 ? from_ms - state.now_ms : 0;
+    const wait = { low_ms: Math.max(low_ms, least_ms), high_ms: Math.max(high_ms, least_ms) };
     const total = miner.payout_provider
       ? scheduledSale(wait, miner, state)
       : scheduled(wait, miner, state);
     if (total.high_ms <= 0) return { kind: "due" };
     return { kind: "expected", luck_ms, assumesNonstop, ...total };
   };
-  const waiting = BigInt(miner.waiting?.amount_atomic ?? 0);
-  const ready = BigInt(miner.balance_atomic) - BigInt(miner.debt_atomic) - waiting;
-  if (ready >= minimum && miner.next_sale?.state === "daily_limit") return { kind: "limit" };
-  if (ready >= minimum) return after({ low_ms: 0, high_ms: 0 });
-  if (miner.waiting && ready + waiting >= minimum) {
-    // Earnings may reach the minimum sooner.
-    const high_ms = Math.max(0, miner.waiting.until_ms - state.now_ms);
-    const isEarning = incomePerMs(miner, state) > 0 || miner.immature_atomic !== "0";
-    return after({ low_ms: isEarning ? 0 : high_ms, high_ms });
-  }
-  const missing = minimum - ready - waiting - BigInt(miner.immature_atomic);
+  if (rest <= 0n) return after({ low_ms: 0, high_ms: 0 });
+  const missing = rest - BigInt(miner.immature_atomic);
   const rate = incomePerMs(miner, state);
   if (missing > 0n && rate === 0) return { kind: "short", amount: missing };
   if (!state.network) return { kind: "unknown" };

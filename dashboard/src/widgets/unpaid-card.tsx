@@ -1,4 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
+import { useClosure } from "@/api/coins";
 import { networkQuery, nodesQuery } from "@/api/queries";
 import type { Miner, Pool } from "@/api/types";
 import { formatAmount, formatShortAmount, toCoins } from "@/lib/amount";
@@ -15,9 +16,9 @@ import { fundsOf } from "@/ui/pool/funds";
 import { useNow } from "@/ui/when";
 import {
   blockInterval,
+  describePayout,
   firstPayout,
   minimumOf,
-  type NextPayout,
   netReward,
   type PoolState,
 } from "./next-payout";
@@ -75,9 +76,12 @@ function Outlook({ miners, pool }: Props & { pool: Pool }) {
     network: useQuery(networkQuery).data,
     nodes: useQuery(nodesQuery).data,
     isReserveStopped: useTrouble().trouble === "stopped",
+    isClosed: Boolean(useClosure()),
     now_ms: useNow(),
   };
   const next = firstPayout(miners, state);
+  if (next.kind === "closed") return null;
+  if (state.isClosed) return <p className="font-semibold">{describePayout(next)}</p>;
   const only = miners.length === 1 ? miners[0] : undefined;
   const minimum = only ? minimumOf(only) : null;
   const terms = [
@@ -90,7 +94,7 @@ function Outlook({ miners, pool }: Props & { pool: Pool }) {
   return (
     <div className="flex flex-col gap-1.5">
       <div>
-        <p className="font-semibold">{describe(next)}</p>
+        <p className="font-semibold">{describePayout(next)}</p>
         <p className="text-sm text-muted">{terms.filter(Boolean).join(" · ")}</p>
       </div>
       {only && minimum !== null && (
@@ -131,13 +135,4 @@ function nextBlock(miners: readonly Miner[], state: PoolState) {
     block.pool(formatShortAmount(part)),
     average(miners.find((miner) => miner.scheme === "pplns")),
   ];
-}
-
-function describe(next: NextPayout): string {
-  if ("amount" in next) return strings.next[next.kind](formatShortAmount(next.amount));
-  if (next.kind !== "expected") return strings.next[next.kind];
-  const low = formatRoughly(next.low_ms);
-  const high = formatRoughly(next.high_ms);
-  if (next.low_ms === 0) return strings.next.within(high);
-  return low === high ? strings.next.expected(high) : strings.next.between(low, high);
 }

@@ -48,6 +48,16 @@ impl LedgerView<'_> {
         Ok(blocker)
     }
 
+    /// Returns whether the daily limit keeps a due balance out of an on-chain payout at `now_ms`.
+    pub fn waits_for_daily_limit(&self, address: &str, now_ms: u64) -> Result<bool> {
+        if self.settings()?.is_none_or(|it| it.payout_daily_limit_atomic == 0) {
+            return Ok(false);
+        }
+        let balance_atomic = self.payable_balance(address)?;
+        Ok(self.amount_blocker(address, balance_atomic, self.expected_fee_atomic()?)?.is_none()
+            && self.is_paid_in_parts(address, balance_atomic, now_ms)?.is_err())
+    }
+
     /// Returns the smallest balance of an address that is paid on chain. An operator's request
     /// waives the thresholds.
     pub fn minimum_payout_atomic(&self, address: &str) -> Result<u64> {
@@ -122,8 +132,11 @@ impl LedgerView<'_> {
             return Ok(Some(blocker));
         }
         let next_ms = self.next_payout_ms()?.filter(|at_ms| now_ms < *at_ms);
-        let scheduled = next_ms.map(|at_ms| Blocker::Scheduled { at_ms });
-        Ok(self.limit_blocker(address, balance_atomic, now_ms)?.or(scheduled))
+        Ok(match self.is_paid_in_parts(address, balance_atomic, now_ms)? {
+            Ok(true) => Some(Blocker::Large { is_routine: true }),
+            Ok(false) => next_ms.map(|at_ms| Blocker::Scheduled { at_ms }),
+            Err(blocker) => Some(blocker),
+        })
     }
 
     fn amount_blocker(
@@ -140,27 +153,25 @@ impl LedgerView<'_> {
         Ok((spare_atomic < margin_atomic).then_some(Blocker::Fee { margin_atomic }))
     }
 
-    fn limit_blocker(
+    /// Returns whether the daily limit splits a balance, or why it allows no payout now.
+    fn is_paid_in_parts(
         &self,
         address: &str,
         balance_atomic: u64,
         now_ms: u64,
-    ) -> Result<Option<Blocker>> {
+    ) -> Result<std::result::Result<bool, Blocker>> {
         let settings = self.settings()?.unwrap_or_default();
         let limit_atomic = settings.payout_daily_limit_atomic;
         if limit_atomic == 0 {
-            return Ok(None);
+            return Ok(Ok(false));
         }
         let large = self.large_payouts(limit_atomic, settings.payout_threshold_atomic, now_ms)?;
         let minimum_atomic = large.reachable(self.miner_settings(address)?.threshold_atomic, 0);
         let left_atomic = limit_atomic.saturating_sub(self.payout_debits_on_day(now_ms)?);
         let waited_ms = now_ms.saturating_sub(self.due_since_ms(address)?.unwrap_or(now_ms));
-        Ok(match large.allot(address, balance_atomic, minimum_atomic, left_atomic, waited_ms) {
-            Ok(_) if large.is_large(address, balance_atomic) => {
-                Some(Blocker::Large { is_routine: true })
-            }
-            allotted => allotted.err(),
-        })
+        Ok(large
+            .allot(address, balance_atomic, minimum_atomic, left_atomic, waited_ms)
+            .map(|_| large.is_large(address, balance_atomic)))
     }
 
     /// Returns the most that one payee is expected to bear, or `None` if the pool pays the fee.

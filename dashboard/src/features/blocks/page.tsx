@@ -1,5 +1,6 @@
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { getRouteApi } from "@tanstack/react-router";
+import { useClosure } from "@/api/coins";
 import { useLinks } from "@/api/links";
 import { type BlockFilter, blocksQuery, poolQuery } from "@/api/queries";
 import { adapter } from "@/lib/coin";
@@ -71,8 +72,10 @@ function BlockList({ filter }: { filter: BlockFilter }) {
 
 function NoBlocks({ filter }: { filter: BlockFilter }) {
   const { data: pool } = useQuery(poolQuery);
+  const closure = useClosure();
   if (filter !== "all" && (pool?.totals.blocks ?? 0) > 0)
     return <Empty title={blocks.empty.filtered} />;
+  if (closure) return <Empty title={blocks.empty.title} />;
   const difficulty = toNumber(pool?.node.template?.network_difficulty);
   const wait_ms = expectedBlockTime(pool?.hashrate ?? null, difficulty);
   return (

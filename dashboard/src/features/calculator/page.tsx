@@ -1,4 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
+import { useClosure } from "@/api/coins";
 import { networkQuery, poolQuery } from "@/api/queries";
 import type { Network, Pool } from "@/api/types";
 import { dailyEarnings, exceedsNetwork, expectedBlockTime, isPaidPerShare } from "@/lib/earnings";
@@ -10,6 +11,7 @@ import { Banner } from "@/ui/banner";
 import { PageTitle } from "@/ui/page-title";
 import { Empty, Loaded, Panel } from "@/ui/panel";
 import { useNow } from "@/ui/when";
+import { PoolTrouble } from "@/widgets/pool-trouble";
 import { EarningsTable } from "./earnings-table";
 import { CalculatorForm } from "./form";
 import { useInputs } from "./inputs";
@@ -18,6 +20,14 @@ export default function CalculatorPage() {
   const pool = useQuery(poolQuery);
   const network = useQuery(networkQuery);
   const skeleton = <span className="skeleton h-96 w-full rounded-[10px]" />;
+  if (useClosure()) {
+    return (
+      <div className="flex flex-col gap-5 max-sm:gap-4">
+        <PageTitle title={calculator.title} />
+        <PoolTrouble />
+      </div>
+    );
+  }
   return (
     <div className="flex flex-col gap-5 max-sm:gap-4">
       <PageTitle title={calculator.title} intro={calculator.intro} />

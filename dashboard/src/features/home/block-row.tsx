@@ -1,5 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
+import { useClosure } from "@/api/coins";
 import { recentBlocksQuery } from "@/api/queries";
 import type { Block, Pool } from "@/api/types";
 import { formatShortAmount } from "@/lib/amount";
@@ -26,6 +27,8 @@ const LOOKS = {
 /** The current round, then the newest blocks, each with a bar that grows as it is confirmed. */
 export function BlockRow({ pool }: { pool: Pool | undefined }) {
   const recent = useQuery(recentBlocksQuery);
+  const closure = useClosure();
+  if (closure && recent.data?.items.length === 0) return null;
   return (
     <section aria-label={home.blocks}>
       <div className="flex items-baseline justify-between">
@@ -37,7 +40,7 @@ export function BlockRow({ pool }: { pool: Pool | undefined }) {
       <Loaded query={recent} skeleton={<span className="skeleton mt-2 mb-1 h-28 w-full" />}>
         {({ items }) => (
           <ol className="-mx-1 grid auto-cols-[minmax(7.6rem,calc((100%-7*0.6rem)/8))] grid-flow-col gap-[0.6rem] overflow-x-auto px-1 pt-2 pb-1 [scrollbar-width:none]">
-            <Round pool={pool} />
+            {!closure && <Round pool={pool} />}
             {items.map((block) => (
               <li key={block.hash}>
                 <Tile block={block} top={pool?.node} />

@@ -1,4 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
+import { useClosure } from "@/api/coins";
 import { networkQuery } from "@/api/queries";
 import type { Network, Pool } from "@/api/types";
 import { formatShortAmount, sumAtomic } from "@/lib/amount";
@@ -17,6 +18,7 @@ export function PoolStats({ pool }: { pool: Pool | undefined }) {
   const { data: network, isPending } = useQuery(networkQuery);
   const price = currentPrice(pool?.price, useNow());
   const { stats } = home;
+  const closure = useClosure();
   const { interruption } = useTrouble();
   const rate = pool && hashrate(liveFigure(pool.hashrate, interruption));
   const whole = toNumber(network?.hashrate);
@@ -51,7 +53,7 @@ export function PoolStats({ pool }: { pool: Pool | undefined }) {
           unit: coin.symbol,
           note: <Fiat atomic={paid} price={price} />,
         },
-        earningsStat(isPending ? undefined : pool, network),
+        earningsStat(isPending ? undefined : pool, closure ? undefined : network),
       ]}
     />
   );
@@ -66,6 +68,6 @@ function earningsStat(pool: Pool | undefined, network: Network | undefined): Sta
     label: home.stats.earnings,
     value: pool && formatShortAmount(atomic),
     unit: coin.symbol,
-    note: pool ? home.stats.perRate(unit) : "",
+    note: pool && network ? home.stats.perRate(unit) : "",
   };
 }

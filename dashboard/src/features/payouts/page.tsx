@@ -1,4 +1,5 @@
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { useClosure } from "@/api/coins";
 import { useLinks } from "@/api/links";
 import { payoutsQuery, poolQuery } from "@/api/queries";
 import { formatAmount } from "@/lib/amount";
@@ -15,6 +16,8 @@ export default function PayoutsPage() {
   const pool = useQuery(poolQuery);
   const query = useInfiniteQuery(payoutsQuery);
   const { delayed, trouble } = useTrouble();
+  const closure = useClosure();
+  const isIdle = closure?.is_finished || delayed.includes("wallet") || trouble === "cutOff";
   const links = useLinks();
   const paused = pool.data?.payouts.paused_reason;
   const minimum = formatAmount(pool.data?.settings?.payout_threshold_atomic);
@@ -23,13 +26,15 @@ export default function PayoutsPage() {
       <PageTitle title={payouts.title} />
       <PoolTrouble usesReserve={false} />
       {paused && <Banner tone="warn">{payouts.schedule.paused(paused)}</Banner>}
-      <Schedule pool={pool.data} isDelayed={delayed.includes("wallet") || trouble === "cutOff"} />
+      <Schedule pool={pool.data} isIdle={isIdle} />
       <Panel title={payouts.history} note={<Totals pool={pool.data} />} flush>
         <Loaded query={query} skeleton={<RowsSkeleton rows={6} cells={2} />}>
           {({ pages }) => {
             const items = pages.flatMap((page) => page.items);
             if (items.length === 0) {
-              return <Empty title={payouts.empty.title}>{payouts.empty.text(minimum)}</Empty>;
+              return (
+                <Empty title={payouts.empty.title}>{!closure && payouts.empty.text(minimum)}</Empty>
+              );
             }
             return (
               <>

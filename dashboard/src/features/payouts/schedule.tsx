@@ -7,7 +7,7 @@ import { StatSheet } from "@/ui/stat";
 import { useNow, When } from "@/ui/when";
 
 /** The payout schedule and the minimum balance. */
-export function Schedule({ pool, isDelayed }: { pool: Pool | undefined; isDelayed?: boolean }) {
+export function Schedule({ pool, isIdle }: { pool: Pool | undefined; isIdle?: boolean }) {
   const { schedule } = payouts;
   const settings = pool?.settings;
   const next = pool?.payouts.next_earliest_at_ms;
@@ -15,7 +15,7 @@ export function Schedule({ pool, isDelayed }: { pool: Pool | undefined; isDelaye
   // With an empty queue, the next payout may be a block away.
   const now = pool?.payouts.queue.miners === 0 ? "–" : schedule.now;
   const due = isDue ? now : <When at_ms={next} />;
-  const isStopped = isDelayed || Boolean(pool?.payouts.paused_reason);
+  const isStopped = isIdle || Boolean(pool?.payouts.paused_reason);
   const open = pool?.payouts.open_payouts ?? [];
   const sending = sumAtomic(open.map((payout) => payout.transfer_atomic));
   const payees = open.reduce((sum, payout) => sum + payout.payees, 0);

@@ -174,6 +174,20 @@ async fn projected_block_reward_matches_window_share() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
+async fn closed_coin_has_no_estimates() -> anyhow::Result<()> {
+    let pool = TestPool::filled().await?;
+    pool.propose(finalize_version(1))?;
+    for is_closed in [true, false] {
+        pool.propose(raftpool_ledger::testing::close_coin(is_closed))?;
+        let miner = pool.json(&format!("/api/v1/miners/{ALICE}")).await?;
+        for estimate in ["if_block_now_atomic", "estimated_day_atomic"] {
+            assert_eq!(miner[estimate].is_null(), is_closed, "{estimate}");
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn projected_block_reward_is_the_next_one_before_any_block_and_after_an_orphan()
 -> anyhow::Result<()> {
     let pool = TestPool::empty().await?;

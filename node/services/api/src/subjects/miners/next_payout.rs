@@ -65,6 +65,10 @@ impl PayoutOutlook<'_> {
         if let Some(verdict) = self.open_payout(view)? {
             return Ok(verdict);
         }
+        if view.is_finished()? {
+            let text = "The coin is closed, and its payouts are finished";
+            return Ok((State::BelowThreshold, text.to_owned()));
+        }
         let blocker = view.payment_blocker(&self.miner.address, self.now_ms)?;
         if matches!(blocker, Some(Blocker::Moved { .. })) {
             return Ok((State::Scheduled, "Too little is ready for a payment".to_owned()));

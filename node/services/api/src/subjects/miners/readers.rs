@@ -104,6 +104,8 @@ impl MinerDetail {
         // An owner hides this even from those who know the address.
         let luck = if view.is_hidden_by_owner(address)? { None } else { view.miner_luck(address)? };
         let blocker = payout_provider.map(|_| view.payment_blocker(address, time_ms));
+        let waits_for_daily_limit =
+            payout_provider.is_none() && view.waits_for_daily_limit(address, time_ms)?;
         Ok(Some(Self {
             payout_provider: payout_provider.map(Into::into),
             sale_minimum_atomic: sale_minimum.map(Decimal::from),
@@ -116,7 +118,9 @@ impl MinerDetail {
             waiting: view.waiting_until_ms(address)?.map(|until_ms| WaitingFunds {
                 amount_atomic: miner.waiting_atomic.into(),
                 until_ms,
+                payable_atomic: miner.payable_atomic().into(),
             }),
+            waits_for_daily_limit,
             miner: Miner::new(miner, view.totals()?.window_score),
             immature_atomic: view.immature_atomic(address)?.into(),
             payout_threshold_atomic: settings.map(|_| terms.threshold_atomic.into()),

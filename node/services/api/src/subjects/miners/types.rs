@@ -77,12 +77,12 @@ pub struct MinerDetail {
     /// if `luck` is.
     pub round_effort: Option<String>,
     /// Estimated reward if a PPLNS block were found now and paid the next reward and average fees of
-    /// `/api/v1/network`; null if the node lacks these.
+    /// `/api/v1/network`; null if the node lacks these, or the coin is closed.
     pub if_block_now_atomic: Option<Decimal>,
     /// Estimated daily earnings, after the fee of each worker's scheme and before any rebate; null if
-    /// the node lacks the difficulty, next reward or average fees of `/api/v1/network`. Based on the
-    /// last day's hashrate. Without `history`, it assumes that the last hour's continues (the last ten
-    /// minutes' for a miner who started within the hour).
+    /// the coin is closed, or the node lacks the difficulty, next reward or average fees of
+    /// `/api/v1/network`. Based on the last day's hashrate. Without `history`, it assumes that the last
+    /// hour's continues (the last ten minutes' for a miner who started within the hour).
     pub estimated_day_atomic: Option<Decimal>,
     /// The provider through which the miner is paid now; null while it is paid on chain.
     pub payout_provider: Option<ProviderName>,
@@ -101,6 +101,10 @@ pub struct MinerDetail {
     pub fee_margin_atomic: Option<Decimal>,
     /// The part of the balance that is not payable yet; null if there is none.
     pub waiting: Option<WaitingFunds>,
+    /// Whether the balance is due, but the pool's daily limit keeps it out of the next on-chain
+    /// payout.
+    #[serde(default)]
+    pub waits_for_daily_limit: bool,
 }
 
 /// Funds that one operator has credited in the admin panel. They wait 48 hours, unless another
@@ -111,6 +115,8 @@ pub struct WaitingFunds {
     pub amount_atomic: Decimal,
     /// When the last of it becomes payable.
     pub until_ms: u64,
+    /// The part of the balance that is payable meanwhile.
+    pub payable_atomic: Decimal,
 }
 
 /// What a miner was credited for work, rebates, commissions and bonuses. A block's reward counts

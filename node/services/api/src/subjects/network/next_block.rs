@@ -13,11 +13,14 @@ pub(crate) struct NextBlock {
 }
 
 impl NextBlock {
-    /// Returns `None` unless the node has a template that shows the reward.
+    /// Returns `None` if the coin is closed, or the node has no template that shows the reward.
     pub(crate) fn read(
         view: &LedgerView<'_>,
         template: Option<&TemplateInfo>,
     ) -> Result<Option<Self>, StateError> {
+        if view.is_closed()? {
+            return Ok(None);
+        }
         let average_fees_atomic = view.network_fees()?.map_or(0, |fees| fees.average_fees_atomic);
         Ok(template.and_then(|template| {
             Some(Self {

@@ -119,9 +119,12 @@ async fn next_payout_follows_the_ledger() -> Result<()> {
     expect(&pool, BOB, "scheduled", "is ready for the next payout in 1 minute.").await?;
     change(&pool, |it| it.payout_daily_limit_atomic = 840_000)?;
     expect(&pool, BOB, "daily_limit", "daily limit of 0.0084 XEL").await?;
+    let public = format!("/api/v1/miners/{BOB}");
+    assert_eq!(pool.json(&public).await?["waits_for_daily_limit"], true);
     change(&pool, |it| it.payout_daily_limit_atomic = 1_000_000)?;
     expect(&pool, BOB, "daily_limit", "is paid in parts").await?;
     change(&pool, |it| it.payout_daily_limit_atomic = 0)?;
+    assert_eq!(pool.json(&public).await?["waits_for_daily_limit"], false);
     change(&pool, |it| it.payout_approval_above_atomic = Some(0))?;
     pool.reserve(3, &[(ALICE, 100_000)])?;
     expect(&pool, ALICE, "approval", "waiting for an operator's approval").await?;
