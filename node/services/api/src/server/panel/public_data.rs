@@ -20,7 +20,8 @@ const DOWNLOADS_MAX: usize = 2;
 
 const OF_MINER: &str = "/api/v1/miners/{address}";
 /// What a miner's page reads about the pool.
-const OF_POOL: [&str; 6] = [
+const OF_POOL: [&str; 7] = [
+    "/api/v1/coins",
     "/api/v1/connect",
     "/api/v1/network",
     "/api/v1/nodes",

@@ -315,7 +315,7 @@ async fn the_panel_serves_a_miners_public_data_to_operators_only() -> Result<()>
         let request = request.header("cookie", format!("raftpool-panel={session}"));
         anyhow::Ok(request.send().await?.status().as_u16())
     };
-    for path in ["pool", "nodes", "miners/xet:alice", "miners/xet:alice/statement"] {
+    for path in ["coins", "pool", "nodes", "miners/xet:alice", "miners/xet:alice/statement"] {
         for (session, expected) in [("viewer", 200), ("", 401), ("ann", 401)] {
             assert_eq!(status(session, Method::GET, path).await?, expected, "{session}: {path}");
         }
