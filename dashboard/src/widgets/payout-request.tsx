@@ -21,7 +21,7 @@ export function PayoutRequestForm({ address, terms }: { address: string; terms: 
       <p role="status">{describe(terms)}</p>
       {terms.state === "available" && (
         <>
-          <Remainder atomic={terms.remainder_atomic} />
+          <p>{messages.remainder}</p>
           {isEarning && <Warning>{messages.earning}</Warning>}
           <Button kind="primary" onClick={() => change.send(null)}>
             {messages.submit}
@@ -31,14 +31,6 @@ export function PayoutRequestForm({ address, terms }: { address: string; terms: 
       <Problem>{change.error}</Problem>
       {change.state !== "saved" && <ChangeNote change={change} />}
     </div>
-  );
-}
-
-/** What a payout leaves of the balance, which only the last payout's fee lets the pool estimate. */
-function Remainder({ atomic }: { atomic: Terms["remainder_atomic"] }) {
-  const isKnown = Number(atomic) > 0;
-  return (
-    <p>{isKnown ? messages.remainder(formatShortAmount(atomic)) : messages.unknownRemainder}</p>
   );
 }
 

@@ -7,9 +7,7 @@ export const payoutRequest = {
     `Your balance is ${balance} ${coin.symbol}. For the network fee, the pool withholds about ${fee} ${coin.symbol}, more if few others are paid with you, and at most ${highest} ${coin.symbol}.`,
   withUnknownFee: (balance: string, highest: string) =>
     `Your balance is ${balance} ${coin.symbol}. You pay the network fee, which is not known yet. The payout waits while it exceeds ${highest} ${coin.symbol}.`,
-  remainder: (amount: string) =>
-    `About ${amount} ${coin.symbol} will remain in your balance, because the unused part of the fee returns to it. That is too little for another payout, unless you mine again.`,
-  unknownRemainder:
+  remainder:
     "Any part of the withheld fee that is not used returns to your balance. That is too little for another payout, unless you mine again.",
   earning:
     "Rewards that are still confirming, or that your last shares may earn, are not included.",

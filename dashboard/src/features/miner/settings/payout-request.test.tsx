@@ -24,7 +24,9 @@ test("the owner sees the fee, and requests the balance once", async () => {
   });
   const section = await sectionOf(TITLE);
   section.getByText(/is 0\.0726 XEL\. .* withholds about 0\.0003 XEL.* 0\.00726 XEL/);
-  section.getByText(/^About 0\.000135 XEL will remain in your balance/);
+  // A node of the previous release still sends an estimate, which the next payout does not follow.
+  expect(section.queryByText(/0\.000135/)).toBeNull();
+  section.getByText(/not used returns to your balance/);
   fireEvent.click(section.getByText("Request payout"));
   await section.findByText(/^Your payout is requested/);
   expect(changes()).toMatchObject([{ authorization: `Bearer ${SECRET}` }]);

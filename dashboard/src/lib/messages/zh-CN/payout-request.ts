@@ -9,9 +9,7 @@ export const payoutRequest = {
     `您的余额为 ${balance} ${coin.symbol}。矿池将为网络手续费预扣约 ${fee} ${coin.symbol}，同批收款人较少时会更高，但不超过 ${highest} ${coin.symbol}。`,
   withUnknownFee: (balance, highest) =>
     `您的余额为 ${balance} ${coin.symbol}。网络手续费由您承担，金额尚不确定。手续费高于 ${highest} ${coin.symbol} 时，支付将等待。`,
-  remainder: (amount) =>
-    `预扣手续费中未用完的部分会退回，因此余额将剩余约 ${amount} ${coin.symbol}。除非您继续挖矿，否则这不足以再次支付。`,
-  unknownRemainder: "预扣手续费中未用完的部分会退回余额。除非您继续挖矿，否则这不足以再次支付。",
+  remainder: "预扣手续费中未用完的部分会退回余额。除非您继续挖矿，否则这不足以再次支付。",
   earning: "不包括确认中的收益，以及您最后的份额今后可能获得的收益。",
   submit: "提交申请",
   empty: "您没有可支付的余额。",

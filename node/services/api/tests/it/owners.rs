@@ -111,19 +111,6 @@ async fn verified_owner_can_change_every_setting() -> anyhow::Result<()> {
 }
 
 #[tokio::test]
-async fn terms_of_a_request_say_what_returns_to_the_balance() -> anyhow::Result<()> {
-    let pool = TestPool::filled().await?;
-    pool.confirm(2)?;
-    let session = create_session(&pool, BOB).await?;
-    let path = miner_path(BOB, "settings");
-    let response = send(&pool, Method::GET, &path, Some(session.as_str()), None).await?;
-    let terms = response.json::<Value>().await?["payout_request"].take();
-    // The payout withheld 1,000 from its one payee, and its transaction cost 800.
-    assert_eq!([&terms["fee_atomic"], &terms["remainder_atomic"]], ["1000", "200"]);
-    Ok(())
-}
-
-#[tokio::test]
 async fn owner_sees_the_fee_and_requests_a_payout() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let path = miner_path(BOB, "payout-request");
@@ -140,8 +127,7 @@ async fn owner_sees_the_fee_and_requests_a_payout() -> anyhow::Result<()> {
         [&offered["state"], &offered["fee_atomic"], &offered["minimum_atomic"]],
         ["available", "1000", "10000"]
     );
-    // The newest payout is open. The one before withheld 2,000 from two payees, and cost 800.
-    assert_eq!(offered["remainder_atomic"], "600");
+    assert_eq!(offered["remainder_atomic"], Value::Null, "earlier payouts do not tell");
     for session in [None, Some(other.as_str())] {
         assert_eq!(request(session).await?.status(), 401);
     }

@@ -19,8 +19,8 @@ pub struct PayoutRequest {
     /// The network fee that the latest payout set aside for each payee; null if it is not known. A
     /// payout with fewer payees costs each of them more.
     pub fee_atomic: Option<Decimal>,
-    /// What the latest confirmed payout set aside for each payee and did not need; null if it is not
-    /// known. About as much returns to the balance after a requested payout.
+    /// Always null. The unused part of the fee returns to the balance, and is known only once the
+    /// payout is confirmed.
     pub remainder_atomic: Option<Decimal>,
     /// The highest network fee that this balance is charged. While the fee is higher, it waits.
     pub fee_max_atomic: Decimal,
@@ -67,17 +67,9 @@ impl PayoutRequest {
             balance_atomic: terms.balance_atomic.into(),
             minimum_atomic: terms.minimum_atomic.into(),
             fee_atomic: terms.fee_atomic.map(Decimal::from),
-            remainder_atomic: latest_remainder_atomic(view)?.map(Decimal::from),
+            remainder_atomic: None,
             fee_max_atomic: terms.fee_max_atomic.into(),
             next_at_ms,
         })
     }
-}
-
-fn latest_remainder_atomic(view: &LedgerView<'_>) -> Result<Option<u64>, StateError> {
-    let latest = view.payouts(None, view.open_payouts()?.len() + 1)?;
-    Ok(latest.iter().find_map(|payout| {
-        let unused_atomic = payout.fee_budget_atomic().saturating_sub(payout.fee_atomic()?);
-        unused_atomic.checked_div(payout.payees.len() as u64)
-    }))
 }
