@@ -51,6 +51,11 @@ test.each([
   if (isRed) expect(screen.queryByText(/Mining continues/)).toBeNull();
 });
 
+test("a pool that works again lists its outages", async () => {
+  await open({ outages: [{ since_ms: 1_000, until_ms: 181_000 }] });
+  screen.getByText("No shares were accepted for 3 min");
+});
+
 test("a drained node is under maintenance", async () => {
   await open({ items: [SERVING, DRAINED] });
   const rows = screen.getAllByRole("row").slice(1);

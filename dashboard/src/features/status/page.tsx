@@ -4,9 +4,11 @@ import { nodesQuery } from "@/api/queries";
 import type { Nodes } from "@/api/types";
 import { status } from "@/lib/messages";
 import { onlyDelayedProviders } from "@/lib/sale";
+import { formatRoughly } from "@/lib/time";
 import { cx } from "@/ui/cx";
 import { PageTitle } from "@/ui/page-title";
 import { Loaded, Panel } from "@/ui/panel";
+import { When } from "@/ui/when";
 import { PoolTrouble, useClosureNotice, useTrouble } from "@/widgets/pool-trouble";
 import { IncidentsPanel } from "./incidents-panel";
 import { NodesTable } from "./nodes-table";
@@ -30,8 +32,30 @@ export default function StatusPage() {
           </Loaded>
         </Panel>
       )}
+      {isFetched && <Outages outages={nodes.data?.outages ?? []} />}
       {isFetched && <IncidentsPanel />}
     </div>
+  );
+}
+
+function Outages({ outages }: { outages: Nodes["outages"] }) {
+  if (outages.length === 0) return null;
+  return (
+    <Panel title={status.outages.title} flush>
+      <ol className="divide-y divide-line">
+        {outages.map(({ since_ms, until_ms }) => (
+          <li
+            key={since_ms}
+            className="flex flex-wrap items-baseline justify-between gap-x-4 gap-y-1 px-5 py-3"
+          >
+            {status.outages.row(formatRoughly(until_ms - since_ms))}
+            <span className="text-[0.88rem] text-muted">
+              <When at_ms={since_ms} />
+            </span>
+          </li>
+        ))}
+      </ol>
+    </Panel>
   );
 }
 

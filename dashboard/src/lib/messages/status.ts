@@ -35,6 +35,10 @@ export const status = {
   thisNode: "serves this page",
   milliseconds: (ms: string) => `${ms} ms`,
   pingHint: "Round-trip time from your browser to the node.",
+  outages: {
+    title: "Outages in the last 24 hours",
+    row: (duration: string) => `No shares were accepted for ${duration}`,
+  },
   incidents: {
     title: "Event history",
     note: "Payout pauses, cancelled payouts and settings changes. These events come from the ledger, so every node shows the same history.",

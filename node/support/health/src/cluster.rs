@@ -8,6 +8,7 @@ use raftpool_dto::number::Decimal;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::outcomes::PoolOutage;
 use crate::{Closing, Fault, HealthFinding, NodeHealth, Severity};
 
 /// Health of the cluster.
@@ -59,6 +60,9 @@ pub struct ClusterStatus {
     /// All findings that need an operator's attention, most severe first. `health` is derived from
     /// all but the notes, outcomes and repeated faults.
     pub findings: Vec<HealthFinding>,
+    /// The outages of the last day that have ended, newest first; at most 10.
+    #[serde(default)]
+    pub outages: Vec<PoolOutage>,
     /// Cluster members, ordered by ID.
     pub nodes: Vec<ClusterNode>,
 }

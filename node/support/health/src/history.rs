@@ -7,7 +7,7 @@ use raftpool_alarms::{AlarmKind, Alert, Check, Outage, Subject};
 use serde::{Deserialize, Serialize};
 
 use crate::checks::{derive_health, findings, mark_recovery};
-use crate::outcomes::{Admission, Downtime, interrupted_mining};
+use crate::outcomes::{Admission, Downtime, interrupted_mining, past_outages};
 use crate::recurrence::{Episodes, Threshold};
 use crate::{ClusterNode, ClusterStatus, HealthFinding, Service};
 
@@ -117,6 +117,7 @@ impl History {
         if self.downtime.len() == cluster.nodes.len() {
             let records = Vec::from_iter(self.downtime.values());
             cluster.findings.extend(interrupted_mining(&records, now_ms));
+            cluster.outages = past_outages(&records);
         }
     }
 

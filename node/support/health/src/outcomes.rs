@@ -18,8 +18,8 @@ mod statistics;
 mod types;
 
 pub use blocks::RECENT_BLOCKS;
-pub(crate) use downtime::interrupted_mining;
-pub use downtime::{Admission, Downtime};
+pub use downtime::{Admission, Downtime, PoolOutage};
+pub(crate) use downtime::{interrupted_mining, past_outages};
 pub use miners::{MinerSample, Presence};
 pub use shares::ShareSample;
 pub use types::{Loss, OrphanRun, Outcomes, RecentBlocks};

@@ -36,6 +36,10 @@ export const status = {
   thisNode: "当前节点",
   milliseconds: (ms) => `${ms} 毫秒`,
   pingHint: "从您的浏览器到该节点的往返时间。",
+  outages: {
+    title: "最近 24 小时的服务中断",
+    row: (duration) => `持续 ${duration}未接受份额`,
+  },
   incidents: {
     title: "事件记录",
     note: "支付暂停、支付取消和设置变更。这些事件来自账本，因此各节点显示的记录相同。",

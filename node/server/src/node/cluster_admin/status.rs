@@ -86,6 +86,7 @@ impl ClusterAdmin {
             closure: None,
             problems: Vec::new(),
             findings: Vec::new(),
+            outages: Vec::new(),
             nodes: Vec::new(),
         };
         let mut statuses = BTreeMap::new();

@@ -17,6 +17,8 @@ use crate::recurrence::{Series, Threshold, is_quiet};
 /// Bounds a node's report, whose older gaps are dropped.
 const GAPS_MAX: usize = 256;
 const GAP_AGE_MS_MAX: u64 = DAY_MS;
+/// Bounds the list of outages that every visitor receives.
+const LISTED_OUTAGES_MAX: usize = 10;
 
 /// The recent times at which a node admitted none of a coin's miners.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -51,10 +53,12 @@ pub enum Admission {
 }
 
 /// A period in which no node admitted miners, and at least one had failed.
-#[derive(Clone, Copy)]
-struct PoolOutage {
-    since_ms: u64,
-    until_ms: u64,
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PoolOutage {
+    /// Start of the period.
+    pub since_ms: u64,
+    /// End of the period.
+    pub until_ms: u64,
 }
 
 impl Downtime {
@@ -126,6 +130,20 @@ pub(crate) fn interrupted_mining(records: &[&Downtime], now_ms: u64) -> Option<H
     let summary =
         format!("{} outages within {span} cost {lost} of mining time{cause}", series.count);
     Some(HealthFinding::new(Alert::MiningInterrupted, None, summary))
+}
+
+/// Returns the latest outages that have ended, newest first.
+pub(crate) fn past_outages(records: &[&Downtime]) -> Vec<PoolOutage> {
+    let down_since_ms = |record: &&Downtime| {
+        record.gaps.last().filter(|_| record.is_down).map_or(u64::MAX, |gap| gap.since_ms)
+    };
+    let all_down_since_ms = records.iter().map(down_since_ms).max().unwrap_or(u64::MAX);
+    pool_outages(records)
+        .into_iter()
+        .rev()
+        .filter(|outage| outage.until_ms <= all_down_since_ms)
+        .take(LISTED_OUTAGES_MAX)
+        .collect()
 }
 
 fn pool_outages(records: &[&Downtime]) -> Vec<PoolOutage> {

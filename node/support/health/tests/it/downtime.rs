@@ -129,6 +129,17 @@ fn longest_recent_failure_has_ended_was_not_planned_and_precedes_no_quiet_hour()
     }
 }
 
+#[test]
+fn outages_are_listed_once_they_have_ended() {
+    let listed = |nodes| {
+        let step = |at_ms: u64| (at_ms - NOW_MS) / STEP_MS - 1;
+        let (status, _) = replay(nodes, [true; 3]);
+        Vec::from_iter(status.outages.iter().map(|it| step(it.since_ms)..step(it.until_ms)))
+    };
+    assert_eq!(listed([".xx.x.xx", "..x.xxxx", ".xxxx.xx"]), [4..5, 2..3]);
+    assert!(listed([".x.p.", ".x.p.", "...p."]).is_empty(), "one node served, or none failed");
+}
+
 fn summary(status: &ClusterStatus) -> Option<&str> {
     status.findings.iter().find(|it| it.is(Alert::MiningInterrupted)).map(|it| &*it.summary)
 }

@@ -74,9 +74,9 @@ endpoints! {
     ///
     /// Incidents include payout pauses, rejected or abandoned payouts, and settings changes. They come
     /// from the ledger, so every node returns the same list. Leadership and node outages are not
-    /// recorded in the ledger; see `/api/v1/nodes` for their current state. A request scans at most
-    /// 1,000 changes. The page may therefore be short or empty even if more results exist; continue
-    /// with `next_before`.
+    /// recorded in the ledger; `/api/v1/nodes` has their current state and the last day's outages. A
+    /// request scans at most 1,000 changes. The page may therefore be short or empty even if more
+    /// results exist; continue with `next_before`.
     GET "/api/v1/incidents" => audit::public::incidents, Anyone, page_back::<Incident>();
 
     /// Get the fee tiers, the referral terms and the announced bonus.

@@ -1,5 +1,6 @@
 //! Cluster status for operators and the public, and membership changes.
 
+use raftpool_health::outcomes::PoolOutage;
 use raftpool_health::{Offer, Service, public_health};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -27,6 +28,9 @@ pub struct Nodes {
     pub delayed_methods: Vec<PaymentMethodName>,
     /// ID of the leader, if known.
     pub leader_id: Option<u64>,
+    /// The outages of the last day that have ended, newest first; at most 10.
+    #[serde(default)]
+    pub outages: Vec<PoolOutage>,
     /// The nodes, ordered by ID.
     pub items: Vec<PublicNode>,
 }
@@ -87,6 +91,7 @@ impl From<ClusterStatus> for Nodes {
             are_payouts_delayed,
             delayed_methods: delayed_methods.names(),
             leader_id: status.leader_id,
+            outages: status.outages,
             items: status.nodes.into_iter().map(describe).collect(),
         }
     }
