@@ -220,7 +220,9 @@ function decisionOf({
       is_rejected ? messages.rejected : messages.states[status],
       stopped_by,
     );
-  return approved_by && status !== "released" ? `${messages.approvedBy} ${approved_by}` : null;
+  // For example, because a reversal or a hold concerned one of its recipients.
+  if (status === "released") return messages.decidedBy(messages.states[status], messages.thePool);
+  return approved_by ? `${messages.approvedBy} ${approved_by}` : null;
 }
 
 function Past({ id }: { id: number }) {

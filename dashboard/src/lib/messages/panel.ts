@@ -115,6 +115,7 @@ export const payouts = {
   approvedBy: "Approved by",
   decision: "Decision",
   decidedBy: (decision: string, author: string) => `${decision} by ${author}`,
+  thePool: "the pool",
   rejected: "Rejected",
   notSent: "Not sent",
   returned: "Returned",
@@ -286,6 +287,7 @@ export const money = {
   holds: "Current balance",
   required: "Required balance",
   ruin: "Risk of ruin",
+  notKnown: "Not known yet",
   noneEnough: "No amount is sufficient",
   levels: { safe: "Safe", low: "Low", exhausted: "Exhausted", stopped: "Stopped" },
   move: {

@@ -52,7 +52,7 @@ async fn accept(
     let user_id = random_id(&*service.issuer);
     let sealed = service.accounts.seal_password(&*service.issuer, user_id, &name, &input.password);
     let command = AcceptInvitation { hash, user_id, sealed_password: sealed.await? };
-    let index = service.propose(Body::AcceptInvitation(command)).await?;
+    let index = service.propose_as(&name, Body::AcceptInvitation(command)).await?;
     tracing::info!(account = user_id, index, "operator invitation accepted");
     Ok(no_content(index))
 }

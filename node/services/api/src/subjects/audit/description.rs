@@ -120,7 +120,7 @@ fn describe_values(
             // The account's current name, for as long as it exists.
             let name = view.user(it.user_id)?.map_or_else(|| it.name.clone(), |user| user.name);
             let managed = view::UserManaged { name, ..it.clone() };
-            subject(user_change_kind(it.action()), &user_summary(&managed))
+            subject(user_change_kind(it.action()), &user_summary(&managed, audit))
         }
 
         Change::CoinClosed(true) => bare(Kind::CoinClosed),
@@ -255,11 +255,11 @@ fn payout(view: &LedgerView<'_>, kind: ChangeKind, id: u64) -> Result<Descriptio
     };
     let debit_atomic: u64 = payout.payees.iter().map(|payee| payee.debit_atomic).sum();
     let debit = view.currency()?.amount(debit_atomic);
-    let effect = match kind {
-        ChangeKind::PayoutApproved => "debited from",
-        _ => "returned to",
-    };
-    Ok(description.amount(debit_atomic).detail(format!("{debit} {effect} balances")))
+    Ok(description.amount(debit_atomic).detail(match kind {
+        // An approval moves nothing, and the payout may still be rejected.
+        ChangeKind::PayoutApproved => format!("for {debit}"),
+        _ => format!("{debit} returned to balances"),
+    }))
 }
 
 fn price(change: &SetPrice, audit: &Audit) -> Description {
@@ -370,12 +370,17 @@ fn user_change_kind(action: UserAction) -> ChangeKind {
     }
 }
 
-fn user_summary(managed: &view::UserManaged) -> String {
+fn user_summary(managed: &view::UserManaged, audit: &Audit) -> String {
     let name = match managed.name.as_str() {
         "" => format!("account {:016x}", managed.user_id),
         name => name.to_owned(),
     };
     match managed.action() {
+        UserAction::RoleSet if managed.role_before == Some(managed.role) => {
+            // Only the command line ends a new operator's waiting periods.
+            let effect = if audit.author_id.is_none() { "confirmed" } else { "unchanged" };
+            format!("{name}, role {} {effect}", role_name(managed.role()))
+        }
         UserAction::RoleSet if managed.role_before.is_some() => {
             let [from, to] = [managed.role_before(), managed.role()].map(role_name);
             format!("{name}, role from {from} to {to}")

@@ -187,7 +187,12 @@ impl UserService {
 
     /// Proposes a command and returns its log index. A rejection is an error.
     pub(crate) async fn propose(&self, body: Body) -> Result<u64, Problem> {
-        match self.outcome_of(body).await? {
+        self.propose_as(AUTHOR, body).await
+    }
+
+    /// Like [`Self::propose`], for an operator, whose name the audit log keeps anyway.
+    pub(crate) async fn propose_as(&self, author: &str, body: Body) -> Result<u64, Problem> {
+        match self.outcome_of(author, body).await? {
             Outcome::Applied { index } => Ok(index),
             Outcome::Rejected(rejection) => Err(self.to_problem(&rejection)),
         }
@@ -195,18 +200,18 @@ impl UserService {
 
     /// Proposes a command whose rejection is routine, and returns that rejection.
     pub(crate) async fn propose_or_reject(&self, body: Body) -> Result<Option<Rejection>, Problem> {
-        match self.outcome_of(body).await? {
+        match self.outcome_of(AUTHOR, body).await? {
             Outcome::Applied { .. } => Ok(None),
             Outcome::Rejected(rejection) => Ok(Some(rejection)),
         }
     }
 
     /// A command that this node's ledger would reject does not enter the log.
-    async fn outcome_of(&self, body: Body) -> Result<Outcome, Problem> {
+    async fn outcome_of(&self, author: &str, body: Body) -> Result<Outcome, Problem> {
         if let Some(rejection) = self.expected_rejection(body.clone()).await? {
             return Ok(Outcome::Rejected(rejection));
         }
-        let command = compose(AUTHOR, self.clock.now_ms(), body);
+        let command = compose(author, self.clock.now_ms(), body);
         let (index, rejection) =
             proposing::commit(&*self.cluster, command, proposing::Audience::Public).await?;
         Ok(rejection.map_or(Outcome::Applied { index }, Outcome::Rejected))

@@ -39,6 +39,12 @@ async fn invitation_works_once_and_only_on_panel_listener() -> anyhow::Result<()
     assert_eq!(fixture.read("/invitations").await?["items"], json!([]));
     let changes = fixture.read("/changes").await?;
     assert_eq!(changes["items"][0]["change"], "account_created");
+    assert_eq!(changes["items"][0]["author"], "carl");
     assert_eq!(changes["items"][1]["change"], "operator_invited");
+
+    let confirmation = crate::socket::by_otto(json!({"name": "carl", "role": "cashier"}));
+    fixture.socket.post("/admin/v1/users/role", &confirmation).await?;
+    let changes = fixture.read("/changes").await?;
+    assert_eq!(changes["items"][0]["details"], json!(["carl, role cashier confirmed"]));
     Ok(())
 }

@@ -359,7 +359,7 @@ impl World {
             ensure!(row["action"] == *title && row["author"] == *author, "{row:?}");
             let is_backwards = row["details"].contains("from Miner balances to Solo fee balance");
             ensure!(is_backwards == title.ends_with("reversed"), "{row:?}");
-            ensure!(!row["details"].contains("debited") || title.ends_with("approved"), "{row:?}");
+            ensure!(!row["details"].contains("debited"), "{row:?}");
         }
         Ok(())
     }
