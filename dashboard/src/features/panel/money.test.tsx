@@ -40,6 +40,21 @@ test("the finance page lists how the ledger differs from the wallet", async () =
   await screen.findByText(detail);
 });
 
+test("a deposit is to be recorded, not repaired", async () => {
+  const differences = [{ kind: "surplus", amount_atomic: "5", hash: null, detail: "surplus" }];
+  renderAsOwner(<Money />, { "/admin/v1/accounts": { accounts: [], reserve: null, differences } });
+  await screen.findByText(/record it with Move funds/);
+  expect(screen.queryByText(/payout reconcile/)).toBeNull();
+});
+
+test("a reserve is not called safe before a block reward is known", async () => {
+  const figures = { held_atomic: "5", required_atomic: "0", ruin_per_million: 0 };
+  const reserve = { level: "safe", is_income_unknown: true, ...figures };
+  renderAsOwner(<Money />, { "/admin/v1/accounts": { accounts: [], reserve, differences: [] } });
+  expect(await screen.findAllByText("Not known yet")).toHaveLength(3);
+  expect(screen.queryByText("Safe")).toBeNull();
+});
+
 test("the finance page lists a move that waits, and confirms it by its index", async () => {
   const entry = { ...recorded("/admin/v1/changes").items[0], index: 41, change: "funds_moved" };
   const waiting_moves = [{ entry, text: "the next bonus", amount_atomic: "0", until_ms: 1 }];

@@ -80,8 +80,11 @@ export function Money() {
 
 function Differences({ differences }: { differences: Schemas["Difference"][] }) {
   if (differences.length === 0) return null;
+  const advice = differences.map(({ kind }) =>
+    kind === "surplus" ? accountList.deposit : accountList.repair,
+  );
   return (
-    <Panel title={accountList.differences} note={accountList.repair}>
+    <Panel title={accountList.differences} note={[...new Set(advice)].join(" ")}>
       <ul className="grid gap-2 wrap-anywhere">
         {differences.map(({ detail }) => (
           <li key={detail}>{detail}</li>
@@ -140,7 +143,9 @@ function Accounts({ accounts }: { accounts: Schemas["AccountAmount"][] }) {
   );
 }
 
-function Reserve({ level, held_atomic, required_atomic, ruin_per_million }: Schemas["Reserve"]) {
+function Reserve(reserve: Schemas["Reserve"]) {
+  const { level, held_atomic, required_atomic, ruin_per_million } = reserve;
+  const unknown = reserve.is_income_unknown ? { value: messages.notKnown } : null;
   const figure = (atomic: string) => ({ value: formatShortAmount(atomic), unit: coin.symbol });
   return (
     <StatSheet
@@ -148,13 +153,20 @@ function Reserve({ level, held_atomic, required_atomic, ruin_per_million }: Sche
         {
           label: messages.reserve,
           value: <State tone={TONES[level]}>{messages.levels[level]}</State>,
+          ...(level === "safe" && unknown),
         },
         { label: messages.holds, ...figure(held_atomic) },
         {
           label: messages.required,
-          ...(required_atomic ? figure(required_atomic) : { value: messages.noneEnough }),
+          ...(required_atomic
+            ? (unknown ?? figure(required_atomic))
+            : { value: messages.noneEnough }),
         },
-        { label: messages.ruin, value: formatPercent(ruin_per_million / 1e6, { digits: 4 }) },
+        {
+          label: messages.ruin,
+          value: formatPercent(ruin_per_million / 1e6, { digits: 4 }),
+          ...(ruin_per_million === 0 && unknown),
+        },
       ]}
     />
   );

@@ -77,7 +77,9 @@ export const accountList = {
   title: "Ledger accounts",
   showZero: "Show accounts with a zero balance",
   differences: "Differences from the chain and the wallet",
-  repair: "To repair them, run raftpool payout reconcile on a node with a wallet.",
+  repair: "To repair a difference, run raftpool payout reconcile on a node with a wallet.",
+  deposit:
+    "A surplus is usually a deposit. If you sent it, record it with Move funds, from Deposits.",
 };
 
 export const price = {

@@ -17,7 +17,7 @@ export const credits = {
 
 export const waiting = {
   title: "Waiting for confirmation",
-  note: "What one operator moves in the panel waits 48 hours, unless another operator confirms it. If you do not expect a change, pause payouts and reverse it.",
+  note: "What one operator moves in the panel waits until the time shown, unless another operator confirms it. If you do not expect a change, pause payouts and reverse it.",
   until: "Waits until",
   confirm: { label: "Confirm", title: "End the wait of this change" },
   task: (author: string, text: string, until: string) =>

@@ -119,7 +119,10 @@ pub enum UserRejection {
     )]
     AlreadyApproved,
     /// The role was granted in the panel and is still in its waiting period.
-    #[error("an operator cannot be one of two approvers until 48 hours after receiving the role")]
+    #[error(
+        "an operator cannot be one of two approvers until 48 hours after receiving the role, or \
+         until it is confirmed with `raftpool account role NAME ROLE --reason TEXT` on a node"
+    )]
     NewApprover {
         /// When the waiting period ends.
         until_ms: u64,

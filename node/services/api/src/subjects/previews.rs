@@ -7,8 +7,9 @@ mod payouts;
 mod sales;
 
 use raftpool_ledger::command::command::Body;
+use raftpool_ledger::text::duration;
 use raftpool_ledger::view::{Audit, Change, LedgerView, Result};
-use raftpool_ledger::{Rejection, StateError};
+use raftpool_ledger::{Rejection, StateError, UserRejection};
 
 use crate::foundation::admin::{Description, Proposal, Trial};
 use crate::foundation::proposing::operator_problem;
@@ -55,12 +56,22 @@ pub(crate) fn describe(
     })?;
     Ok(match tried {
         Ok(description) => Ok(description),
-        Err(rejection) => Err(rejected(before, body, &rejection)?),
+        Err(rejection) => Err(rejected(before, body, &rejection, now_ms)?),
     })
 }
 
 /// A decision usually fails because another operator was faster, so the error names that operator.
-fn rejected(view: &LedgerView<'_>, body: &Body, rejection: &Rejection) -> Result<Problem> {
+fn rejected(
+    view: &LedgerView<'_>,
+    body: &Body,
+    rejection: &Rejection,
+    now_ms: u64,
+) -> Result<Problem> {
+    if let Rejection::User(UserRejection::NewApprover { until_ms }) = rejection {
+        let wait = duration(until_ms.saturating_sub(now_ms));
+        let detail = format!("{rejection}. Your wait ends in {wait}.");
+        return Ok(Problem::new(problem::REFUSED, detail));
+    }
     let precedent = match body {
         _ if matches!(rejection, Rejection::User(_)) => None,
         Body::ApprovePayout(it) => payouts::last_decision(view, it.payout_id)?,

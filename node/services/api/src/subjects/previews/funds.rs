@@ -1,6 +1,7 @@
 //! Moves of funds, withdrawals of fees, and blocks that wait for an operator.
 
 use raftpool_ledger::command::{Account, AdoptBlock, MoveFunds, Scheme, WithdrawFees};
+use raftpool_ledger::text::duration;
 use raftpool_ledger::view::{Change, Result, is_delaying};
 
 use super::Writer;
@@ -62,8 +63,9 @@ impl Writer<'_, '_, '_> {
     pub(super) fn wait(&mut self) -> Result<()> {
         if let Some(moved) = self.after.waiting_move(self.after.index()?)?.filter(is_delaying) {
             self.mention(format!(
-                "All operators are notified. There is a wait of 48 hours for {}, unless another \
+                "All operators are notified. There is a wait of {} for {}, unless another \
                  operator or `raftpool pool confirm` ends it.",
+                duration(moved.until_ms.saturating_sub(self.after.time_ms()?)),
                 what_waits(&moved, self.before.currency()?)
             ));
         }

@@ -23,6 +23,18 @@ async fn settings_body(fixture: &PanelFixture, rules: Value) -> anyhow::Result<V
 }
 
 #[tokio::test]
+async fn review_says_that_an_unfunded_bonus_pays_nothing() -> anyhow::Result<()> {
+    let fixture = PanelFixture::start().await?;
+    for (fee_part_bps, pays_nothing) in [(0, true), (1_000, false)] {
+        let rules = json!({"bonus": {"period": "month", "fee_part_bps": fee_part_bps}});
+        let body = settings_body(&fixture, rules).await?;
+        let review = fixture.socket.post("/admin/v1/settings/review", &body).await?;
+        assert_eq!(review.to_string().contains("bonus pays nothing"), pays_nothing, "{review}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn rules_are_normalized_and_empty_rules_are_stored_as_none() -> anyhow::Result<()> {
     let fixture = PanelFixture::start().await?;
     let rules = json!({

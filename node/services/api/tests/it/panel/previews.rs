@@ -143,6 +143,23 @@ async fn the_second_operator_sees_what_the_first_did() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_new_approver_learns_when_the_wait_ends_and_how_to_end_it() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    for role in ["viewer", "cashier"] {
+        let change = json!({"name": "cashier", "role": role});
+        fixture.post("owner", "/users/role", change, "ok").await?;
+    }
+    fixture.require_approvals(true)?;
+    fixture.pool.reserve(3, &[(ALICE, 100_000)])?;
+    let payout = json!({"payout_id": 3});
+    let problem = fixture.post("cashier", "/payouts/approve/preview", payout, "refused").await?;
+    for text in ["ends in 2 days", "raftpool account role"] {
+        assert!(problem.to_string().contains(text), "{problem}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_paused_gateway_names_the_operator_who_paused_it() -> Result<()> {
     let fixture = PanelFixture::start().await?;
     offer_gateways(&fixture.pool)?;

@@ -111,7 +111,7 @@ async fn every_view_says_that_a_credit_waits_until_somebody_else_confirms_it() -
     let fixture = PanelFixture::start().await?;
     let what = format!("0.00009 XEL in the balance of {NEWCOMER}");
     let preview = fixture.post("owner", "/funds/move/preview", credit(), "ok").await?;
-    assert!(preview.to_string().contains(&format!("wait of 48 hours for {what}")), "{preview}");
+    assert!(preview.to_string().contains(&format!("wait of 2 days for {what}")), "{preview}");
     let index = fixture.post("owner", "/funds/move", credit(), "ok").await?["index"].take();
 
     let listed = fixture.read("/status").await?["waiting_moves"][0].take();

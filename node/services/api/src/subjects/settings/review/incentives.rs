@@ -54,6 +54,13 @@ fn bonus_warnings(
             days(bonus.period),
             date(bonus.period.last_day + 1)
         ));
+        let is_too_small = bonus.bonus_pool_atomic < u128::from(bonus.rules.pot_min_atomic.max(1));
+        if bonus.rules.fee_part_bps == 0 && is_too_small {
+            warnings.push(format!(
+                "this bonus pays nothing until you move funds to the bonus pool, which holds \
+                 {funds} and receives 0% of the fees"
+            ));
+        }
     }
     Ok(warnings)
 }
