@@ -189,7 +189,7 @@ export const notices = {
   unsubscribe: {
     title: "Unsubscribe from notifications?",
     intro:
-      "The channel that received this link will no longer receive notifications. Mining and payouts are not affected.",
+      "The channel that received this link will receive only security alerts about your account. Mining and payouts are not affected.",
     act: "Unsubscribe",
     doneTitle: "You are unsubscribed",
     done: "You can turn this channel back on in your account.",

@@ -33,7 +33,7 @@ export function MinimumPayoutForm({
   const inForce =
     own === null ? threshold.pool(formatAmount(minimum)) : threshold.own(formatAmount(own));
   const part = feePayer === "miners" && amount !== null ? feePart(networkFee, amount) : null;
-  const ownFee = part === null ? "" : threshold.fee(formatPercent(part));
+  const ownFee = part ? threshold.fee(formatPart(part)) : "";
   return (
     <form onSubmit={submit} noValidate className="flex flex-col items-start gap-3">
       <div className="w-full max-w-80">
@@ -67,4 +67,9 @@ function problemOf(
   if (typeof read !== "bigint") return numbers.twoReadings(...read);
   if (maximum !== null && read > maximum) return threshold.high(formatAmount(maximum));
   return read < minimum ? threshold.low(formatAmount(minimum)) : undefined;
+}
+
+/** A tiny part keeps its first significant digit, so that it never reads as no fee. */
+function formatPart(part: number): string {
+  return formatPercent(part, part < 1e-4 ? { digits: Math.ceil(-Math.log10(part)) - 2 } : {});
 }

@@ -47,6 +47,7 @@ function DeleteForm({ name }: { name: string }) {
   const submit = () => (trimmed(typed).toLowerCase() === name ? action.run() : setWrong(true));
   return (
     <Form action={action} kind="danger" submit={messages.delete} onSubmit={submit}>
+      <p className="text-sm">{messages.deleteText}</p>
       <RemovalPreview />
       <TextField
         label={messages.typeName(name)}

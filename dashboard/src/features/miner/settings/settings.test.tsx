@@ -68,6 +68,8 @@ test("the network fee is estimated from the newest payout with a fee", async () 
   const field = threshold.getByLabelText("Minimum payout (XEL)");
   fireEvent.change(field, { target: { value: "5" } });
   expect(threshold.getByText(/network fee is about 0\.10% of this amount/)).toBeTruthy();
+  fireEvent.change(field, { target: { value: "250" } });
+  expect(threshold.getByText(/network fee is about 0\.002% of this amount/)).toBeTruthy();
 });
 
 test("without a past payout, no network fee is shown", async () => {

@@ -179,7 +179,7 @@ export const notices = {
   },
   unsubscribe: {
     title: "退订通知？",
-    intro: "收到此链接的渠道将不再接收通知。挖矿和支付不受影响。",
+    intro: "收到此链接的渠道今后只接收账户安全提醒。挖矿和支付不受影响。",
     act: "退订",
     doneTitle: "已退订",
     done: "您可以在账户中重新开启此渠道。",

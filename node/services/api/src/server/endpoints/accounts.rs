@@ -231,10 +231,10 @@ endpoints! {
     ///
     /// Requires a login or step-up within the last 5 minutes. The change takes effect once 48 hours
     /// have passed and the address's wallet has signed for the destination; until then, the address is
-    /// paid on chain.
+    /// paid on chain. Choosing the destination that the address already has changes nothing.
     PUT "/api/v1/account/addresses/{address}/payout-method"
         => payout_methods::choose_payout_method, Cookie,
-        no_content("The destination awaits the wallet's signature");
+        no_content("The address has this destination; a new one awaits the wallet's signature");
 
     /// Has an address paid on chain again, with immediate effect.
     DELETE "/api/v1/account/addresses/{address}/payout-method"
@@ -418,5 +418,5 @@ endpoints! {
     ///
     /// No login is required, and the request body is ignored.
     POST "/api/v1/account/unsubscribe/{token}" => notifications::unsubscribe::unsubscribe, Anyone,
-        no_content("The contact no longer receives notifications");
+        no_content("The contact now receives only security notifications");
 }
