@@ -50,6 +50,12 @@ async function shortenedAddress(page, fixture, week) {
   await enter(page, fixture, 1, week.support);
   await search(page, "no such thing");
   await page.getByText("Nothing found").waitFor();
+  await search(
+    page,
+    ticket.address.replace(/.$/, (last) => (last === "a" ? "b" : "a")),
+  );
+  await page.getByText("This address is mistyped").waitFor();
+  await inspect(page, "mistyped");
   await search(page, ticket.text);
   await region(page, "Miners · Monero").getByRole("link").click();
   await page.getByText(ticket.address, { exact: true }).waitFor();

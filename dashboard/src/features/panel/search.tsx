@@ -32,22 +32,29 @@ export function Results() {
 }
 
 function InCoins({ search, coins }: { search: string; coins: readonly Coin[] }) {
-  const [emptyCoins, setEmptyCoins] = useState<Record<string, boolean>>({});
+  const [outcomes, setOutcomes] = useState<Outcomes>({});
+  const all = coins.map(({ name }) => outcomes[name]);
+  // One coin's address is invalid in every other.
+  const isMistyped =
+    all.some((one) => one?.isInvalidAddress) && all.every((one) => one?.hasMiners === false);
   return (
     <>
+      {isMistyped && <Note>{messages.mistyped}</Note>}
       {coins.map((of) => (
-        <InCoin key={of.name} search={search} of={of} coins={coins} report={setEmptyCoins} />
+        <InCoin key={of.name} search={search} of={of} coins={coins} report={setOutcomes} />
       ))}
-      {coins.every(({ name }) => emptyCoins[name]) && <Note>{messages.nothing}</Note>}
+      {!isMistyped && all.every((one) => one?.isEmpty) && <Note>{messages.nothing}</Note>}
     </>
   );
 }
+
+type Outcomes = Record<string, { isEmpty: boolean; hasMiners: boolean; isInvalidAddress: boolean }>;
 
 type Props = {
   search: string;
   of: Coin;
   coins: readonly Coin[];
-  report: (update: (emptyCoins: Record<string, boolean>) => Record<string, boolean>) => void;
+  report: (update: (outcomes: Outcomes) => Outcomes) => void;
 };
 
 /** Shows only the lists that have rows, are loading or have failed. */
@@ -56,12 +63,16 @@ function InCoin({ search, of, coins, report }: Props): ReactNode {
   const found = useList("/search", { search }, (page) => page.items, { coinName });
   const changes = useChanges({ search, limit: 5 }, coinName);
   const { accounts: users = [], blockers, is_email_withheld } = found.first ?? {};
-  const [hasMiners, hasChanges] = [found, changes].map(
+  const [hasMiners = true, hasChanges] = [found, changes].map(
     (list) => list.data?.length !== 0 || list.hasNextPage,
   );
   const hasBlockers = Boolean(blockers?.bans.length || blockers?.rejections.length);
   const isEmpty = !(hasMiners || hasChanges || hasBlockers || users.length || is_email_withheld);
-  useEffect(() => report((all) => ({ ...all, [coinName]: isEmpty })), [report, coinName, isEmpty]);
+  const isInvalidAddress = found.first?.is_invalid_address ?? false;
+  useEffect(
+    () => report((all) => ({ ...all, [coinName]: { isEmpty, hasMiners, isInvalidAddress } })),
+    [report, coinName, isEmpty, hasMiners, isInvalidAddress],
+  );
   const titled = (title: string) => (coins.length > 1 ? `${title} · ${of.display_name}` : title);
   // These two do not depend on the coin.
   const isFirst = of === coins[0];

@@ -41,7 +41,9 @@ export const search = {
   submit: "Search",
   matched: "Match",
   nothing:
-    "Nothing found. Try a part of an address or a worker’s name, the start of a username, or a whole transaction ID or email address. An IP address is known while it is connected, and for a day after a rejection.",
+    "Nothing found. Try a part of an address or a worker’s name, the start of a username or a transaction ID, or a whole email address. An IP address is known while it is connected, and for a day after a rejection.",
+  mistyped:
+    "This address is mistyped or incomplete, or belongs to another network. To find the miner anyway, search for its first or its last ten characters.",
   emailWithheld: "Searching by email address needs the Support role.",
 };
 

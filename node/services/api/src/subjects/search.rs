@@ -64,6 +64,7 @@ pub(crate) async fn search(
     let read = admin.reader.read(params.min_index, move |view| {
         let mut results = miners::find(view, &term, &lookup, after)?;
         results.is_email_withheld = is_email_withheld;
+        results.is_invalid_address = term.is_invalid_address;
         results.unavailable_node_ids.clone_from(&lookup.unavailable_node_ids);
         // Accounts belong to no coin, so only the default coin's search has them.
         if is_first && view.coin_id().is_default() {

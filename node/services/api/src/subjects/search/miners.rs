@@ -33,9 +33,11 @@ pub(super) fn find(
         return Ok(results);
     }
     if after.is_none() {
-        let exact = exact_matches(view, term, lookup)?;
-        let is_settled = !exact.is_empty();
-        let found = if is_settled { exact } else { rejected_newcomers(view, term, lookup)? };
+        let mut found = exact_matches(view, term, lookup)?;
+        let is_settled = !found.is_empty() && !term.is_short_hash();
+        if !is_settled {
+            found.extend(rejected_newcomers(view, term, lookup)?);
+        }
         for (address, matched) in found {
             let miner = view.miner(&address)?;
             results.items.push(SearchMatch::new(address, matched, miner.as_ref()));
@@ -66,7 +68,7 @@ fn exact_matches(
     let mut found = BTreeMap::new();
     if let Some(start) = term.hash_start() {
         for (hash, id) in view.transactions_under(&start, TRANSACTIONS_MAX)? {
-            if term.matches_id(&hex::encode(hash))
+            if term.matches_hash(&hash)
                 && let Some(payout) = view.payout(id)?
             {
                 found.extend(payees(view, payout, hash)?);

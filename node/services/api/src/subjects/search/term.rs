@@ -2,7 +2,7 @@
 
 use raftpool_ledger::bans::IpNetwork;
 
-use crate::foundation::input::{address_of_username, trimmed, without_whitespace};
+use crate::foundation::input::{address_of_username, is_address, trimmed, without_whitespace};
 use crate::foundation::issuer::TokenIssuer;
 use crate::foundation::node::control::LookupSubject;
 use crate::foundation::node::types::NodeRejection;
@@ -16,6 +16,10 @@ const PUNCTUATION: &str = "\"'`“”„‘’«»<>(),;.!?，。";
 const ADDRESS_CHARS_MIN: usize = 10;
 /// The minimum number of digits by which the start of a transaction ID is recognized.
 const HASH_DIGITS_MIN: usize = 6;
+/// A shorter text that is the start of a transaction ID may also be a part of a name.
+const UNIQUE_HASH_CHARS_MIN: usize = 16;
+/// No coin has shorter addresses, and no worker's name is likely to be as long without a separator.
+const WHOLE_ADDRESS_CHARS_MIN: usize = 50;
 
 /// The readings of a search text.
 pub(crate) struct Term {
@@ -23,6 +27,8 @@ pub(crate) struct Term {
     pub(crate) text: String,
     /// The canonical address, if the text or the username in it is a whole one.
     pub(crate) address: Option<String>,
+    /// Whether the text has the form and length of an address, but is not a valid one.
+    pub(crate) is_invalid_address: bool,
     pub(crate) network: Option<IpNetwork>,
     /// What an address must contain, in lower case. A shortened address has two parts.
     parts: Vec<String>,
@@ -36,12 +42,17 @@ impl Term {
         let typed = link_subject(typed).unwrap_or_else(|| typed.to_owned());
         let leading = without_whitespace(address_of_username(&typed));
         let address = issuer.canonical_address(&leading).ok();
+        let is_invalid_address = address.is_none()
+            && leading.len() >= WHOLE_ADDRESS_CHARS_MIN
+            && is_address(&leading)
+            && !hash_in(&typed.to_lowercase()).bytes().all(|byte| byte.is_ascii_hexdigit());
         // A worker's name may have a dot as well.
         let is_username = address.is_some() || leading.len() >= ADDRESS_CHARS_MIN;
         let parts = if is_username { leading } else { without_whitespace(&typed) };
         Self {
             text: typed.to_lowercase(),
             address,
+            is_invalid_address,
             network,
             parts: parts.to_lowercase().split('…').map(str::to_owned).collect(),
         }
@@ -83,11 +94,24 @@ impl Term {
 
     /// Returns the first bytes of the transaction ID, if the text may be a whole or shortened one.
     pub(crate) fn hash_start(&self) -> Option<Vec<u8>> {
-        let digits = self.text.split('…').next().filter(|it| it.len() >= HASH_DIGITS_MIN)?;
+        let digits =
+            hash_in(&self.text).split('…').next().filter(|it| it.len() >= HASH_DIGITS_MIN)?;
         hex::decode(digits.get(..digits.len() / 2 * 2)?).ok()
     }
 
-    /// Returns whether the text is an ID, whole or shortened to its start and possibly its end.
+    /// Returns whether the text has the start of a transaction ID, and possibly its end after "…".
+    pub(crate) fn matches_hash(&self, hash: &[u8]) -> bool {
+        let (typed, id) = (hash_in(&self.text), hex::encode(hash));
+        let (start, end) = typed.split_once('…').unwrap_or((typed, ""));
+        id.starts_with(start) && id.ends_with(end)
+    }
+
+    /// Returns whether a match with an ID may be a coincidence, so that names must be searched too.
+    pub(crate) fn is_short_hash(&self) -> bool {
+        self.hash_start().is_some() && hash_in(&self.text).len() < UNIQUE_HASH_CHARS_MIN
+    }
+
+    /// Returns whether the text is a provider's ID, whole or shortened to its start and possibly its end.
     pub(crate) fn matches_id(&self, id: &str) -> bool {
         let id = id.to_lowercase();
         match self.text.split_once('…') {
@@ -106,6 +130,14 @@ impl Term {
         let longest = self.parts.iter().max_by_key(|part| part.len())?;
         (is_wanted && !longest.is_empty()).then(|| LookupSubject::Text(longest.clone()))
     }
+}
+
+/// Returns what follows a label such as "txid:" or the prefix "0x" in a lower-case text.
+fn hash_in(text: &str) -> &str {
+    let is_separator = |it: char| it.is_whitespace() || ":：=#".contains(it);
+    let last = text.rsplit(is_separator).next().unwrap_or(text);
+    let last = last.trim_start_matches(|it| PUNCTUATION.contains(it));
+    last.strip_prefix("0x").unwrap_or(last)
 }
 
 /// Returns the address or the transaction ID in a link to the site, the panel or an explorer.

@@ -20,6 +20,9 @@ pub struct SearchResults {
     pub accounts: Vec<UserRow>,
     /// Whether the text is an email address, which the operator's role may not search for.
     pub is_email_withheld: bool,
+    /// Whether the text looks like a whole address, but is not a valid one of this coin.
+    #[serde(default)]
+    pub is_invalid_address: bool,
     /// For an IP address or a network, its bans and rejections. Otherwise the matching logins with an
     /// invalid address, or null if there are none.
     pub blockers: Option<Blockers>,

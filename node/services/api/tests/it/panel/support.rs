@@ -63,6 +63,12 @@ async fn one_search_finds_a_miner_from_anything_in_a_ticket() -> Result<()> {
         ("a1a1a1a1…A1A1A1", &[ALICE, BOB]),
         ("(a1a1a1a...1a1a1).", &[ALICE, BOB]),
         ("a1a1a1a1…a1a1a2", &[]),
+        ("a1a1a1a1a1a1a1a1", &[ALICE, BOB]),
+        ("a1a1a1a", &[ALICE, BOB]),
+        ("a1a1a1b", &[]),
+        (&format!("0x{transaction}"), &[ALICE, BOB]),
+        (&format!("TXID: {transaction}"), &[ALICE, BOB]),
+        ("tx hash=\"0xA1A1A1A1\"", &[ALICE, BOB]),
         ("\"xet:bob\"", &[BOB]),
         ("“xet:bob”,", &[BOB]),
         ("49c1XroF…gTeKcw,", &[MIXED]),
@@ -82,6 +88,34 @@ async fn one_search_finds_a_miner_from_anything_in_a_ticket() -> Result<()> {
     assert_eq!(column(&named["accounts"], "name"), ["ann"]);
     let released = fixture.search("viewer", "/miners", "49c1XroF…gTeKcw").await?;
     assert_eq!(column(&released["items"], "address"), [MIXED]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn start_of_a_transaction_id_does_not_hide_a_worker_with_that_name() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    fixture.pool.credit(MIXED, "a1a1a1", 1)?;
+    let found = fixture.search("viewer", "/search", "a1a1a1").await?;
+    assert_eq!(column(&found["items"], "address"), [ALICE, BOB, MIXED]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn search_says_that_an_address_is_mistyped() -> Result<()> {
+    let fixture = PanelFixture::start().await?;
+    let (payload, monero) = ("qz".repeat(29), MIXED.repeat(3));
+    for (text, is_invalid) in [
+        (format!("xey:{payload}"), true),
+        (format!("solo:xey:{payload}.garage"), true),
+        (monero[..94].to_owned(), true),
+        (format!("xet:{payload}"), false),
+        (monero[..95].to_owned(), false),
+        (monero[..20].to_owned(), false),
+        (format!("TXID: {}", "b2".repeat(32)), false),
+    ] {
+        let found = fixture.search("viewer", "/search", &text).await?;
+        assert_eq!(found["is_invalid_address"], is_invalid, "{text}");
+    }
     Ok(())
 }
 
