@@ -36,7 +36,8 @@ export function recoveryTests(fixture) {
     fixture.pool.run(["pool", "set", fixture.pool.config(1), "incentives.referral", "5%", "--yes"]),
   );
   withWallet("a reset on the second day lists its effects, and the rig keeps mining", 71, reset);
-  test("a replaced phone cannot log in after securing", () => visit(fixture, losePhone));
+  test("a replaced phone cannot log in after securing, and a recovery code ends it", () =>
+    visit(fixture, losePhone));
   test("securing says that a thief has turned off 2FA and alerts", () => visit(fixture, turnOff));
   test("a passkey that a stolen cookie added does not survive securing", () =>
     visit(fixture, stealCookie));
@@ -113,7 +114,7 @@ async function addPasskey(page, name) {
 async function losePhone(lost, fixture) {
   await register(lost, fixture, "lost-phone");
   await link(lost, "Settings").click();
-  const [code] = await addPasskey(lost, "Old phone");
+  const [code, spare] = await addPasskey(lost, "Old phone");
   await logOut(lost);
   await visit(fixture, async (page) => {
     await page.goto(`${fixture.balancer.url}/account/settings`);
@@ -130,6 +131,11 @@ async function losePhone(lost, fixture) {
     await finishSecuring(page);
     await button(page, "Use a passkey").click();
     await loggedIn(page);
+    await page.goto(`${fixture.balancer.url}/account/settings`);
+    await button(page, "End old methods now").click();
+    await inspectPage(page, "recovery_end");
+    await sendCode(page, spare);
+    await page.getByText("Pending changes").waitFor({ state: "detached" });
   });
   await button(lost, "Use a passkey").click();
   await lost.getByRole("alert").waitFor();

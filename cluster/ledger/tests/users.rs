@@ -9,6 +9,7 @@ mod contacts;
 mod destinations;
 mod effects;
 pub mod fixture;
+mod former_factors;
 mod groups;
 mod hidden_miners;
 mod invitations;

@@ -2,6 +2,7 @@
 
 import { queryOptions } from "@tanstack/react-query";
 import { createPasskey } from "@/lib/passkey";
+import { authResultOf, type SecondFactor } from "./auth";
 import { dataOf, doneOf } from "./client";
 import { PRIVATE } from "./privacy";
 import { privateClient as client } from "./private";
@@ -39,6 +40,11 @@ export function previewSecuring(remove: string[]) {
 /** Ends this session too. `remove` has the IDs of the recovery methods to remove. */
 export function secureAccount(password: string, remove: string[]) {
   return doneOf(client.POST(`${ACCOUNT}/secure`, { body: { password, remove } }));
+}
+
+/** `second` is a method from before the recent changes. */
+export function endFormerFactors(second: SecondFactor) {
+  return authResultOf(doneOf(client.POST(`${ACCOUNT}/former-factors/end`, { body: second })));
 }
 
 /** Requests a TOTP secret. Nothing is stored until a code confirms it. */

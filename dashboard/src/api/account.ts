@@ -90,7 +90,7 @@ export function previewReset(body: ResetProof & SecondFactor & FactorChoice) {
 }
 
 export function resetPassword(
-  body: ResetProof & SecondFactor & FactorChoice & { password: string },
+  body: ResetProof & SecondFactor & FactorChoice & { password: string; receipt?: string },
 ) {
   return authResultOf(doneOf(client.POST(`${ACCOUNT}/reset`, { body })));
 }

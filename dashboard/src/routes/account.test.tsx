@@ -172,6 +172,25 @@ test.each([false, true])("a reset undoes a 2FA change only if asked to: %s", asy
   });
 });
 
+test("a reset passes on the receipt for its code, and a rejection names only the code", async () => {
+  const { asked } = open("/account/reset#token", {
+    [`POST ${API}/reset/preview`]: ({ body }: RecordedRequest) => {
+      const { code } = body as { code?: string };
+      if (code === "123456") return { removed: [], restored: [], kept: [], receipt: "accepted" };
+      return problem(401, code ? "login_wrong" : "second_factor_required", "");
+    },
+    [`POST ${API}/reset`]: DONE,
+  });
+  await enter(entry.newPassword, "new");
+  await enter(login.code, "000000");
+  await screen.findByText(login.wrongFactor);
+  await enter(login.code, "123456");
+  fireEvent.click(await screen.findByText(entry.resetSubmit));
+  await screen.findByText(entry.resetDone, { exact: false });
+  const reset = asked.find(({ path }) => path === `${API}/reset`);
+  expect(reset?.body).toMatchObject({ receipt: "accepted", password: "new" });
+});
+
 test("a change with a lost response is sent once, and never to another origin", async () => {
   learnBases(["https://other.example"]);
   leaveBase("");

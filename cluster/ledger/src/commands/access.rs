@@ -171,6 +171,8 @@ paths! {
         DeleteUser => FreshSession, Control;
         SecureAccount => FreshSession, Control;
         SecureAndRemove => FreshSession, Control;
+        // Also requires one of the former second factors.
+        EndFormerFactors => FreshSession, Control;
         // Replaces a payee only with `SignPayee` or `ConfirmPayee`.
         SetReferrer => FreshSession, Routing;
         // Takes effect only with `SignDestination`.

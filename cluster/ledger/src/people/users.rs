@@ -10,6 +10,7 @@ mod changes;
 pub(crate) mod credentials;
 mod effects;
 mod first_factor;
+mod former_factors;
 pub(crate) mod lifecycle;
 pub(crate) mod links;
 pub(crate) mod locks;
@@ -37,6 +38,7 @@ pub use credentials::{
     PANEL_SESSION_TIME_MAX_MS, SESSION_TIME_MAX_MS, SESSIONS_MAX, STEP_UP_MS, TOKENS_MAX,
     credential_hash, credential_id, is_stepped_up,
 };
+pub use former_factors::with_former_factors;
 pub(crate) use lifecycle::register;
 pub use lifecycle::{IDLE_GRACE_MS, IDLE_MS, IDLE_WITHOUT_ADDRESS_MS, USERS_MAX};
 pub(crate) use locks::record_failure;

@@ -27,6 +27,8 @@ const SETUP_MS: u64 = HOUR_MS;
 pub(crate) enum Subject {
     Password,
     SecondFactors,
+    /// Ending the second factors that a recent change replaced.
+    FormerFactors,
     Contacts,
     Ownership,
     Payee,
@@ -49,7 +51,7 @@ pub(crate) struct Restrictions {
 impl Subject {
     pub(crate) const fn restrictions(self) -> Restrictions {
         let (is_delayed, is_counted) = match self {
-            Self::Password | Self::Deletion => (false, false),
+            Self::Password | Self::FormerFactors | Self::Deletion => (false, false),
             Self::SecondFactors | Self::Contacts | Self::Ownership | Self::Payee => (true, true),
             Self::Tokens | Self::MinerSettings => (false, true),
         };
@@ -71,6 +73,7 @@ impl Subject {
             | Change::SetRecoveryCodes(_)
             | Change::AddPasskey(_)
             | Change::RemovePasskey(_) => Self::SecondFactors,
+            Change::EndFormerFactors(_) => Self::FormerFactors,
             Change::AddContact(_) | Change::RemoveContact(_) => Self::Contacts,
             Change::ChangeContact(requested)
                 if !requested.is_on && draft.has_rule(Rule::SensitiveChanges)? =>

@@ -157,6 +157,9 @@ impl Attacker {
                 let passkey = user.passkeys.first().cloned().unwrap_or_default();
                 Change::RemovePasskey(passkey.credential_id)
             }
+            "EndFormerFactors" => {
+                Change::EndFormerFactors(EndFormerFactors { proof: Some(full_proof(&user)) })
+            }
             "AddContact" => unwrap_change(add_contact("", mailbox, Channel::Email, &secret)),
             "RemoveContact" => Change::RemoveContact(self.pick(&[1, mailbox])),
             "DeleteUser" => Change::DeleteUser(true),

@@ -6,6 +6,9 @@ export const security = {
     text: "These changes take full effect after 48 hours. If you do not recognise one, secure your account below.",
     effective: "takes full effect",
     factors: "2FA methods",
+    end: "End old methods now",
+    endText:
+      "For 48 hours, a password reset can bring back your old 2FA methods, even on a lost phone. If you made every change yourself, end them now with an old method or a recovery code from before the change.",
     kinds: {
       wallet_added: "Wallet added",
       wallet_removed: "Wallet removed",

@@ -10,6 +10,8 @@ export const login = {
   submit: "Log in",
   code: "Code",
   codeHint: "Enter the 6-digit code from your authenticator app, or a recovery code.",
+  wrongFactor:
+    "The code or passkey was not accepted. Each code works once, so wait for the next one from your app.",
   secondFactor: "This account uses two-factor authentication (2FA).",
   passkey: {
     use: "Use a passkey",

@@ -15,6 +15,7 @@ export function FactorsForm({
   send,
   submit,
   isPasskeyEnough = false,
+  asks = "password",
   onDone,
   children,
 }: {
@@ -23,10 +24,12 @@ export function FactorsForm({
   submit: string;
   /** Whether a passkey is offered from the start. */
   isPasskeyEnough?: boolean;
+  /** Without a password, only the factor can be wrong. It is asked for later, or at once. */
+  asks?: "password" | "factor_later" | "factor";
   onDone: () => unknown;
   children: ReactNode;
 }) {
-  const [needsSecondFactor, setNeedsSecondFactor] = useState(false);
+  const [needsSecondFactor, setNeedsSecondFactor] = useState(asks === "factor");
   const [typed, setTyped] = useState("");
   const code = trimmed(typed);
   const { mutate, isPending, error } = useMutation({
@@ -36,9 +39,11 @@ export function FactorsForm({
     onSuccess: (verdict) => (verdict === "proved" ? onDone() : setNeedsSecondFactor(true)),
   });
   const hasPasskeys = (isPasskeyEnough || needsSecondFactor) && canUsePasskeys();
+  const isWrong = error !== null && "code" in error && error.code === "login_wrong";
+  const isFactorWrong = isWrong && needsSecondFactor && asks !== "password";
   return (
     <Form
-      action={{ isBusy: isPending, error: error?.message }}
+      action={{ isBusy: isPending, error: isFactorWrong ? messages.wrongFactor : error?.message }}
       submit={submit}
       onSubmit={() => mutate("fields")}
       beside={
@@ -53,7 +58,7 @@ export function FactorsForm({
       {needsSecondFactor && (
         <TextField
           label={messages.code}
-          hint={`${messages.secondFactor} ${messages.codeHint}`}
+          hint={asks === "factor" ? undefined : `${messages.secondFactor} ${messages.codeHint}`}
           autoComplete="one-time-code"
           autoCapitalize="none"
           spellCheck={false}

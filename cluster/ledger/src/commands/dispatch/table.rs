@@ -343,7 +343,8 @@ commands! { (draft, settings, it)
             LoginSources
                 if matches!(&it.change, Some(Change::StepUp(proof)) if proof.source.is_some()),
             Sales if users::concerns_destination(it),
-            SecuredAccounts if matches!(it.change, Some(Change::SecureAndRemove(_)));
+            SecuredAccounts if matches!(it.change, Some(Change::SecureAndRemove(_))),
+            EndedFormerFactors if matches!(it.change, Some(Change::EndFormerFactors(_)));
         scope: Coin; access_of: access::path_of_user_change(it);
         approvals: Usual; credits: [];
     CreateUser(reason) "create_user" => operators::create(with_accounts(draft)?, it);

@@ -8,7 +8,7 @@ use raftpool_proto::ledger::{Credential, User, UserAction};
 use super::credentials::{self, is_session, is_stepped_up};
 use super::recovery_methods::snapshot_factors;
 use super::securing::{self, RecentFactors};
-use super::{addresses, first_factor, lifecycle, new_factors, proof, secrets};
+use super::{addresses, first_factor, former_factors, lifecycle, new_factors, proof, secrets};
 use crate::accounting::check::invalid;
 use crate::accounting::draft::Draft;
 use crate::payments::sales::destination;
@@ -173,6 +173,7 @@ fn apply_change(
         Change::SetRecoveryCodes(codes) => secrets::factors_changed(draft, user, Some(codes))?,
         Change::AddPasskey(passkey) => secrets::add_passkey(draft, user, passkey)?,
         Change::RemovePasskey(id) => secrets::remove_passkey(draft, user, id)?,
+        Change::EndFormerFactors(end) => former_factors::end(draft, user, end)?,
         Change::SecureAccount(sealed) => {
             let secure = securing::without_removals(sealed);
             securing::secure(draft, user, &secure, RecentFactors::KeepHeldBy(bearer))?

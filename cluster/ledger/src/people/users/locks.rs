@@ -99,6 +99,11 @@ pub(super) fn remember_source(user: &mut User, source: Option<GuessSource>) {
     }
 }
 
+/// Counts a wrong code against a lock that is not the account's own.
+pub(super) fn count_wrong_code(lock: &mut Option<Lock>, now_ms: u64) -> Result<(), UserRejection> {
+    count_failure(lock, now_ms, CODE_DELAY_MAX_MS).map(drop)
+}
+
 pub(crate) fn clear_passwords(user: &mut User) {
     user.password_lock = None;
     user.password_locks.clear();

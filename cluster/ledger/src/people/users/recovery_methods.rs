@@ -57,6 +57,7 @@ pub(super) fn snapshot_factors(draft: &Draft<'_>, user: &mut User) -> Result<(),
             added,
             totp_set_at_ms: user.totp_set_at_ms,
             recovery_codes_set_at_ms: user.recovery_codes_set_at_ms,
+            code_lock: None,
         });
         former.until_ms = until_ms;
     }

@@ -65,6 +65,7 @@ export function ResetCard({ proof, again }: { proof: ResetProof; again: ReactNod
         key={String(reverts)}
         door={authApi}
         send={send}
+        asks="factor_later"
         submit={isLocked ? securing.proceed : messages.resetSubmit}
         onDone={() => {
           recordSecuring(effects);
@@ -96,8 +97,12 @@ function usePreviewedReset(proof: ResetProof, password: string, reverts: boolean
   const isLocked = !proved && (isPending || needsFactor);
   const send = async (second: SecondFactor): Promise<AuthResult> => {
     const hasFactor = Boolean(second.code || second.passkey);
-    if (!isLocked)
-      return resetPassword({ ...body, ...(hasFactor ? second : proved?.second), password });
+    if (!isLocked) {
+      // The accepted code may have expired while the user was reading, and its receipt has not.
+      const receipt = proved?.effects.receipt;
+      const factor = hasFactor ? second : proved?.second;
+      return resetPassword({ ...body, ...factor, ...(receipt && { receipt }), password });
+    }
     if (hasFactor)
       setLast({ effects: await previewReset({ ...body, ...second }), second, reverts });
     return "second_factor_required";

@@ -1,7 +1,7 @@
 import { fireEvent, screen, waitFor } from "@testing-library/react";
 import { expect, test } from "vitest";
 import { renderPage, serve } from "@/testing/render";
-import { SecureSection } from "./securing";
+import { PendingSection, SecureSection } from "./securing";
 
 const PASSWORD = "kettle marble orbit seventeen";
 
@@ -38,4 +38,23 @@ test.each([
   fireEvent.click(screen.getByText("Secure and log out"));
   await waitFor(() => expect(posted()).toHaveLength(1));
   expect(posted()[0]?.body).toEqual({ password: PASSWORD, ...removal });
+});
+
+test("a recovery code ends the old 2FA methods, which no other pending change offers", async () => {
+  const path = "/api/v1/account/former-factors/end";
+  const requests = serve({ [`POST ${path}`]: new Response(null, { status: 204 }) });
+  const change = { about: null, effective_at_ms: 4e12 };
+  renderPage(
+    <PendingSection
+      pending={[
+        { ...change, kind: "contact_added", about: "a@b.org", can_complete: false },
+        { ...change, kind: "factors_changed", can_complete: true },
+      ]}
+    />,
+  );
+  fireEvent.click(await screen.findByRole("button", { name: "End old methods now" }));
+  const code = await screen.findByLabelText("Code");
+  fireEvent.change(code, { target: { value: "ABCD-EFGH" } });
+  fireEvent.submit(code);
+  await waitFor(() => expect(requests).toMatchObject([{ path, body: { code: "ABCD-EFGH" } }]));
 });

@@ -2,7 +2,12 @@ import { keepPreviousData, useQuery, useQueryClient } from "@tanstack/react-quer
 import { Link } from "@tanstack/react-router";
 import { use, useState } from "react";
 import { accountQuery } from "@/api/account";
-import { previewSecuring, type Security, secureAccount } from "@/api/account-security";
+import {
+  endFormerFactors,
+  previewSecuring,
+  type Security,
+  secureAccount,
+} from "@/api/account-security";
 import { useAction } from "@/api/action";
 import { authApi } from "@/api/auth";
 import { PRIVATE } from "@/api/privacy";
@@ -10,6 +15,7 @@ import { entry } from "@/lib/messages/account";
 import { security } from "@/lib/messages/account-security";
 import { Tag } from "@/ui/badge";
 import { Button } from "@/ui/button";
+import { Dialog } from "@/ui/dialog";
 import { CheckField } from "@/ui/field";
 import { Form, Note } from "@/ui/form";
 import { FactorsForm } from "@/ui/login/factors-form";
@@ -28,7 +34,7 @@ export function PendingSection({ pending }: { pending: Security["pending"] }) {
   return (
     <Section title={messages.title} text={messages.text}>
       <Items>
-        {pending.map(({ kind, about, effective_at_ms }) => (
+        {pending.map(({ kind, about, effective_at_ms, can_complete }) => (
           <Item
             key={`${kind} ${about}`}
             name={about ?? messages.factors}
@@ -39,11 +45,33 @@ export function PendingSection({ pending }: { pending: Security["pending"] }) {
               </>
             }
           >
-            {null}
+            {can_complete && <EndFormerFactors />}
           </Item>
         ))}
       </Items>
     </Section>
+  );
+}
+
+function EndFormerFactors() {
+  const messages = security.pending;
+  const queryClient = useQueryClient();
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <Button onClick={() => setOpen(true)}>{messages.end}</Button>
+      <Dialog open={isOpen} onClose={() => setOpen(false)} title={messages.end}>
+        <FactorsForm
+          door={authApi}
+          send={endFormerFactors}
+          submit={messages.end}
+          asks="factor"
+          onDone={() => queryClient.invalidateQueries({ queryKey: ["account"] })}
+        >
+          <p className="text-sm text-muted">{messages.endText}</p>
+        </FactorsForm>
+      </Dialog>
+    </>
   );
 }
 

@@ -7,6 +7,9 @@ export const security = {
     text: "这些更改将在 48 小时后完全生效。如有非本人操作，请在下方保护账户。",
     effective: "完全生效时间：",
     factors: "2FA 方式",
+    end: "立即停用旧方式",
+    endText:
+      "48 小时内，重置密码可以恢复旧的 2FA 方式，即使它在已丢失的手机上。如果所有更改均为您本人操作，可用旧方式或更改前的恢复码立即停用它们。",
     kinds: {
       wallet_added: "已添加钱包",
       wallet_removed: "已移除钱包",

@@ -9,6 +9,7 @@ export const login = {
   submit: "登录",
   code: "验证码",
   codeHint: "请输入身份验证器中的 6 位验证码，或一个恢复码。",
+  wrongFactor: "验证码或通行密钥未通过验证。每个验证码只能使用一次，请等待身份验证器生成下一个。",
   secondFactor: "此账户已开启双重验证（2FA）。",
   passkey: {
     use: "使用通行密钥",

@@ -23,6 +23,7 @@ pub(crate) mod payee_signature;
 pub(crate) mod payout_methods;
 pub(crate) mod profile;
 mod proof;
+mod receipt;
 pub mod recovery_types;
 pub(crate) mod removal;
 pub(crate) mod reseal;

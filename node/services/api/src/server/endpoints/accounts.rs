@@ -275,6 +275,13 @@ endpoints! {
     POST "/api/v1/account/secure/preview" => securing::preview_securing, Cookie,
         indexed::<SecuringEffects>();
 
+    /// Ends the 2FA methods that were replaced in the last 48 hours.
+    ///
+    /// The code or passkey must be of a method from before those changes.
+    /// Requires a login or step-up within the last 5 minutes.
+    POST "/api/v1/account/former-factors/end" => factors::end_former_factors, Cookie,
+        no_content("A password reset can no longer revert to the replaced methods");
+
     /// Sends a password reset link to the account's verified email addresses.
     ///
     /// The response is sent before the username is looked up and is the same for every username.
@@ -290,6 +297,8 @@ endpoints! {
         no_content("The password was reset");
 
     /// Lists what `/api/v1/account/reset` would change. The link, signature and code remain valid.
+    ///
+    /// An app's code or a passkey's challenge may expire before the reset, so pass on `receipt`.
     POST "/api/v1/account/reset/preview" => reset::preview_reset, Anyone,
         indexed::<SecuringEffects>();
 

@@ -3,12 +3,15 @@
 use axum::Json;
 use axum::response::Response;
 use raftpool_ledger::command::by_user::Change;
-use raftpool_ledger::command::{RecoveryCodes, SetTotp};
+use raftpool_ledger::command::{EndFormerFactors, RecoveryCodes, SetTotp};
+use raftpool_ledger::users::with_former_factors;
 use raftpool_secrets::{Purpose, recovery, totp};
 
+use super::proof;
+use super::recovery_types::FormerFactor;
 use super::types::{NewPassword, NewTotp, RecoveryCodesCreated, TotpOffer};
 use crate::auth::Caller;
-use crate::foundation::{JsonBody, Problem, QueryParams, created, no_content, parse_body};
+use crate::foundation::{JsonBody, Problem, QueryParams, created, no_content, parse_body, problem};
 
 pub(crate) async fn change_password(
     _: QueryParams,
@@ -73,6 +76,24 @@ pub(crate) async fn renew_recovery_codes(
     let (texts, codes) = generate_codes(&caller);
     let index = caller.change(Change::SetRecoveryCodes(codes)).await?;
     Ok(codes_response(index, texts))
+}
+
+pub(crate) async fn end_former_factors(
+    _: QueryParams,
+    caller: Caller,
+    body: JsonBody<FormerFactor>,
+) -> Result<Response, Problem> {
+    caller.require_step_up()?;
+    caller.count_attempt()?;
+    let Some(former) = with_former_factors(&caller.record, caller.now_ms) else {
+        let detail = "the account has no 2FA method from before a change in the last 48 hours";
+        return Err(Problem::new(problem::REFUSED, detail));
+    };
+    let proof = proof::former_factor(&caller, &former, parse_body(body)?).await?;
+    let is_right = proof.is_some();
+    // Right and wrong codes take the same path, so the ledger's lock hides which is which.
+    let index = caller.change(Change::EndFormerFactors(EndFormerFactors { proof })).await?;
+    is_right.then(|| no_content(index)).ok_or_else(|| proof::login_error(proof::WRONG_CODE))
 }
 
 /// Adds a second factor. If the account has no recovery codes, the same command also sets them.

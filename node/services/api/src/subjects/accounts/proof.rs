@@ -14,6 +14,7 @@ use raftpool_ledger::{Rejection, UserRejection};
 use raftpool_secrets::{Purpose, password, recovery, totp};
 
 use super::passkeys;
+use super::recovery_types::FormerFactor;
 use super::types::{Factors, PasskeyAssertion};
 use crate::auth::hashing::Hashing;
 use crate::auth::{AccountRequest, UserService};
@@ -22,6 +23,8 @@ use crate::foundation::{Problem, problem};
 /// Minimum time from hashing a wrong password to responding. It hides the commit that happens only
 /// if the account exists.
 const FAILURE_DELAY: Duration = Duration::from_millis(400);
+
+pub(super) const WRONG_CODE: &str = "wrong code; check the clock of the device that generates it";
 
 /// Verifies factors against an account. `user` is `None` if the name has no account.
 pub(super) async fn check(
@@ -69,6 +72,26 @@ pub(super) async fn second_factor(
         }
     }
     Ok(proof)
+}
+
+/// Verifies a factor of `former`, the account as it was before its recent changes. Returns `None`
+/// for a wrong code from the app, which the caller must have the ledger count.
+pub(super) async fn former_factor(
+    request: &AccountRequest,
+    former: &User,
+    FormerFactor { code, passkey }: FormerFactor,
+) -> Result<Option<Proof>, Problem> {
+    let is_from_app = |typed: &&str| {
+        passkey.is_none()
+            && !former.sealed_totp.is_empty()
+            && !typed.trim().is_empty()
+            && recovery::hash_input(&former.id.to_be_bytes(), typed).is_none()
+    };
+    let Some(typed) = code.as_deref().filter(is_from_app) else {
+        return second_factor(request, former, code, passkey, None).await.map(Some);
+    };
+    let step = unused_step(&request.service, former, typed)?;
+    Ok(step.map(|totp_step| Proof { totp_step, ..Proof::default() }))
 }
 
 pub(super) fn login_error(detail: impl Into<String>) -> Problem {
@@ -125,16 +148,25 @@ async fn check_totp(
     if let Some(until_ms) = code_locked_until_ms(user, source, service.now_ms().await?) {
         return Err(service.to_problem(&Rejection::User(UserRejection::Locked { until_ms })));
     }
+    match unused_step(service, user, typed)? {
+        Some(step) => Ok(step),
+        None => Err(match record_failure(service, user.id, true, source).await? {
+            Some(rejection) => service.to_problem(&rejection),
+            None => login_error(WRONG_CODE),
+        }),
+    }
+}
+
+/// Returns the time step of a TOTP code, or `None` if the code is wrong.
+fn unused_step(service: &UserService, user: &User, typed: &str) -> Result<Option<u64>, Problem> {
     let secret = service.open(Purpose::TOTP, user.id, &user.sealed_totp)?;
     // Use the node's clock, because one fast clock may have moved the ledger's time ahead of every
     // phone.
     match totp::matching_step(&secret, typed, service.clock.now_ms()) {
-        Some(step) if step > user.totp_step => Ok(step),
-        Some(_) => Err(login_error("this code has already been used; wait for the next one")),
-        None => Err(match record_failure(service, user.id, true, source).await? {
-            Some(rejection) => service.to_problem(&rejection),
-            None => login_error("wrong code; check the clock of the device that generates it"),
-        }),
+        Some(step) if step <= user.totp_step => {
+            Err(login_error("this code has already been used; wait for the next one"))
+        }
+        step => Ok(step),
     }
 }
 

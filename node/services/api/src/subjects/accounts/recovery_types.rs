@@ -65,6 +65,16 @@ pub struct ResetProof {
     pub reverts_factors: bool,
 }
 
+/// A 2FA method from before the changes of the last 48 hours: `code` or `passkey`.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct FormerFactor {
+    /// A code from the former authenticator app, or a recovery code from before the changes.
+    pub code: Option<String>,
+    /// The passkey assertion.
+    pub passkey: Option<PasskeyAssertion>,
+}
+
 /// What securing an account or resetting its password changes, besides the password and sessions.
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub struct SecuringEffects {
@@ -78,6 +88,10 @@ pub struct SecuringEffects {
     pub is_second_factor_off: bool,
     /// Whether no channel is notified afterwards when a worker goes offline.
     pub are_alerts_off: bool,
+    /// Replaces the accepted code or passkey in the reset, for as long as its link or signature is
+    /// valid. Present only in the preview of a reset with an authenticator app or a passkey.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub receipt: Option<String>,
 }
 
 /// What ends when an address is removed or the account is deleted.

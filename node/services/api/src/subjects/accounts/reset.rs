@@ -20,6 +20,7 @@ use raftpool_ledger::users::{
 use raftpool_ledger::view::{Contact, User};
 use raftpool_secrets::{Purpose, password};
 
+use super::receipt::Receipts;
 use super::recovery_types::ResetProof;
 use super::types::{PasswordReset, ResetMailRequest, WalletProof};
 use super::{addresses, canonical_name, proof, securing};
@@ -81,7 +82,7 @@ pub(crate) async fn reset_password(
     body: JsonBody<PasswordReset>,
 ) -> Result<Response, Problem> {
     request.count_attempt()?;
-    let PasswordReset { password, token, wallet, code, passkey, reverts_factors } =
+    let PasswordReset { password, token, wallet, code, passkey, receipt, reverts_factors } =
         parse_body(body)?;
     let input = ResetProof { token, wallet, code, passkey, reverts_factors };
     let service = &request.service;
@@ -90,7 +91,7 @@ pub(crate) async fn reset_password(
     // lockout caused by earlier ones.
     let sealed =
         service.accounts.seal_password(&*service.issuer, user.id, &user.name, &password).await?;
-    let (command, _) = prepare(&request, user, &method, input, sealed).await?;
+    let (command, ..) = prepare(&request, user, &method, input, receipt, sealed).await?;
     let index = match &method {
         Method::Mail(link) => service.propose(command(By::ContactId(link.contact))).await?,
         Method::Wallet(miner, signed) => {
@@ -122,7 +123,7 @@ pub(crate) async fn preview_reset(
             .await?;
     }
     let (user_id, sealed) = (user.id, user.sealed_password.clone());
-    let (command, factors) = prepare(&request, user, &method, input, sealed).await?;
+    let (command, factors, receipt) = prepare(&request, user, &method, input, None, sealed).await?;
     let rejection = match &method {
         Method::Mail(link) => {
             service.expected_rejection(command(By::ContactId(link.contact))).await?
@@ -133,7 +134,9 @@ pub(crate) async fn preview_reset(
     };
     match rejection {
         Some(rejection) => Err(service.to_problem(&rejection)),
-        None => securing::preview(service, user_id, SecureAndRemove::default(), factors).await,
+        None => {
+            securing::preview(service, user_id, SecureAndRemove::default(), factors, receipt).await
+        }
     }
 }
 
@@ -197,15 +200,16 @@ async fn by_wallet(
     Ok((user, Method::Wallet(miner, signed)))
 }
 
-/// Checks the second factor. Returns a function that builds the reset command, and what that does to
-/// recent changes of the factors.
+/// Checks the second factor or its receipt. Returns a function that builds the reset command, what
+/// that does to recent changes of the factors, and a receipt.
 async fn prepare(
     request: &AccountRequest,
     user: User,
     method: &Method,
     input: ResetProof,
+    receipt: Option<String>,
     sealed_password: Vec<u8>,
-) -> Result<(impl FnOnce(By) -> Body + use<>, RecentFactors), Problem> {
+) -> Result<(impl FnOnce(By) -> Body + use<>, RecentFactors, Option<String>), Problem> {
     let (service, user_id) = (&request.service, user.id);
     let secrets_version = match method {
         Method::Mail(link) => link.secrets_version,
@@ -229,23 +233,30 @@ async fn prepare(
         are_previous: factors == RecentFactors::Revert && changed_at_ms.is_some(),
         changed_at_ms,
     };
-    let proof = match proof::second_factor(request, &user, input.code, input.passkey, None).await {
+    let method_text = input.token.or(input.wallet.map(|it| it.text)).unwrap_or_default();
+    let receipts = Receipts::new(&method_text, &user);
+    let proof = match receipt.and_then(|it| receipts.redeem(service.keys(), &it)) {
+        Some(proof) => Ok(proof),
+        None => proof::second_factor(request, &user, input.code, input.passkey, None).await,
+    };
+    let proof = match proof {
         Err(problem) if problem.is(problem::SECOND_FACTOR_REQUIRED) => {
             return Err(problem.with_factors(accepted));
         }
-        proof => Some(proof?),
+        proof => proof?,
     };
+    let receipt = receipts.issue(service.keys(), &proof);
     let command = move |by| {
         Body::ResetPassword(ResetPassword {
             user_id,
             secrets_version,
             sealed_password,
-            proof,
+            proof: Some(proof),
             by: Some(by),
             reverts_factors: wants_revert,
         })
     };
-    Ok((command, factors))
+    Ok((command, factors, receipt))
 }
 
 async fn mail_all(request: &AccountRequest, name: String) -> Result<(), Problem> {

@@ -1,15 +1,16 @@
 //! Securing an account, and the changes that this would revert.
 
 use axum::response::Response;
-use raftpool_ledger::StateError;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::by_user::Change;
 use raftpool_ledger::command::{Channel, SecureAndRemove};
 use raftpool_ledger::notifications::all_contacts;
 use raftpool_ledger::users::{
     PartOutcome, RecentFactors, SecuredAccount, SecuringEffect, pending_until_ms,
+    with_former_factors,
 };
 use raftpool_ledger::view::{ContactState, LedgerView, NotificationSettings};
+use raftpool_ledger::{Rule, StateError};
 
 use super::recovery_types::{
     AccountPart, AccountPartKind, RecoveryKind, RecoveryMethod, SecureAccount, SecuringEffects,
@@ -51,7 +52,7 @@ pub(crate) async fn preview_securing(
     caller.require_step_up()?;
     let command = removals(&caller, &parse_body(body)?.remove).await?;
     let factors = RecentFactors::KeepHeldBy(caller.credential.id);
-    preview(&caller.service, caller.user, command, factors).await
+    preview(&caller.service, caller.user, command, factors, None).await
 }
 
 /// Responds with the effects of securing, or of a password reset.
@@ -60,6 +61,7 @@ pub(super) async fn preview(
     user_id: u64,
     command: SecureAndRemove,
     factors: RecentFactors,
+    receipt: Option<String>,
 ) -> Result<Response, Problem> {
     let (now_ms, shared) = (service.now_ms().await?, service.clone());
     let read = service.reader.read(None, move |view| {
@@ -70,7 +72,7 @@ pub(super) async fn preview(
     });
     let read = read.await?;
     match &read.value {
-        Ok(_) => Ok(uncached(read.map(Result::unwrap_or_default))),
+        Ok(_) => Ok(uncached(read.map(|it| SecuringEffects { receipt, ..it.unwrap_or_default() }))),
         Err(rejection) => Err(service.to_problem(rejection)),
     }
 }
@@ -174,10 +176,13 @@ pub(super) fn pending(
     caller: &Caller,
 ) -> Result<Vec<PendingChange>, StateError> {
     let (user, now_ms) = (&caller.record, caller.now_ms);
+    let can_end_factors =
+        view.has_rule(Rule::EndedFormerFactors)? && with_former_factors(user, now_ms).is_some();
     let mut all = Vec::new();
     let mut add = |kind, about, effective_at_ms| {
         if now_ms < effective_at_ms {
-            all.push(PendingChange { kind, about, effective_at_ms });
+            let can_complete = kind == PendingKind::FactorsChanged && can_end_factors;
+            all.push(PendingChange { kind, about, effective_at_ms, can_complete });
         }
     };
     let until_ms = |pending| pending_until_ms(pending, now_ms).unwrap_or(0);

@@ -195,6 +195,8 @@ pub struct PendingChange {
     pub about: Option<String>,
     /// Time at which the change takes full effect.
     pub effective_at_ms: u64,
+    /// Whether `/api/v1/account/former-factors/end` can complete the change at once.
+    pub can_complete: bool,
 }
 
 /// The type of a pending change.
@@ -414,6 +416,8 @@ pub struct PasswordReset {
     pub code: Option<String>,
     /// The passkey assertion.
     pub passkey: Option<PasskeyAssertion>,
+    /// The `receipt` from the preview of this reset, instead of `code` or `passkey`.
+    pub receipt: Option<String>,
     /// Undoes the 2FA changes of the last 48 hours, for a user who did not make them. The code or
     /// passkey must then be of a method from before them.
     #[serde(default)]

@@ -193,6 +193,56 @@ async fn reset_needs_the_current_app_unless_the_user_did_not_set_it_up() -> Resu
 }
 
 #[tokio::test]
+async fn code_that_the_preview_accepted_lasts_as_long_as_that_reset() -> Result<()> {
+    let (pool, browser) = setup().await?;
+    Phone::set_up(&pool, &browser).await?;
+    browser.own(NAME, ALICE).await?;
+    let phone = Phone::set_up(&pool, &browser).await?;
+    let mut body = by_wallet(&pool, NAME, ALICE).await?;
+    let proof = json!({"wallet": body["wallet"], "code": phone.code(&pool)});
+    let preview = pool.browser().post(&path("reset/preview"), proof).await?.expect(200)?;
+    body["receipt"] = preview["receipt"].clone();
+    pool.clock.advance(5 * MINUTE_MS);
+
+    let mut another = by_wallet(&pool, NAME, ALICE).await?;
+    another["receipt"] = preview["receipt"].clone();
+    let mut reverting = body.clone();
+    reverting["reverts_factors"] = true.into();
+    for misused in [another, reverting] {
+        assert_eq!(reset(&pool, &misused).await?.code(), "second_factor_required");
+    }
+    reset(&pool, &body).await?.expect(204).map(drop)
+}
+
+#[tokio::test]
+async fn only_the_former_app_or_a_former_recovery_code_ends_a_lost_phone() -> Result<()> {
+    for has_phone in [false, true] {
+        let (pool, browser) = setup().await?;
+        let old = Phone::set_up(&pool, &browser).await?;
+        browser.own(NAME, ALICE).await?;
+        let new = Phone::set_up(&pool, &browser).await?;
+        let codes = browser.post(&path("recovery-codes"), Value::Null).await?.expect(201)?;
+        let security = browser.get(&path("security")).await?.expect(200)?;
+        assert_eq!(security["pending"][0]["can_complete"], true, "{security}");
+
+        let end = path("former-factors/end");
+        for added in [json!(new.code(&pool)), codes["recovery_codes"][0].clone()] {
+            assert_eq!(browser.post(&end, json!({"code": added})).await?.code(), "login_wrong");
+        }
+        let code = if has_phone { json!(old.code(&pool)) } else { json!(old.recovery_codes[0]) };
+        browser.post(&end, json!({"code": code})).await?.expect(204)?;
+        assert_eq!(browser.get(&path("security")).await?.expect(200)?["pending"], json!([]));
+
+        pool.clock.advance(totp::STEP_MS);
+        let mut body = by_wallet(&pool, NAME, ALICE).await?;
+        body["reverts_factors"] = true.into();
+        body["code"] = old.code(&pool).into();
+        assert_eq!(reset(&pool, &body).await?.code(), "login_wrong");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn preview_names_the_channel_that_it_removes() -> Result<()> {
     let (pool, browser) = setup().await?;
     browser.own(NAME, ALICE).await?;
