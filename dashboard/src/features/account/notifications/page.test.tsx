@@ -76,6 +76,23 @@ test("an exception about payouts names the address and no worker", async () => {
   await waitFor(() => expect(sent()).toEqual([{ rules: [rule] }]));
 });
 
+test.each([
+  ["Attic", "rig7"],
+  ["Shed", "Shed"],
+  ["guess", "guess"],
+])("an exception for the worker typed as %s names %s", async (typed, worker) => {
+  const items = [
+    { name: "rig7", private_name: "Attic" },
+    { name: "rig8", private_name: "Shed" },
+    { name: "Shed", private_name: null },
+  ];
+  const sent = open({ [`${BASE}/workers`]: { items, next_after: null } });
+  await press("Add exception");
+  fireEvent.change(screen.getByRole("combobox", { name: "Worker" }), { target: { value: typed } });
+  fireEvent.click(within(screen.getByLabelText("Add exception")).getByText("Save"));
+  await waitFor(() => expect(sent()).toMatchObject([{ rules: [{ worker }] }]));
+});
+
 test("the history shows a notification's subject and why it failed", async () => {
   const subjects = [{ worker: "one", name: "Cellar" }, { worker: "two" }];
   const about = { id: 1, kind: "worker_silent", contact: 9, way: "sms", subjects, more: 4 };

@@ -1,10 +1,11 @@
-import { useInfiniteQuery } from "@tanstack/react-query";
+import { type QueryClient, useInfiniteQuery, useQueryClient } from "@tanstack/react-query";
 import { useId, useState } from "react";
 import { useAction } from "@/api/action";
 import { accountWorkersQuery, type Group } from "@/api/groups";
 import { type NoticeSwitch, notificationSettingsQuery, setRule } from "@/api/notifications";
 import { useDebounced } from "@/lib/debounced";
 import { notices } from "@/lib/messages/notifications";
+import { trimmed } from "@/lib/typed";
 import { SelectField, TextField } from "@/ui/field";
 import { Form } from "@/ui/form";
 import { Segmented } from "@/ui/segmented";
@@ -13,6 +14,8 @@ import { AddressOptions, useAddresses } from "../groups/addresses";
 import { kindName, LimitField } from "./kinds";
 
 const messages = notices.rules;
+/** A short name such as "1" is a part of many others. */
+const SEARCHED_PAGES_MAX = 10;
 
 type Subject = {
   scope: "address" | "group" | "worker";
@@ -20,6 +23,7 @@ type Subject = {
   group: number;
   worker: string;
 };
+type Rule = Parameters<typeof setRule>[0];
 type Props = { first: NoticeSwitch; kinds: NoticeSwitch[]; groups: Group[]; onDone: () => void };
 
 /** A new exception starts as the opposite of the account's setting. */
@@ -34,7 +38,11 @@ export function RuleForm({ first, kinds, groups, onDone }: Props) {
     group: 0,
     worker: "",
   });
-  const save = useAction(setRule, { onDone, refresh: notificationSettingsQuery.queryKey });
+  const queryClient = useQueryClient();
+  const save = useAction(async (rule: Rule) => setRule(await withWorkerName(queryClient, rule)), {
+    onDone,
+    refresh: notificationSettingsQuery.queryKey,
+  });
   const { kind, is_on, percent, finest } = set;
   const { address, worker } = typed;
   const group = typed.group || (groups[0]?.id ?? 0);
@@ -90,6 +98,25 @@ export function RuleForm({ first, kinds, groups, onDone }: Props) {
       )}
     </Form>
   );
+}
+
+/**
+ * The lists show a worker's private name, and a rule needs the name under which it mines. The search
+ * returns only what those lists show, so it confirms no guess at a name from a password.
+ */
+async function withWorkerName(queryClient: QueryClient, rule: Rule): Promise<Rule> {
+  const { address, worker } = rule;
+  if (!address || !worker) return rule;
+  const search = trimmed(worker);
+  const { pages } = await queryClient.fetchInfiniteQuery({
+    ...accountWorkersQuery({ address, search }),
+    pages: SEARCHED_PAGES_MAX,
+    staleTime: 0,
+  });
+  const found = pages.flatMap(({ items }) => items);
+  const [only, another] = found.filter(({ private_name }) => private_name === search);
+  const isPrivate = only && !another && !found.some(({ name }) => name === search);
+  return isPrivate ? { ...rule, worker: only.name } : rule;
 }
 
 type Fields = { subject: Subject; onChange: (subject: Subject) => void };
