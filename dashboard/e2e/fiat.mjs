@@ -24,8 +24,8 @@ async function showFiat(page, fixture) {
   await page.goto(`${fixture.balancer.url}/calculator`);
   await page.getByLabel(/^Power draw \(W\)/).fill("100");
   await page.getByLabel(/^Price per kWh \(USD\)/).fill("0.1");
-  await page.getByText("US$0.24", { exact: true }).first().waitFor();
-  const profit = page.getByText("Profit", { exact: true }).first();
+  await page.getByText("power cost of US$0.24 a day").waitFor();
+  const profit = page.getByText(/^Profit -?US/).first();
   await profit.waitFor();
   await inspectPage(page, "fiat_calculator");
 

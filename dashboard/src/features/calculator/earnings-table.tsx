@@ -1,11 +1,9 @@
-import { formatShortAmount, toCoins } from "@/lib/amount";
-import { coin } from "@/lib/coin";
+import { toCoins } from "@/lib/amount";
 import { formatFiat, type Price, toFiat } from "@/lib/fiat";
-import { calculator } from "@/lib/messages";
-import { FigureCard } from "@/ui/figure-card";
+import { calculator, schemes } from "@/lib/messages";
+import { formatBasisPoints } from "@/lib/number";
 import { Panel } from "@/ui/panel";
 import { Amount } from "@/ui/pool/amount";
-import { Fiat } from "@/ui/pool/fiat";
 import { type ColumnOf, Rows } from "@/ui/rows";
 
 const PERIODS = [
@@ -13,53 +11,48 @@ const PERIODS = [
   { name: "week", days: 7 },
   { name: "month", days: 30 },
 ] as const;
-type Period = (typeof PERIODS)[number];
 
-/** `daily` is in atomic units, and `powerCost` per day in the currency of the price. */
+/** `daily` is in atomic units. */
+export type Estimate = { name: string; fee_bps: number; daily: bigint };
+
+/** A row for each scheme. `powerCost` is per day, in the currency of the price. */
 export function EarningsTable({
-  daily,
+  estimates,
   powerCost,
   price,
 }: {
-  daily: bigint;
+  estimates: Estimate[];
   powerCost: number | null;
   price: Price | null;
 }) {
-  const { columns: names } = calculator;
-  const columns: ColumnOf<Period>[] = [
-    { name: names.period, cell: ({ name }) => calculator.periods[name] },
+  const earnings = (atomic: bigint, days: number) => {
+    const revenue = price ? toFiat(toCoins(atomic), price) : 0;
+    return (
+      <div className="flex flex-col items-end">
+        <Amount atomic={atomic} short />
+        {price && <span className="text-sm text-muted">{formatFiat(revenue, price.currency)}</span>}
+        {price && powerCost !== null && (
+          <span className="text-sm">
+            {calculator.profit(formatFiat(revenue - powerCost * days, price.currency))}
+          </span>
+        )}
+      </div>
+    );
+  };
+  const columns: ColumnOf<Estimate>[] = [
     {
-      name: names.coins,
-      isNumber: true,
-      cell: ({ days }) => <Amount atomic={daily * BigInt(days)} short />,
+      name: calculator.scheme,
+      cell: ({ name, fee_bps }) => `${schemes.names[name] ?? name} (${formatBasisPoints(fee_bps)})`,
     },
+    ...PERIODS.map(({ name, days }) => ({
+      name: calculator.periods[name],
+      isNumber: true,
+      cell: ({ daily }: Estimate) => earnings(daily * BigInt(days), days),
+    })),
   ];
-  if (price) {
-    const add = (name: string, perDay: number) =>
-      columns.push({
-        name,
-        isNumber: true,
-        cell: ({ days }) => formatFiat(perDay * days, price.currency),
-      });
-    const revenue = toFiat(toCoins(daily), price);
-    add(names.revenue, revenue);
-    if (powerCost !== null) {
-      add(names.power, powerCost);
-      add(names.profit, revenue - powerCost);
-    }
-  }
   return (
-    <>
-      <FigureCard
-        isPrimary
-        label={calculator.daily}
-        value={formatShortAmount(daily)}
-        unit={coin.symbol}
-        note={price ? <Fiat atomic={daily} price={price} /> : undefined}
-      />
-      <Panel flush className="overflow-hidden">
-        <Rows items={[...PERIODS]} columns={columns} />
-      </Panel>
-    </>
+    <Panel flush className="overflow-hidden">
+      <Rows items={estimates} columns={columns} />
+    </Panel>
   );
 }

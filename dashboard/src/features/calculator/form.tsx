@@ -1,5 +1,4 @@
-import { calculator, numbers, schemes } from "@/lib/messages";
-import { formatBasisPoints } from "@/lib/number";
+import { calculator, numbers } from "@/lib/messages";
 import { trimmed, typedNumber } from "@/lib/typed";
 import { SelectField, TextField } from "@/ui/field";
 import { type Inputs, positive, UNITS } from "./inputs";
@@ -45,18 +44,6 @@ export function CalculatorForm({
           ))}
         </SelectField>
       </div>
-      <SelectField
-        label={calculator.scheme}
-        value={fields.scheme}
-        hint={schemes.about[fields.scheme]}
-        onChange={(event) => change({ scheme: event.target.value })}
-      >
-        {inputs.offered.map((item) => (
-          <option key={item.name} value={item.name}>
-            {schemes.names[item.name] ?? item.name} ({formatBasisPoints(item.fee_bps)})
-          </option>
-        ))}
-      </SelectField>
       {/* Without the coin's price, a cost cannot be compared with the earnings. */}
       {currency && (
         <div className="grid grid-cols-2 items-start gap-2">

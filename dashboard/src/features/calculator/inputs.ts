@@ -14,15 +14,13 @@ export const UNITS = [
 /** Stands in for an empty pool, whatever the size of the network. */
 const TEN_COMPUTERS_HASHRATE = 100_000;
 
-type Fields = { rate: string; unit: string; scheme: string; watts: string; price: string };
+type Fields = { rate: string; unit: string; watts: string; price: string };
 
 export function useInputs(pool: Pool, network: Network) {
-  const offered = pool.settings?.schemes ?? [];
   const [fields, setFields] = useState<Fields>(() => ({
     ...exampleRate(
       pool.hashrate || Math.min((toNumber(network.hashrate) ?? 0) / 1000, TEN_COMPUTERS_HASHRATE),
     ),
-    scheme: offered.find((item) => item.is_default)?.name ?? "pplns",
     watts: "",
     price: "",
   }));
@@ -31,8 +29,6 @@ export function useInputs(pool: Pool, network: Network) {
   return {
     fields,
     change: (change: Partial<Fields>) => setFields({ ...fields, ...change }),
-    offered,
-    fee: offered.find((item) => item.name === fields.scheme)?.fee_bps ?? 0,
     hashrate: rate === null ? null : rate * factor,
     /** Per day, in the currency of the price. */
     powerCost: watts !== null && price !== null ? (watts / 1000) * 24 * price : null,

@@ -21,9 +21,9 @@ test.each([
 });
 
 /** Opens a page of a pool that offers PPS at 2%, where 1 H/s finds 86.4 blocks a day. */
-async function openWithPps(path: string) {
+async function openWithPps(path: string, others: object[] = []) {
   const pool = recorded("/api/v1/pool");
-  const schemes = [{ name: "pps", fee_bps: 200, is_default: true }];
+  const schemes = [...others, { name: "pps", fee_bps: 200, is_default: true }];
   const price = { currency: "USD", price_nano: "1000000000", expires_at_ms: Date.now() + SPAN.DAY };
   await openSite(path, [], {
     "/api/v1/pool": { ...pool, price, settings: { ...pool.settings, schemes } },
@@ -57,7 +57,7 @@ test("power can be free", async () => {
   await openWithPps("/calculator");
   await type(calculator.power, "100");
   await type(calculator.priceIn("USD"), "0");
-  screen.getByRole("columnheader", { name: calculator.columns.profit });
+  expect(screen.getAllByText(/^Profit [^i]/)).toHaveLength(3);
 });
 
 test("a rig that exceeds the network is told that its estimate is limited", async () => {
@@ -66,4 +66,21 @@ test("a rig that exceeds the network is told that its estimate is limited", asyn
   await type(calculator.hashrate, "16000");
   screen.getByText(calculator.exceedsNetwork);
   expect(document.body.textContent).toContain("7,428");
+});
+
+test("every scheme has a row with its own fee, and the default is first", async () => {
+  await openWithPps("/calculator", [{ name: "solo", fee_bps: 5_000, is_default: false }]);
+  await type(calculator.unit, "H/s");
+  await type(calculator.hashrate, "10");
+  const [, pps, solo] = screen.getAllByRole("row").map(({ textContent }) => textContent);
+  expect(pps).toMatch(/^PPS \(2%\)371\.41/);
+  // Half of 864 blocks with 0.44090217 XEL each.
+  expect(solo).toMatch(/^Solo \(50%\)190\.4/);
+});
+
+test("an ambiguous hashrate gets one message", async () => {
+  await openWithPps("/calculator");
+  await type(calculator.hashrate, "1,500");
+  screen.getByText(/1500.*1\.5/);
+  expect(screen.queryByText(calculator.badNumber)).toBeNull();
 });
