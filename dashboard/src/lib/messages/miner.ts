@@ -190,8 +190,7 @@ export const worker = {
         "The miner submitted shares before its login completed. Update your mining software.",
       malformed: "The pool could not parse the share. Check the protocol and port.",
       overloaded: "The node was too busy to verify the share. Try another node.",
-      no_quorum:
-        "A majority of the nodes was unavailable, so the share could not be stored safely.",
+      no_quorum: "The pool was unavailable, so the share could not be stored safely.",
       other: "The share was rejected for another reason.",
     }),
   },

@@ -77,7 +77,7 @@ export const start = {
     waitingText: (address: string) => `Monitoring ${address}. This page updates automatically.`,
     arrived: "Share accepted!",
     arrivedText: (worker: string, difficulty: string | null) =>
-      `The share from “${worker}”${difficulty ? ` (difficulty ${difficulty})` : ""} is stored on a majority of the nodes.`,
+      `The share from “${worker}”${difficulty ? ` (difficulty ${difficulty})` : ""} is stored and will be credited.`,
     known: "This address already mines here.",
     knownText: (workers: number) =>
       `${workers} ${workers === 1 ? "worker" : "workers"} so far. New shares appear here automatically.`,

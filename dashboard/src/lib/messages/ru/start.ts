@@ -78,7 +78,7 @@ export const start = {
     waitingText: (address) => `Отслеживается ${address}. Страница обновится сама.`,
     arrived: "Шара принята!",
     arrivedText: (worker, difficulty) =>
-      `Шара от «${worker}»${difficulty ? ` (сложность ${difficulty})` : ""} сохранена на большинстве узлов.`,
+      `Шара от «${worker}»${difficulty ? ` (сложность ${difficulty})` : ""} сохранена и будет засчитана.`,
     known: "Этот адрес уже майнит здесь.",
     knownText: (workers) =>
       `Пока ${counted(workers, "воркер", "воркера", "воркеров")}. Новые шары появятся здесь сами.`,

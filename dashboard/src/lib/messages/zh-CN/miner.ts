@@ -163,7 +163,7 @@ export const worker = {
       unauthorized: "未登录",
       malformed: "格式错误",
       overloaded: "矿池过载",
-      no_quorum: "多数节点不可用",
+      no_quorum: "无法保存",
       other: "其他",
     },
     advice: {
@@ -174,7 +174,7 @@ export const worker = {
       unauthorized: "登录完成前就提交了份额。请更新挖矿软件。",
       malformed: "矿池无法解析该份额。请检查协议和端口。",
       overloaded: "节点繁忙，未能验证该份额。请尝试其他节点。",
-      no_quorum: "多数节点不可用，份额无法安全保存。",
+      no_quorum: "矿池当时不可用，份额无法安全保存。",
       other: "份额因其他原因被拒绝。",
     },
   },

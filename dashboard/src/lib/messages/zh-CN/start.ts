@@ -72,7 +72,7 @@ export const start = {
     waitingText: (address) => `正在监测 ${address}。本页会自动更新。`,
     arrived: "份额已接受！",
     arrivedText: (worker, difficulty) =>
-      `来自“${worker}”的份额${difficulty ? `（难度 ${difficulty}）` : ""}已保存到多数节点。`,
+      `来自“${worker}”的份额${difficulty ? `（难度 ${difficulty}）` : ""}已保存，将会计入。`,
     known: "此地址已在本矿池挖矿。",
     knownText: (workers) => `目前有 ${workers} 台矿机。新份额会自动显示在这里。`,
     open: "打开矿工页面",
