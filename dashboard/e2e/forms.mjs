@@ -192,6 +192,7 @@ async function owner(page, { open, rejects }, { shared: { wallet } }) {
   }
   await button(page, "Edit label for rig").click();
   await rejects("features/miner/settings/label-row.tsx", { "Label for rig": LONG }, TOO_LONG);
+  await page.getByRole("heading", { name: "Tokens" }).click();
   await rejects("features/miner/settings/token-form.tsx", { "Token name": LONG }, TOO_LONG);
   await field(page, "Token name").fill("once");
   await button(page, "Create token").dblclick();

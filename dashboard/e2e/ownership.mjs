@@ -147,6 +147,7 @@ async function nameWorker(page) {
 
 async function createToken(page) {
   const section = page.getByRole("region", { name: "Tokens" });
+  await section.getByRole("heading", { name: "Tokens" }).click();
   await section.getByLabel("Token name").fill("browser test");
   await section.getByRole("button", { name: "Create token" }).click();
   const dialog = page.locator("dialog[open]");

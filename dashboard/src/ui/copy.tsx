@@ -115,10 +115,10 @@ function inGroups(text: string) {
   ));
 }
 
-/** Browsers break a line after any dash, which would split an option such as `--port`. */
+/** A line may break after any character, which would split an option such as `--port`, or a port. */
 function withWholeOptions(text: string) {
-  return text.split(/( )/).map((word, place) =>
-    /^--?[a-z-]+$/.test(word) ? (
+  return text.split(/( |:\d{3,5}\b)/).map((word, place) =>
+    /^(--?[a-z-]+|:?\d{3,5})$/.test(word) ? (
       // biome-ignore lint/suspicious/noArrayIndexKey: words keep no state.
       <span key={place} className="whitespace-nowrap">
         {word}

@@ -127,9 +127,9 @@ function HashrateCard({
             </div>
           ))}
         </dl>
-        <RangeButtons />
+        {chart && <RangeButtons />}
       </div>
-      {chart}
+      {chart || <span />}
     </section>
   );
 }

@@ -33,15 +33,15 @@ export function Guarantees({ pool }: { pool: Pool | undefined }) {
       className="panel grid divide-line max-md:divide-y md:grid-cols-3 md:divide-x"
     >
       {guarantees.map(({ icon: Icon, title, text, linkText, link }) => (
-        <li key={title} className="px-5 py-3.5 text-sm max-sm:px-4">
+        <li key={title} className="px-5 py-3.5 text-sm max-sm:px-4 max-sm:py-2.5">
           {/* While the data loads, invisible text reserves the space. */}
           <div className={cx("flex h-full flex-col gap-1", !isFetched && "skeleton *:invisible")}>
             <h2 className="flex gap-2 font-semibold">
               <Icon size={18} aria-hidden className="shrink-0 text-accent" />
               {title}
             </h2>
-            <p className="flex-1 text-muted">{text}</p>
-            <Link {...link} className="link w-fit py-1">
+            <p className="flex-1 text-muted max-sm:hidden">{text}</p>
+            <Link {...link} className="link w-fit py-1 max-sm:hidden">
               {linkText}
             </Link>
           </div>

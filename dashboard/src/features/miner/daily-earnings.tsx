@@ -8,8 +8,11 @@ import { Loaded, Panel } from "@/ui/panel";
 
 const messages = miner.daily;
 
+/** Shows nothing to a miner without recent earnings. It is last on its page, so nothing moves. */
 export function DailyEarnings({ address }: { address: string }) {
   const query = useQuery(minerEarningsQuery(address));
+  const hasEarned = query.data?.items.some(({ earned_atomic }) => BigInt(earned_atomic) !== 0n);
+  if (!hasEarned && !query.error) return null;
   return (
     <Panel title={messages.title} note={messages.note}>
       <Loaded query={query} skeleton={<span className="skeleton h-48 w-full" />}>

@@ -1,7 +1,7 @@
 import { notifyManager, QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { createMemoryHistory, createRouter, RouterProvider } from "@tanstack/react-router";
 import { act, fireEvent, render, screen, waitFor } from "@testing-library/react";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { captureInvitation } from "@/api/invitation";
 import { poolNow } from "@/lib/clock";
 import { miner, worker } from "@/lib/messages";
@@ -171,4 +171,33 @@ test.each([
   });
   expect(queryClient.isFetching()).toBeGreaterThan(0);
   expect(explanation.isConnected).toBe(true);
+});
+
+test("on a phone, the chart and its buttons follow the workers", async () => {
+  const media = vi.spyOn(globalThis, "matchMedia").mockImplementation(
+    (query) =>
+      ({
+        matches: query.includes("max-width"),
+        addEventListener() {},
+        removeEventListener() {},
+      }) as never,
+  );
+  onTestFinished(() => media.mockRestore());
+  open();
+  const tabs = await screen.findByRole("tablist");
+  const chart = screen.getByRole("heading", { name: miner.hashrate.label });
+  expect(tabs.compareDocumentPosition(chart)).toBe(Node.DOCUMENT_POSITION_FOLLOWING);
+});
+
+test.each([
+  ["0", false],
+  ["5", true],
+])("with earnings of %s, the daily panel is shown: %s", async (earned_atomic, isShown) => {
+  const items = [{ start_ms: 0, earned_atomic }];
+  const queryClient = open({ [`${PATH}/earnings`]: { items } });
+  await screen.findByRole("tablist");
+  await waitFor(() => expect(queryClient.isFetching()).toBe(0));
+  await waitFor(() =>
+    expect(screen.queryByRole("heading", { name: miner.daily.title }) !== null).toBe(isShown),
+  );
 });

@@ -11,10 +11,12 @@ import { addressOfUsername, checkAddress } from "@/lib/address";
 import { prefixOf } from "@/lib/coin";
 import { useForeignAddress } from "@/lib/foreign-address";
 import { miner } from "@/lib/messages";
+import { useIsPhone } from "@/lib/phone";
 import { preloadable } from "@/lib/preload";
 import { rememberAddress } from "@/lib/recent";
 import { Banner } from "@/ui/banner";
-import { Empty, Loaded, RowsSkeleton } from "@/ui/panel";
+import { RangeButtons } from "@/ui/chart/range";
+import { Empty, Loaded, Panel, RowsSkeleton } from "@/ui/panel";
 import { Tabs } from "@/ui/tabs";
 import { MinerChart } from "@/widgets/miner-chart";
 import { MinerSummary, useIsSummaryReady } from "@/widgets/miner-summary";
@@ -67,6 +69,7 @@ function ValidMiner({ address }: { address: string }) {
   // A later change of the tab must not hide the page.
   const [awaitsWorkers] = useState(tab === "workers");
   const offline = useInfiniteQuery(workersQuery(address, { only: "offline" }));
+  const isPhone = useIsPhone();
   useTopic(`miner:${address}`);
   useEffect(() => rememberAddress(address), [address]);
   const stopped = (offline.data?.pages[0]?.items ?? []).map((worker) => ({ ...worker, address }));
@@ -91,7 +94,7 @@ function ValidMiner({ address }: { address: string }) {
               {data.on_hold && <Banner tone="warn">{miner.onHold}</Banner>}
               <MinerSummary
                 miners={[data]}
-                chart={<MinerChart address={address} />}
+                chart={!isPhone && <MinerChart address={address} />}
                 alerts={
                   <WorkerAlerts
                     stopped={stopped}
@@ -100,6 +103,13 @@ function ValidMiner({ address }: { address: string }) {
                 }
               />
               <Details address={address} />
+              {/* On a phone, the chart would push the workers off the screen. */}
+              {isPhone && tab === "workers" && (
+                <Panel title={miner.hashrate.label} actions={<RangeButtons />}>
+                  <MinerChart address={address} />
+                </Panel>
+              )}
+              {tab === "workers" && <DailyEarnings address={address} />}
             </>
           )}
         </Loaded>
@@ -127,11 +137,8 @@ function Details({ address }: { address: string }) {
       resetScroll: false,
     });
   return (
-    <>
-      <div id="tabs" className="scroll-mt-20">
-        <Tabs label={miner.tabList} value={tab} onChange={open} tabs={tabs} />
-      </div>
-      {tab === "workers" && <DailyEarnings address={address} />}
-    </>
+    <div id="tabs" className="scroll-mt-20">
+      <Tabs label={miner.tabList} value={tab} onChange={open} tabs={tabs} />
+    </div>
   );
 }

@@ -58,15 +58,15 @@ function Start({ linked }: { linked: string | undefined }) {
         </div>
       </PageTitle>
       <PoolTrouble />
-      <div className="grid items-start gap-5 max-sm:gap-4 lg:grid-cols-[1fr_1.35fr]">
+      <div className="grid items-start gap-5 max-sm:gap-4 lg:grid-cols-[1fr_1.35fr] lg:grid-rows-[auto_1fr]">
         <Panel title={start.form}>
           <SetupForm setup={setup} />
         </Panel>
         {/* The command's height depends on the nodes, and would push down what is below it. */}
         {setup.isLoading || isChecking ? (
-          <span className="skeleton h-96 w-full" />
+          <span className="skeleton h-96 w-full lg:row-span-2" />
         ) : (
-          <div className="flex min-w-0 flex-col gap-5 max-sm:gap-4">
+          <div className="flex min-w-0 flex-col gap-5 max-sm:gap-4 lg:row-span-2">
             {referral && (
               <InvitationNote code={referral} onDecline={clearInvitation}>
                 {messages.inCommand}
@@ -83,6 +83,13 @@ function Start({ linked }: { linked: string | undefined }) {
               defaultScheme={setup.schemes.find(({ is_default }) => is_default)?.name ?? null}
             />
             <FirstShare address={setup.login.address} isFromLink={setup.address.isFromLink} />
+          </div>
+        )}
+        {/* These follow the command, which they would push off a phone's screen. */}
+        {!setup.isLoading && !isChecking && (
+          <div className="flex flex-col gap-2 px-1 text-sm text-muted empty:hidden">
+            {setup.visibility && <p>{setup.visibility}</p>}
+            {setup.providers && <p>{start.fiat(setup.providers)}</p>}
           </div>
         )}
       </div>

@@ -60,8 +60,6 @@ export function SetupForm({ setup }: { setup: Setup }) {
           <Disclosure title={start.advanced}>
             <Advanced setup={setup} />
           </Disclosure>
-          {setup.visibility && <p className="text-sm text-muted">{setup.visibility}</p>}
-          {setup.providers && <p className="text-sm text-muted">{start.fiat(setup.providers)}</p>}
         </>
       )}
     </form>

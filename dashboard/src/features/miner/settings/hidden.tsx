@@ -4,7 +4,7 @@ import { poolQuery } from "@/api/queries";
 import { useChange } from "@/api/settings-change";
 import { settings as messages } from "@/lib/messages";
 import { ChangeNote } from "@/ui/change-note";
-import { Section } from "@/ui/section";
+import { FoldedSection } from "@/ui/section";
 import { Switch } from "@/ui/switch";
 
 /** Hides the address from public lists, and explains what stays public. */
@@ -13,7 +13,7 @@ export function HiddenSection({ address, settings }: { address: string; settings
   const { hidden } = messages;
   const isHiddenByPool = useQuery(poolQuery).data?.settings?.miners_hidden;
   return (
-    <Section title={hidden.title} text={hidden.text}>
+    <FoldedSection title={hidden.title} text={hidden.text} isInUse={settings.is_hidden}>
       <Switch
         label={hidden.label}
         hint={isHiddenByPool ? hidden.byPool : hidden.hint}
@@ -26,6 +26,6 @@ export function HiddenSection({ address, settings }: { address: string; settings
       <div className="mt-2 min-h-6">
         <ChangeNote change={change} />
       </div>
-    </Section>
+    </FoldedSection>
   );
 }

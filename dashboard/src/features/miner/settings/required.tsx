@@ -7,7 +7,7 @@ import { settings as messages } from "@/lib/messages";
 import { isActive } from "@/lib/token";
 import { ChangeNote } from "@/ui/change-note";
 import { Confirm } from "@/ui/confirm";
-import { Section } from "@/ui/section";
+import { FoldedSection } from "@/ui/section";
 import { Switch } from "@/ui/switch";
 
 /** Whether miners need a token, with a warning if that would lock all of them out. */
@@ -25,7 +25,7 @@ export function RequiredSection({
   const { required } = messages;
   const hasToken = settings.tokens.some((token) => isActive(token, poolNow()));
   return (
-    <Section title={required.title} text={required.text}>
+    <FoldedSection title={required.title} text={required.text} isInUse={settings.is_token_required}>
       <Switch
         label={required.label}
         hint={required.hint}
@@ -51,6 +51,6 @@ export function RequiredSection({
       >
         {required.none}
       </Confirm>
-    </Section>
+    </FoldedSection>
   );
 }

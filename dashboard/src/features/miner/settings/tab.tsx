@@ -105,11 +105,11 @@ function Settings({
             <PayoutRequestForm address={address} terms={settings.payout_request} />
           </Section>
           <SchemeSection address={address} settings={settings} />
+          <LabelsSection address={address} settings={settings} />
+          {adapter.checkPayment && <PaymentProofSection address={address} />}
           <HiddenSection address={address} settings={settings} />
           <RequiredSection address={address} settings={settings} />
           <TokensSection address={address} settings={settings} onCreated={onMade} />
-          <LabelsSection address={address} settings={settings} />
-          {adapter.checkPayment && <PaymentProofSection address={address} />}
         </>
       )}
     </Loaded>
@@ -119,7 +119,7 @@ function Settings({
 function SettingsSkeleton() {
   return (
     <div className="flex flex-col gap-5 border-t border-line p-5 max-sm:p-4" aria-hidden>
-      {["threshold", "scheme", "hidden", "required", "tokens"].map((name) => (
+      {["threshold", "request", "scheme", "labels"].map((name) => (
         <span key={name} className="skeleton h-28 w-full rounded-lg" />
       ))}
     </div>

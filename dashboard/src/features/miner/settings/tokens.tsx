@@ -5,7 +5,7 @@ import { settings as messages } from "@/lib/messages";
 import { ChangeNote } from "@/ui/change-note";
 import { Confirm } from "@/ui/confirm";
 import { Empty } from "@/ui/panel";
-import { Section } from "@/ui/section";
+import { FoldedSection } from "@/ui/section";
 import { TokenForm } from "./token-form";
 import { nameOf, TokensTable } from "./tokens-table";
 
@@ -23,7 +23,12 @@ export function TokensSection({
   const [confirming, setConfirming] = useState<OwnToken | null>(null);
   const revoke = useChange(address, (id: string) => revokeToken(address, id));
   return (
-    <Section title={tokens.title} text={tokens.text} wide>
+    <FoldedSection
+      title={tokens.title}
+      text={tokens.text}
+      isInUse={settings.tokens.length > 0}
+      wide
+    >
       {settings.tokens.length === 0 ? (
         <Empty title={tokens.empty}>{tokens.emptyText}</Empty>
       ) : (
@@ -47,6 +52,6 @@ export function TokensSection({
       >
         {confirming && tokens.revokeText(nameOf(confirming))}
       </Confirm>
-    </Section>
+    </FoldedSection>
   );
 }
