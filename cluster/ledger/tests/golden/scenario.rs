@@ -78,6 +78,7 @@ pub fn scenario() -> Vec<Body> {
     scenario.extend(features::named_stops(scenario.len() as u64 + 1));
     scenario.extend(features::waiting_moves(scenario.len() as u64 + 1));
     scenario.push(identified_move());
+    scenario.extend(super::users::lost_passkey());
     scenario
 }
 

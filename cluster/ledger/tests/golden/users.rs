@@ -62,6 +62,30 @@ pub fn invitations() -> Vec<Body> {
     ]
 }
 
+/// A lost passkey that a recovery code ends, introduced in version 20.
+pub fn lost_passkey() -> Vec<Body> {
+    let passkey = AddPasskey {
+        credential_id: vec![1],
+        public_key: vec![1],
+        recovery_codes: Some(RecoveryCodes { hashes: vec![vec![1; 32], vec![2; 32]] }),
+        ..AddPasskey::default()
+    };
+    let code = |byte| {
+        Some(Proof { has_password: true, recovery_code_hash: vec![byte; 32], ..Proof::default() })
+    };
+    let session = Some(sample_credential(CredentialKind::Session, "new phone"));
+    let password = Proof { has_password: true, ..Proof::default() };
+    vec![
+        create_user(941, "forgetful", Role::None),
+        log_in(941, CredentialKind::Session, "old phone"),
+        as_user("old phone", Change::AddPasskey(passkey)),
+        Body::LogIn(LogIn { user_id: 941, proof: code(1), session }),
+        as_user("new phone", Change::RemovePasskey(vec![1])),
+        as_user("new phone", Change::StepUp(password)),
+        as_user("new phone", Change::EndFormerFactors(EndFormerFactors { proof: code(2) })),
+    ]
+}
+
 fn step_up() -> Body {
     as_user("s", Change::StepUp(Proof { has_password: true, ..Proof::default() }))
 }
