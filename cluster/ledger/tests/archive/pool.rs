@@ -187,7 +187,7 @@ fn journal(view: &LedgerView<'_>) -> Vec<String> {
         let Some(last) = entries.last() else { break };
         after = Some((last.index, last.kind));
         for entry in entries {
-            let lines = view.journal_lines(&entry, None, ALL).unwrap();
+            let lines = view.journal_lines(&entry, None, ALL, &mut Default::default()).unwrap();
             let own = view.journal_line(&entry, "b").unwrap();
             all.push(format!("{entry:?} {lines:?} {own:?}"));
         }

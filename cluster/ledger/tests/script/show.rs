@@ -174,7 +174,7 @@ fn journal(view: &LedgerView<'_>) -> String {
         let index = entry.index;
         let kind = entry_kind_name(entry.kind);
         writeln!(text, "{index} {kind}: {}", amounts(&entry.amounts)).unwrap();
-        for line in view.journal_lines(&entry, None, 100).unwrap() {
+        for line in view.journal_lines(&entry, None, 100, &mut Default::default()).unwrap() {
             write!(text, "  {}: {}", line.miner, amounts(&line.amounts)).unwrap();
             if line.shares > 0 {
                 write!(text, " for {} shares of {}", line.shares, blocks(line.score)).unwrap();

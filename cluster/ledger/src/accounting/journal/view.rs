@@ -1,6 +1,7 @@
 //! Queries for the journal.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::ops::ControlFlow;
 
 use raftpool_proto::command::Account;
@@ -171,17 +172,25 @@ impl LedgerView<'_> {
     }
 
     /// Returns the lines of an entry, ordered by miner number and starting after `after`.
+    ///
+    /// `addresses` keeps the miners' addresses by number between the calls of one view, because
+    /// looking one up costs more than reading its line.
     pub fn journal_lines(
         &self,
         entry: &JournalEntry,
         after: Option<u64>,
         limit: usize,
+        addresses: &mut BTreeMap<u64, String>,
     ) -> Result<Vec<JournalLine>> {
-        let lines = self.lines_of((entry.index, entry.kind), after.unwrap_or(0), limit)?;
-        lines
-            .into_iter()
-            .map(|(number, line)| read_line(number, self.address_of(number)?, line))
-            .collect()
+        let mut lines = Vec::new();
+        for (number, line) in self.lines_of((entry.index, entry.kind), after.unwrap_or(0), limit)? {
+            let address = match addresses.entry(number) {
+                Entry::Occupied(known) => known.into_mut(),
+                Entry::Vacant(new) => new.insert(self.address_of(number)?),
+            };
+            lines.push(read_line(number, address.clone(), line)?);
+        }
+        Ok(lines)
     }
 
     fn with_entries(

@@ -31,6 +31,9 @@ use work::{MovedDays, WorkRow};
 /// Number of entries, lines or miners per read.
 const CHUNK: usize = 1_000;
 
+/// Number of miners' addresses above which an export forgets those that it has looked up.
+const ADDRESSES_MAX: usize = 100_000;
+
 /// Base version of the export format. The version changes when readers must adapt.
 pub const EXPORT_FORMAT: u32 = 1;
 /// Format version with incentive rows, written only by a pool that has ever had incentives.
@@ -212,6 +215,7 @@ fn export_journal(
     if let Some(miner) = selection.miner.as_deref().filter(|_| !is_single_subject) {
         return export_statement(view, selection, miner, emit);
     }
+    let mut addresses = BTreeMap::new();
     loop {
         // No limit is needed: even a block shared by very many miners has only a few hundred
         // entries.
@@ -224,7 +228,7 @@ fn export_journal(
         query = JournalQuery::After(Some((last.index, last.kind)));
         for entry in entries {
             if let Some(entry) = selection.entry(entry)
-                && export_entry(view, selection, &entry, emit)?.is_break()
+                && export_entry(view, selection, &entry, &mut addresses, emit)?.is_break()
             {
                 return Ok(ControlFlow::Break(()));
             }
@@ -262,6 +266,7 @@ fn export_entry(
     view: &LedgerView<'_>,
     selection: &Selection,
     entry: &view::JournalEntry,
+    addresses: &mut BTreeMap<u64, String>,
     emit: &mut dyn FnMut(ExportRow) -> ControlFlow<()>,
 ) -> Result<ControlFlow<()>, StateError> {
     if let Some(only) = selection.only_line(view, entry)? {
@@ -278,15 +283,15 @@ fn export_entry(
     }
     let mut after = None;
     loop {
-        let lines = view.journal_lines(entry, after, CHUNK)?;
-        let Some(last) = lines.last() else {
-            return Ok(ControlFlow::Continue(()));
-        };
-        after = Some(last.miner_number);
-        for line in lines.into_iter().filter_map(|line| selection.line(line)) {
-            if emit(line_row(entry, line)).is_break() {
-                return Ok(ControlFlow::Break(()));
-            }
+        if addresses.len() > ADDRESSES_MAX {
+            addresses.clear();
+        }
+        let lines = view.journal_lines(entry, after, CHUNK, addresses)?;
+        after = lines.get(CHUNK - 1).map(|last| last.miner_number);
+        let mut selected = lines.into_iter().filter_map(|line| selection.line(line));
+        let flow = selected.try_for_each(|line| emit(line_row(entry, line)));
+        if flow.is_break() || after.is_none() {
+            return Ok(flow);
         }
     }
 }
