@@ -13,6 +13,7 @@ pub(crate) mod export;
 pub mod input;
 pub(crate) mod issuer;
 pub(crate) mod json;
+pub(crate) mod lines;
 pub(crate) mod naming;
 pub mod node;
 pub(crate) mod operation;

@@ -1,4 +1,4 @@
-//! Collects the source addresses of a miner's workers from all nodes, for the admin panel.
+//! Collects the source addresses and mining programs of workers from all nodes, for operators.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -18,13 +18,14 @@ use raftpool_proto::node::{
     ConnectionsRequest, ConnectionsResponse, NodeRequest, NodeResponse, WorkerConnections,
 };
 use raftpool_raft::{PeerRpcError, RaftNode};
+use raftpool_stratum::clean_agent;
 
 use super::{ClusterAdmin, REPORT_TIMEOUT};
 use crate::coins::{CoinPeers, PeerRpc};
 use crate::node::coin::NodeCoin;
 
-/// Maximum number of workers in a response, regardless of the request.
-const WORKERS_MAX: usize = 200;
+/// Maximum number of rows in a response: twice the workers that a miner may have.
+const ROWS_MAX: usize = 20_000;
 /// Maximum number of IP addresses per worker in a response.
 const SOURCES_MAX: usize = 10;
 
@@ -36,6 +37,7 @@ impl ClusterAdmin {
     ) -> Connections {
         let request = ConnectionsRequest {
             miner: query.address,
+            more_miners: query.more_addresses,
             after_worker: query.after,
             workers_max: query.workers_max as u64,
             worker_text: query.worker_text,
@@ -49,10 +51,16 @@ impl ClusterAdmin {
                 all.unavailable_node_ids.push(node_id);
                 continue;
             };
-            let rows = response.rows.into_iter().take(WORKERS_MAX * SOURCES_MAX);
+            if query.workers_max == usize::MAX && !response.is_complete {
+                all.unavailable_node_ids.push(node_id);
+            }
+            let rows_max = query.workers_max.saturating_mul(SOURCES_MAX).min(ROWS_MAX);
+            let rows = response.rows.into_iter().take(rows_max);
             for row in rows.filter(|row| row.ip.parse::<IpAddr>().is_ok()) {
-                let source = WorkerSource { node_id, ip: row.ip, connections: row.connections };
-                all.by_worker.entry(row.worker).or_default().push(source);
+                let WorkerConnections { miner_position, worker, ip, connections, agent } = row;
+                let user_agent = Some(clean_agent(&agent)).filter(|agent| !agent.is_empty());
+                let source = WorkerSource { node_id, ip, connections, user_agent };
+                all.by_worker.entry((miner_position, worker)).or_default().push(source);
             }
         }
         all
@@ -100,10 +108,13 @@ pub(super) fn own_connections(
     coin: &NodeCoin,
     request: &ConnectionsRequest,
 ) -> ConnectionsResponse {
-    let serving = &coin.serving;
-    let sessions = serving.inspect_mining(|mining| mining.stratum.sessions_of(&request.miner));
-    let sessions = sessions.unwrap_or_default().into_iter();
-    summarize(sessions.map(|it| (it.worker, it.remote.ip())), request)
+    let miners = std::iter::once(&request.miner).chain(&request.more_miners);
+    let sessions = miners.zip(0..).flat_map(|(miner, position)| {
+        let sessions = coin.serving.inspect_mining(|mining| mining.stratum.sessions_of(miner));
+        let sessions = sessions.unwrap_or_default().into_iter();
+        sessions.map(move |it| (position, it.worker, it.remote.ip(), it.agent))
+    });
+    summarize(sessions, request)
 }
 
 async fn query_member(peers: &CoinPeers, node_id: u64, request: Bytes) -> Option<Response> {
@@ -111,31 +122,35 @@ async fn query_member(peers: &CoinPeers, node_id: u64, request: Bytes) -> Option
     NodeResponse::decode(response).ok()?.response
 }
 
+/// Each session, oldest first, has its miner's position, its worker, its IP address and its agent.
 fn summarize(
-    sessions: impl Iterator<Item = (String, IpAddr)>,
+    sessions: impl Iterator<Item = (u64, String, IpAddr, String)>,
     request: &ConnectionsRequest,
 ) -> ConnectionsResponse {
-    let mut workers: BTreeMap<String, BTreeMap<IpAddr, u64>> = BTreeMap::new();
-    for (worker, ip) in sessions {
+    let mut workers: BTreeMap<(u64, String), BTreeMap<IpAddr, WorkerConnections>> = BTreeMap::new();
+    for (miner_position, worker, ip, agent) in sessions {
         if Some(&worker) > request.after_worker.as_ref()
             && worker.to_lowercase().contains(&request.worker_text)
         {
-            let sources = workers.entry(worker).or_default();
-            *sources.entry(ip.to_canonical()).or_default() += 1;
+            let ip = ip.to_canonical();
+            let sources = workers.entry((miner_position, worker.clone())).or_default();
+            let connections = sources.get(&ip).map_or(0, |row| row.connections) + 1;
+            let row = WorkerConnections {
+                miner_position,
+                worker,
+                ip: ip.to_string(),
+                connections,
+                agent,
+            };
+            sources.insert(ip, row);
         }
     }
     let wanted = usize::try_from(request.workers_max).unwrap_or(usize::MAX);
-    let mut rows = Vec::new();
-    for (worker, sources) in workers.into_iter().take(wanted.min(WORKERS_MAX)) {
-        for (ip, connections) in sources.into_iter().take(SOURCES_MAX) {
-            rows.push(WorkerConnections {
-                worker: worker.clone(),
-                ip: ip.to_string(),
-                connections,
-            });
-        }
-    }
-    ConnectionsResponse { rows }
+    let has_all_workers = workers.len() <= wanted;
+    let selected = workers.into_values().take(wanted);
+    let mut all = selected.flat_map(|sources| sources.into_values().take(SOURCES_MAX));
+    let rows = all.by_ref().take(ROWS_MAX).collect();
+    ConnectionsResponse { rows, is_complete: has_all_workers && all.next().is_none() }
 }
 
 #[cfg(test)]
@@ -144,7 +159,9 @@ mod tests {
 
     #[test]
     fn connections_are_grouped_by_worker_and_ip_within_limits() {
-        let session = |worker: &str, ip: &str| (worker.to_owned(), ip.parse::<IpAddr>().unwrap());
+        let session = |worker: &str, ip: &str| {
+            (0, worker.to_owned(), ip.parse::<IpAddr>().unwrap(), ip.to_owned())
+        };
         let mut sessions = vec![
             session("d", "192.0.2.1"),
             session("b", "192.0.2.1"),
@@ -156,20 +173,24 @@ mod tests {
             miner: "xet:a".into(),
             after_worker: Some("a".into()),
             workers_max: 2,
-            worker_text: String::new(),
+            ..ConnectionsRequest::default()
         };
         let rows = summarize(sessions.into_iter(), &request).rows;
         let first = (&*rows[0].worker, &*rows[0].ip, rows[0].connections);
         assert_eq!(first, ("b", "192.0.2.1", 2));
+        assert_eq!(rows[0].agent, "::ffff:192.0.2.1");
         assert_eq!(rows.len(), 1 + SOURCES_MAX);
         assert!(rows[1..].iter().all(|row| row.worker == "c"));
     }
 
     #[test]
-    fn request_cannot_raise_the_limit_on_workers() {
+    fn response_over_the_limit_is_cut_and_says_so() {
         let ip = IpAddr::from([192, 0, 2, 1]);
-        let sessions = (0..=WORKERS_MAX).map(|number| (format!("rig{number}"), ip));
         let request = ConnectionsRequest { workers_max: u64::MAX, ..ConnectionsRequest::default() };
-        assert_eq!(summarize(sessions, &request).rows.len(), WORKERS_MAX);
+        for (miners, is_complete) in [(ROWS_MAX, true), (ROWS_MAX + 1, false)] {
+            let sessions = (0..miners as u64).map(|miner| (miner, "rig".into(), ip, String::new()));
+            let response = summarize(sessions, &request);
+            assert_eq!((response.rows.len(), response.is_complete), (ROWS_MAX, is_complete));
+        }
     }
 }

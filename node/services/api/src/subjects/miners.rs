@@ -6,6 +6,7 @@ pub(crate) mod earnings;
 pub mod history;
 pub(crate) mod next_payout;
 pub(crate) mod public;
+pub(crate) mod ranking;
 pub(crate) mod readers;
 pub mod rejection_types;
 pub(crate) mod stats;

@@ -196,8 +196,9 @@ async fn suspicious_ban_warns_and_invalid_ban_is_rejected() -> anyhow::Result<()
 #[tokio::test]
 async fn ledger_and_connected_workers_are_merged_across_pages() -> anyhow::Result<()> {
     let admin = TestAdmin::start().await?;
-    let source = WorkerSource { node_id: 2, ip: "203.0.113.7".into(), connections: 1 };
-    let connected = ["attic", "cellar"].map(|name| (name.to_owned(), vec![source.clone()]));
+    let source =
+        WorkerSource { node_id: 2, ip: "203.0.113.7".into(), connections: 1, user_agent: None };
+    let connected = ["attic", "cellar"].map(|name| ((0, name.to_owned()), vec![source.clone()]));
     *admin.socket.control.connections.lock().expect("no panic") =
         Connections { by_worker: connected.into(), unavailable_node_ids: vec![3] };
     let path = format!("/admin/v1/miners/{ALICE}/workers?limit=2");
@@ -227,5 +228,39 @@ async fn top_miners_are_ranked_by_hashrate_with_their_share_of_the_pool() -> any
     assert_eq!(first["workers"], 2);
     let share: f64 = first["share_of_pool"].as_str().context("no share")?.parse()?;
     assert!((0.74..0.76).contains(&share), "{first}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn pool_workers_are_paged_by_whole_miners_with_their_own_connections() -> anyhow::Result<()> {
+    let admin = TestAdmin::start().await?;
+    let miners = admin.socket.get("/admin/v1/miners").await?;
+    let address =
+        |position: usize| miners["items"][position]["address"].as_str().context("no miner");
+    let (first, second) = (address(0)?, address(1)?);
+    admin.pool.credit(second, "rig", 10_000_000)?;
+    let user_agent = Some("XMRig/6".to_owned());
+    let source = WorkerSource { node_id: 2, ip: "203.0.113.7".into(), connections: 1, user_agent };
+    let connected = ["new", "rig"].map(|name| ((1, name.to_owned()), vec![source.clone()]));
+    admin.pool.credit(first, "rig", 1_000)?;
+    admin.socket.control.connections.lock().expect("no panic").by_worker = connected.into();
+    let page = admin.socket.get("/admin/v1/workers").await?;
+    let rows = page["items"].as_array().context("no items")?.iter();
+    let programs = rows.filter(|row| row["sources"][0]["user_agent"] == "XMRig/6");
+    let found = programs.map(|row| json!([row["address"], row["name"], row["hashrate"] != 0]));
+    assert_eq!(
+        Vec::from_iter(found),
+        [json!([second, "new", false]), json!([second, "rig", true])]
+    );
+    assert!(page["next_after"].is_null(), "{page}");
+
+    admin.socket.control.connections.lock().expect("no panic").by_worker.clear();
+    admin.pool.credit_farm(first, 1_000)?;
+    let farm = admin.socket.get("/admin/v1/workers").await?;
+    assert!(farm["items"].as_array().is_some_and(|items| items.len() > 1_000));
+    assert_eq!(farm["next_after"], first);
+    let rest = admin.socket.get(&format!("/admin/v1/workers?after={first}")).await?;
+    assert_eq!(rest["items"][0]["address"], second);
+    assert!(rest["next_after"].is_null(), "{rest}");
     Ok(())
 }

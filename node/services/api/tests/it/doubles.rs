@@ -70,7 +70,7 @@ impl ClusterControl for TestControl {
     fn connections(&self, query: ConnectionsQuery) -> BoxFuture<'_, Connections> {
         let mut connections = self.connections.lock().expect("no panic").clone();
         let after = query.after.as_ref();
-        connections.by_worker.retain(|name, _| Some(name) > after);
+        connections.by_worker.retain(|(_, name), _| Some(name) > after);
         Box::pin(async move { connections })
     }
 

@@ -10,7 +10,7 @@ const LAYERS: &[(&str, &[&str])] = &[
         "foundation",
         &[
             "client_ip dto input issuer json origins paths privacy scan_cache spreadsheet throttle",
-            "node problem",
+            "lines node problem",
             "choice endpoint naming parameters proposing rate_limit reading transport",
             "coins common private summary",
             "admin app operation",

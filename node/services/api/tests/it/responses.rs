@@ -68,7 +68,11 @@ async fn admin_responses_round_trip_through_client_types() -> anyhow::Result<()>
     check_admin(&socket, paths::MINERS).await?;
     check_admin(&socket, paths::TOP_MINERS).await?;
     check_admin(&socket, paths::MINER_WORKERS.with_segment(ALICE)).await?;
+    check_admin(&socket, paths::WORKERS).await?;
+    check_admin(&socket, paths::BLOCKS).await?;
+    check_admin(&socket, paths::INCOME).await?;
     check_admin(&socket, paths::USERS).await?;
+    check_admin(&socket, paths::STANDING).await?;
     check_admin(&socket, paths::NODE_INVITATIONS).await?;
     check_admin(&socket, paths::STRAY_BLOCKS).await?;
     check_admin(&socket, paths::BLOCK_SIMULATION).await?;

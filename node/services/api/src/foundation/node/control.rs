@@ -23,7 +23,7 @@ pub trait ClusterControl: Send + Sync + 'static {
         Box::pin(async {})
     }
 
-    /// Returns the open connections of a miner's workers. For operators only, because it queries
+    /// Returns the open connections of some miners' workers. For operators only, because it queries
     /// every node and the result contains IP addresses.
     fn connections(&self, query: ConnectionsQuery) -> BoxFuture<'_, Connections>;
 
@@ -68,23 +68,27 @@ pub struct ShareCap {
     pub network_hashrate: u128,
 }
 
-/// Selects a page of a miner's connected workers, ordered by name.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// Selects a page of some miners' connected workers, ordered by miner and name.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConnectionsQuery {
-    /// The miner's canonical address.
+    /// The first miner's canonical address.
     pub address: String,
+    /// The addresses of the other miners.
+    pub more_addresses: Vec<String>,
     /// Return only workers whose name sorts after this one.
     pub after: Option<String>,
-    /// Maximum number of workers from each node.
+    /// Maximum number of workers from each node. With `usize::MAX`, a node that does not report all
+    /// counts as unavailable.
     pub workers_max: usize,
     /// Return only workers whose name in lower case contains this text.
     pub worker_text: String,
 }
 
-/// The open connections of a miner's workers on all nodes.
+/// The open connections of some miners' workers on all nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Connections {
-    pub by_worker: BTreeMap<String, Vec<WorkerSource>>,
+    /// Keyed by the miner's position in the query, and the worker's name.
+    pub by_worker: BTreeMap<(u64, String), Vec<WorkerSource>>,
     /// Nodes that are unreachable or too old to report their connections.
     pub unavailable_node_ids: Vec<u64>,
 }

@@ -70,6 +70,9 @@ pub struct WorkerSource {
     pub ip: String,
     /// Number of open connections.
     pub connections: u64,
+    /// The mining program of the newest connection; absent if it named none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user_agent: Option<String>,
 }
 
 /// The connections, logins and requests from one IP address that one coin's ports rejected for one

@@ -21,8 +21,8 @@ use super::access::{
 use super::operator;
 use super::operator::Operator;
 use crate::accounts::admin_types::{
-    CreateUserRequest, PasswordRequest, ResealRequest, ResealStep, RoleRequest, SuspendRequest,
-    UserDetail, UserRequest, Users,
+    CreateUserRequest, PasswordRequest, ResealRequest, ResealStep, RoleRequest, StandingFound,
+    SuspendRequest, UserDetail, UserRequest, Users,
 };
 use crate::accounts::invitation_types::{InvitationCreated, Invitations, InviteRequest};
 use crate::audit::types::ChangeByHand;
@@ -76,7 +76,7 @@ use crate::status::types::Status;
 use crate::tokens::types::{
     CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest, TokenCreated, TokenRules, Tokens,
 };
-use crate::workers::admin_types::MinerWorkers;
+use crate::workers::admin_types::{MinerWorkers, PoolWorkers};
 use crate::{
     accounts, audit, backups, bans, blocks, branding, cluster, coins, finance, gateways, health,
     incentives, ledger, miners, payouts, pool, price, search, settings, status, tokens, workers,
@@ -311,6 +311,13 @@ endpoints! {
     /// The miners with the highest hashrate (`limit`).
     TOP_MINERS: Get<At<LargestMiners>> = "/admin/v1/miners/top"
         => miners::admin::largest, read(Viewer);
+    /// Streams all miners, the largest first, one
+    /// [`LargestMiner`](crate::miners::admin_types::LargestMiner) per line.
+    RANKING: Get<()> = "/admin/v1/ranking"
+        => miners::ranking::all, socket_only();
+    /// Lists the pool's workers, with their connections on all nodes (`address`, `after`).
+    WORKERS: Get<At<PoolWorkers>> = "/admin/v1/workers"
+        => workers::admin::list_pool, socket_only();
     /// A miner's workers, with their connections on all nodes (`search`, `after`, `limit`).
     MINER_WORKERS: Get<At<MinerWorkers>> = "/admin/v1/miners/{address}/workers"
         => workers::admin::list, read(Viewer);
@@ -350,6 +357,9 @@ endpoints! {
     REQUIRE_TOKEN: Post<RequireTokenRequest, Changed> = "/admin/v1/tokens/require"
         => tokens::admin::require, change("RequireToken");
 
+    /// Lists the found blocks with their finders, newest first (`before`, `limit`).
+    BLOCKS: Get<At<PageBack<Block>>> = "/admin/v1/blocks"
+        => blocks::admin::found, socket_only();
     /// Lists blocks that pay the pool but are not in the ledger.
     STRAY_BLOCKS: Get<At<StrayBlocks>> = "/admin/v1/blocks/stray"
         => blocks::admin::list, read(Viewer);
@@ -384,6 +394,9 @@ endpoints! {
     /// One user.
     USER: Get<At<UserDetail>> = "/admin/v1/users/by-name/{name}"
         => accounts::admin::show, read(Viewer);
+    /// What a command needs to tell whether it would change a user (`name`).
+    STANDING: Get<At<StandingFound>> = "/admin/v1/users/standing"
+        => accounts::admin::standing, socket_only();
     /// Creates a user, such as the first owner.
     CREATE_USER: Post<CreateUserRequest, Changed> = "/admin/v1/users/create"
         => accounts::admin::create, socket_change("CreateUser");

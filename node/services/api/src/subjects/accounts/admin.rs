@@ -13,8 +13,8 @@ use raftpool_ledger::view::{LedgerView, User};
 
 use crate::accounts;
 use crate::accounts::admin_types::{
-    CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserDetail, UserReferrals,
-    UserRequest, UserRow, Users,
+    CreateUserRequest, PasswordRequest, RoleRequest, Standing, StandingFound, SuspendRequest,
+    UserDetail, UserReferrals, UserRequest, UserRow, Users,
 };
 use crate::auth::Accounts;
 use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, Peer, change_requests};
@@ -121,6 +121,49 @@ pub(crate) async fn show(
     // Without the keys, no destination is decrypted.
     let accounts = accounts.as_ref().filter(|_| peer.may_see_contacts());
     Ok(user.map(|user| UserDetail::new(&user, accounts, referrals, admin.now_ms())))
+}
+
+query_params! {
+    /// Selects an account.
+    Named {
+        /// Username.
+        name: Option<String>,
+    }
+}
+
+/// Fails unless the node is current, because a command may conclude that it has nothing to do.
+pub(crate) async fn standing(
+    admin: Admin,
+    params: QueryParams<Named>,
+) -> AdminResult<At<StandingFound>> {
+    let name = trimmed(params.params.name.as_deref().unwrap_or_default()).to_lowercase();
+    admin.catch_up().await?;
+    let read = admin.reader.read(params.min_index, move |view| {
+        let account = view.user_by_name(&name)?.map(|user| read_standing(view, &user));
+        Ok(StandingFound { account: account.transpose()? })
+    });
+    read.await
+}
+
+fn read_standing(view: &LedgerView<'_>, user: &User) -> Result<Standing, StateError> {
+    let mut confirmed_payees = Vec::new();
+    for coin in view.coins()? {
+        let referrer = view.in_coin(coin.params.id, |view| view.referrer(user.id))?;
+        if let Some(referrer) = referrer {
+            confirmed_payees.push(referrer.payee);
+            confirmed_payees.extend((!referrer.awaits_consent).then_some(referrer.next_payee));
+        }
+    }
+    confirmed_payees.retain(|payee| !payee.is_empty());
+    let row = UserRow::from(user);
+    let has_factors = row.has_second_factor || user.former_factors.is_some();
+    Ok(Standing {
+        row,
+        is_confirmed: !user.is_unconfirmed_approver
+            && (user.approves_from_ms, user.factor_counts_from_ms) == (0, 0),
+        is_reset: !has_factors && user.credentials.is_empty(),
+        confirmed_payees,
+    })
 }
 
 pub(crate) fn referrals(

@@ -61,6 +61,27 @@ pub struct UserDetail {
     pub referrals: Vec<UserReferrals>,
 }
 
+/// Response of `GET /admin/v1/users/standing`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct StandingFound {
+    /// Null if no account has the name.
+    pub account: Option<Standing>,
+}
+
+/// What tells whether an operator's command would change an account.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Standing {
+    /// Summary of the account.
+    #[serde(flatten)]
+    pub row: UserRow,
+    /// Whether setting the present role again would change nothing.
+    pub is_confirmed: bool,
+    /// Whether the account has nothing that a reset of its 2FA would remove or revoke.
+    pub is_reset: bool,
+    /// The commission addresses that need no confirmation.
+    pub confirmed_payees: Vec<String>,
+}
+
 /// An account's referrals in one coin.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct UserReferrals {

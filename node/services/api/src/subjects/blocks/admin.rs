@@ -1,5 +1,5 @@
-//! Handlers for blocks that need an operator: stray blocks, and recorded blocks that cannot be
-//! settled.
+//! Handlers for the found blocks, and for those that need an operator: stray blocks, and recorded
+//! blocks that cannot be settled.
 
 use std::sync::Arc;
 
@@ -10,13 +10,27 @@ use raftpool_ledger::command::{AcknowledgeBlock, OrphanBlock, SettleBlock};
 use super::stray_types::{AcknowledgeRequest, ConfirmRequest, StrayBlocks};
 use super::types::Block;
 use crate::foundation::admin::{Admin, AdminResult, Authored, Changed, change_requests};
+use crate::foundation::dto::PageBack;
 use crate::foundation::dto::enums::ChangeKind;
 use crate::foundation::dto::number::parse_hash;
 use crate::foundation::input::shorten;
-use crate::foundation::{At, OfBlock, PathParams, Problem, QueryParams, problem, unknown_block};
+use crate::foundation::{
+    At, NewestFirst, OfBlock, PathParams, Problem, QueryParams, problem, unknown_block,
+};
 use crate::payouts::PayoutInspector;
 
 change_requests!(AcknowledgeRequest, ConfirmRequest);
+
+pub(crate) async fn found(
+    admin: Admin,
+    params: QueryParams<NewestFirst>,
+) -> AdminResult<At<PageBack<Block>>> {
+    let NewestFirst { before, limit } = params.params;
+    let read = admin.reader.read(params.min_index, move |view| {
+        Ok(PageBack::new(view.blocks(before, limit + 1)?, limit, |it| it.number, Block::from))
+    });
+    read.await
+}
 
 pub(crate) async fn list(
     admin: Admin,

@@ -71,7 +71,7 @@ pub struct WithdrawRequest {
 }
 
 /// Response of `GET /admin/v1/income`. A day can continue on the next page; add its amounts.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct IncomePage {
     /// The days that have journal entries, oldest first.
     pub days: Vec<IncomeDay>,
@@ -80,7 +80,7 @@ pub struct IncomePage {
 }
 
 /// The pool's income on one day. Amounts are decimal strings in atomic units, and can be negative.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct IncomeDay {
     /// The UTC day, counted from the Unix epoch.
     pub day: u64,

@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::foundation::dto::Page;
 use crate::foundation::dto::enums::WorkerStateName;
 use crate::foundation::node::types::WorkerSource;
 
@@ -38,6 +39,32 @@ pub struct MinerWorker {
     pub state: WorkerStateName,
     /// Human-readable description of the state.
     pub state_detail: String,
+    /// Estimated hashrate over approximately the last ten minutes, in hashes per second.
+    pub hashrate: u64,
+    /// Time of the last accepted share; null before the first.
+    pub last_share_at_ms: Option<u64>,
+    /// Where the worker is connected from; at most 10 IP addresses per node.
+    pub sources: Vec<WorkerSource>,
+}
+
+/// Response of `GET /admin/v1/workers`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PoolWorkers {
+    /// All workers of some miners, in order of address and name. A page may be empty even if more
+    /// follow.
+    #[serde(flatten)]
+    pub workers: Page<PoolWorker>,
+    /// Nodes whose connections are missing, in whole or in part.
+    pub unavailable_node_ids: Vec<u64>,
+}
+
+/// Like [`MinerWorker`], without the state, which would take a read of the worker's last day.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PoolWorker {
+    /// The miner's address.
+    pub address: String,
+    /// The worker's public name.
+    pub name: String,
     /// Estimated hashrate over approximately the last ten minutes, in hashes per second.
     pub hashrate: u64,
     /// Time of the last accepted share; null before the first.

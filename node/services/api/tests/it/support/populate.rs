@@ -49,6 +49,13 @@ impl TestPool {
         Ok(())
     }
 
+    /// Credits one share to each of `workers` new workers.
+    pub fn credit_farm(&self, miner: &str, workers: u64) -> anyhow::Result<()> {
+        let shares = (0..workers).map(|number| share(miner, &format!("farm{number}"), 1)).collect();
+        let batch = CreditShares { batch: self.batch(), shares, workers: Vec::new() };
+        self.propose(Body::CreditShares(batch)).map(drop)
+    }
+
     pub fn reject(
         &self,
         miner: &str,
