@@ -12,6 +12,19 @@ use raftpool_server::terminal::formatting::{ago, date_time, sanitize};
 /// Maximum number of facts in the line of a change.
 const FACTS_MAX: usize = 8;
 
+/// Formats a hashrate in the largest unit that fits: "1.50 kH/s".
+pub(crate) fn hashrate(hashes_per_second: u64) -> String {
+    let prefixes = ["k", "M", "G", "T", "P"].into_iter().zip(1..);
+    let units = prefixes.map(|(prefix, power)| (prefix, 1_000_u64.pow(power)));
+    match units.take_while(|(_, unit)| hashes_per_second >= *unit).last() {
+        None => format!("{hashes_per_second} H/s"),
+        Some((prefix, unit)) => {
+            let hundredths = hashes_per_second / (unit / 100);
+            format!("{}.{:02} {prefix}H/s", hundredths / 100, hundredths % 100)
+        }
+    }
+}
+
 pub(crate) fn payout_status(payout: &PayoutSummary) -> &str {
     match payout.status.as_str() {
         "released" => "cancelled",

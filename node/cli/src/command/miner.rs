@@ -1,31 +1,32 @@
 //! `raftpool miner`: the CPU miner, and the operator commands that manage a miner of the pool.
 
 mod adjust;
+mod list;
 mod pay;
 mod settings;
 
-use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
 use raftpool_client::coin_option::CoinOption;
 use raftpool_server::shutdown;
 use raftpool_xelis_miner::{Miner, MinerConfig, PoolAddress, Timing, status_line};
 
 use super::examples;
+use crate::contract::{Report, UsageError};
 use settings::{SetMinerArgs, ShowMinerArgs};
 
 const STATUS_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Run a CPU miner, or manage a miner of this pool
+/// List and manage the pool's miners, or run a CPU miner
 ///
 /// The CPU miner mines XELIS over stratum. With several pools, it connects to the first one that
 /// responds and switches back when a preferred pool recovers.
 ///
-/// `raftpool miner show`, `set`, `adjust` and `pay` are operator commands. They connect to the
-/// running node that the configuration file describes, through the admin socket (`admin.sock` in
-/// its data directory).
+/// `raftpool miner list`, `show`, `set`, `adjust` and `pay` are operator commands. They connect to
+/// the running node that the configuration file describes, through the admin socket (`admin.sock`
+/// in its data directory).
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 #[command(after_help = examples::MINER)]
@@ -36,22 +37,19 @@ pub(crate) struct MinerCommand {
     mine: Option<MinerArgs>,
 }
 
-impl MinerCommand {
-    /// Returns whether this is an operator subcommand rather than the CPU miner.
-    pub(super) fn is_admin_command(&self) -> bool {
-        self.action.is_some()
-    }
-}
-
-/// Operator commands for one of the pool's miners.
+/// Operator commands for the pool's miners.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MinerAction {
+    /// List the miners with their hashrate, online workers and balance, largest first
+    ///
+    /// Miners without hashrate follow in the order of their balance. Hidden miners are included.
+    List(list::ListArgs),
     /// Show a miner's funds, its next and recent payouts, and its payout settings
     Show(ShowMinerArgs),
     /// Set a miner's payout threshold and payout scheme
     ///
-    /// Omitted options keep their current value, except a scheme that is no longer offered. The
-    /// threshold cannot be lower than the pool's. The scheme applies to shares that do not specify one.
+    /// Omitted options keep their current value. The threshold cannot be lower than the pool's. The
+    /// scheme applies to shares that do not specify one.
     Set(SetMinerArgs),
     /// Credit or debit a miner's balance
     ///
@@ -90,26 +88,22 @@ pub(crate) struct MinerArgs {
     exit_on_stdin_close: bool,
 }
 
-pub(super) async fn execute(
-    command: &MinerCommand,
-    option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &MinerCommand, option: &CoinOption) -> anyhow::Result<Report> {
     match (&command.action, &command.mine) {
-        (Some(MinerAction::Show(args)), _) => settings::show(args, option).await?,
-        (Some(MinerAction::Set(args)), _) => settings::set(args, option).await?,
-        (Some(MinerAction::Adjust(args)), _) => adjust::execute(args, option).await?,
-        (Some(MinerAction::Pay(args)), _) => pay::execute(args, option).await?,
-        (None, Some(args)) => return mine(args).await,
-        (None, None) => {
-            anyhow::bail!(
-                "specify --pool and --address to mine, or use `show`, `set`, `adjust` or `pay`"
-            )
-        }
+        (Some(MinerAction::List(args)), _) => list::execute(args, option).await,
+        (Some(MinerAction::Show(args)), _) => settings::show(args, option).await,
+        (Some(MinerAction::Set(args)), _) => settings::set(args, option).await,
+        (Some(MinerAction::Adjust(args)), _) => adjust::execute(args, option).await,
+        (Some(MinerAction::Pay(args)), _) => pay::execute(args, option).await,
+        (None, Some(args)) => mine(args).await,
+        (None, None) => bail!(UsageError(
+            "specify --pool and --address to mine, or use `list`, `show`, `set`, `adjust` or `pay`"
+                .into()
+        )),
     }
-    Ok(ExitCode::SUCCESS)
 }
 
-async fn mine(args: &MinerArgs) -> anyhow::Result<ExitCode> {
+async fn mine(args: &MinerArgs) -> anyhow::Result<Report> {
     raftpool_server::system::log_to_stderr("info");
     let miner = Miner::start(configuration(args)?).context("cannot start the miner")?;
     let mut events = miner.events();
@@ -128,14 +122,14 @@ async fn mine(args: &MinerArgs) -> anyhow::Result<ExitCode> {
         }
     }
     miner.shutdown().await;
-    Ok(ExitCode::SUCCESS)
+    Ok(Report::none())
 }
 
 fn configuration(args: &MinerArgs) -> anyhow::Result<MinerConfig> {
     let pools: Result<Vec<PoolAddress>, _> = args.pools.iter().map(|pool| pool.parse()).collect();
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     Ok(MinerConfig {
-        pools: pools.context("invalid --pool")?,
+        pools: pools.context(UsageError("invalid --pool".into()))?,
         address: args.address.clone(),
         worker: args.worker.clone(),
         password: args.password.clone(),

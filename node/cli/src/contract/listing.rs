@@ -7,7 +7,7 @@ use raftpool_server::terminal::output::{self, Output};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::is_json;
+use super::{Report, is_json};
 
 /// Whether standard output has the start of a JSON list, which the result or the error must end.
 static IS_OPEN: AtomicBool = AtomicBool::new(false);
@@ -51,6 +51,11 @@ impl Listing {
     /// Returns the number of items printed so far.
     pub(crate) fn count(&self) -> usize {
         self.count
+    }
+
+    /// Ends the command, with `if_empty` as the text of an empty list.
+    pub(crate) fn finish(self, if_empty: &str) -> Report {
+        Report::new(if self.count == 0 { if_empty } else { "" }, json!({}))
     }
 }
 

@@ -11,6 +11,7 @@ use raftpool_ledger::sales::provider_title;
 use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 
 use super::report::{CoinReport, NodeLoad, NodeReport, PoolReport, ShareFigures};
+use crate::wording::hashrate;
 
 const COLUMNS: usize = 80;
 const LABEL_COLUMNS: usize = 13;
@@ -259,18 +260,6 @@ fn problem(problem: &Problem) -> String {
 
 fn amount(coin: &CoinReport, Decimal(atomic): Decimal) -> String {
     coin.coin.currency.amount(atomic).to_string()
-}
-
-fn hashrate(hashes_per_second: u64) -> String {
-    let prefixes = ["k", "M", "G", "T", "P"].into_iter().zip(1..);
-    let units = prefixes.map(|(prefix, power)| (prefix, 1_000_u64.pow(power)));
-    match units.take_while(|(_, unit)| hashes_per_second >= *unit).last() {
-        None => format!("{hashes_per_second} H/s"),
-        Some((prefix, unit)) => {
-            let hundredths = hashes_per_second / (unit / 100);
-            format!("{}.{:02} {prefix}H/s", hundredths / 100, hundredths % 100)
-        }
-    }
 }
 
 /// Formats a label and its text, which wraps between words and may come from a daemon or wallet.
