@@ -5,7 +5,6 @@ mod replay;
 mod verify;
 
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 
 use anyhow::{Context, bail};
 use clap::Subcommand;
@@ -17,9 +16,10 @@ use raftpool_ledger::view::LedgerView;
 use raftpool_server::config::{Config, environment};
 use raftpool_server::recovery;
 use raftpool_store::{OfflineLedger, skip_entry};
+use serde_json::json;
 
 use super::examples;
-use crate::arguments::OutputFormat;
+use crate::contract::Report;
 use export::ExportArgs;
 
 /// Verify, export and replay the ledger
@@ -42,9 +42,6 @@ pub(crate) enum LedgerCommand {
     Archive {
         /// Configuration file of the node
         config: PathBuf,
-        /// Output format
-        #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
-        output: OutputFormat,
     },
     /// Export one coin's journal and the balance of every account and miner
     ///
@@ -76,31 +73,35 @@ pub(crate) enum LedgerCommand {
 pub(super) async fn execute(
     command: &LedgerCommand,
     option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<Report> {
     match command {
         LedgerCommand::Verify { config, full } => verify::verify(config, *full).await,
-        LedgerCommand::Archive { config, output } => verify::archive(config, *output).await,
+        LedgerCommand::Archive { config } => verify::archive(config).await,
         LedgerCommand::Export(args) => export::execute(args, option).await,
         LedgerCommand::Replay { file } => replay::execute(file.as_deref()),
         LedgerCommand::Skip { config, index } => skip(config, *index),
     }
 }
 
-fn skip(config_file: &Path, index: u64) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(config_file, environment()?)?;
+fn skip(config_file: &Path, index: u64) -> anyhow::Result<Report> {
+    let config = load(config_file)?;
     let directory = &config.raw.node.data_directory;
     let identity = recovery::identity_of(directory)?;
     recovery::write_as_owner(directory)?;
-    match skip_entry(&recovery::store_options(directory, identity), index)? {
-        Some(skipped) => println!(
-            "skipped entry {index} ({}): {}\nthe original is saved in {}",
-            skipped.command,
-            skipped.failure,
-            skipped.copy.display()
-        ),
-        None => println!("entry {index} is empty or not in this node's log; nothing was changed"),
-    }
-    Ok(ExitCode::SUCCESS)
+    let Some(skipped) = skip_entry(&recovery::store_options(directory, identity), index)? else {
+        let state = format!("entry {index} is empty or not in this node's log");
+        return Ok(Report::unchanged(&state, json!({"index": index})));
+    };
+    let (command, failure, copy) = (skipped.command, skipped.failure, skipped.copy.display());
+    Ok(Report::changed(
+        format!("skipped entry {index} ({command}): {failure}\nthe original is saved in {copy}"),
+        json!({"index": index, "command": command, "failure": failure, "file": copy.to_string()}),
+    ))
+}
+
+/// Reads the whole configuration, which a command needs only while the node is stopped.
+fn load(config_file: &Path) -> anyhow::Result<Config> {
+    Ok(Config::load_without_secrets(config_file, environment()?)?)
 }
 
 /// Reads the ledger of a stopped node. Modifies none of its files, because the caller may be root.

@@ -2,14 +2,10 @@
 
 use std::io::{self, BufWriter, Write};
 use std::ops::ControlFlow;
-use std::path::PathBuf;
-use std::process::ExitCode;
+use std::path::Path;
 
-use anyhow::{Context, anyhow, ensure};
+use anyhow::{Context, anyhow, bail};
 use clap::{Args, ValueEnum};
-use jiff::Timestamp;
-use jiff::civil::Date;
-use jiff::tz::TimeZone;
 use raftpool_api::CsvWriter;
 use raftpool_api::coins::types::CoinSummary;
 use raftpool_api::ledger::export::selection::Selection;
@@ -21,13 +17,20 @@ use raftpool_client::pool_coin::PoolCoin;
 use raftpool_ledger::coin::CoinId;
 use raftpool_ledger::command::Account;
 use raftpool_ledger::view::{account_by_name, account_name};
-use raftpool_server::config::{Config, environment};
+use raftpool_server::config::Config;
 use raftpool_server::host::files::AtomicFile;
 use raftpool_server::terminal::formatting::sanitize;
 use raftpool_server::terminal::output::{Output, is_closed};
+use serde_json::json;
 
-use super::read_stopped;
+use super::{load, read_stopped};
 use crate::arguments::ConfigArgs;
+use crate::contract::{Report, UsageError, is_json};
+use crate::output_file::OutputFile;
+use crate::period::Period;
+
+/// Standard output is written in parts of this size.
+const BUFFER_BYTES: usize = 64 * 1024;
 
 /// The CSV columns. The last two are present only if the pool has ever had incentives.
 const COLUMNS: [&str; 14] = [
@@ -57,9 +60,9 @@ pub(crate) struct ExportArgs {
     /// Export format
     #[arg(long, value_enum, default_value_t = ExportFormat::Json)]
     format: ExportFormat,
-    /// Output file, which other users cannot read; defaults to standard output
-    #[arg(long, value_name = "FILE")]
-    output: Option<PathBuf>,
+    /// Output file, which other users cannot read; `-` is standard output
+    #[arg(long, value_name = "FILE", default_value = "-", value_parser = OutputFile::parse)]
+    output: OutputFile,
     /// Export only changes to this account, such as mature, reserve or fees_pplns
     #[arg(long, value_name = "NAME", value_parser = account)]
     account: Option<Account>,
@@ -72,13 +75,8 @@ pub(crate) struct ExportArgs {
     /// Export only entries for this payout
     #[arg(long, value_name = "ID")]
     payout: Option<u64>,
-    /// Export only entries at or after this time: 2026-11-26, 2026-11-26T08:00:00Z, or Unix time in
-    /// milliseconds
-    #[arg(long, value_name = "TIME", value_parser = time_ms)]
-    since: Option<u64>,
-    /// Export only entries before this time
-    #[arg(long, value_name = "TIME", value_parser = time_ms)]
-    until: Option<u64>,
+    #[command(flatten)]
+    period: Period,
 }
 
 /// Format of an export.
@@ -90,51 +88,56 @@ pub(crate) enum ExportFormat {
     Csv,
 }
 
-pub(super) async fn execute(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<ExitCode> {
-    match write(args, option).await {
-        // The reader closed the pipe, which is not an error.
-        Err(_) if args.output.is_none() && is_closed() => Ok(ExitCode::SUCCESS),
-        written => written.map(|()| ExitCode::SUCCESS),
+pub(super) async fn execute(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    args.period.range_ms()?;
+    match &args.output {
+        OutputFile::File(file) => {
+            write(args, option).await?;
+            Ok(Report::new("", json!({"file": file.display().to_string()})))
+        }
+        OutputFile::Stdout if is_json() => bail!(UsageError(
+            "--json reports on a written file, so it needs --output FILE; without --json, the \
+             export itself is JSON Lines"
+                .into()
+        )),
+        OutputFile::Stdout => match write(args, option).await {
+            // The reader closed the pipe, which is not an error.
+            Err(_) if is_closed() => Ok(Report::none()),
+            written => written.map(|()| Report::none()),
+        },
     }
 }
 
 async fn write(args: &ExportArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let config = Config::load_without_secrets(&args.node.config, environment()?)?;
-    let client = AdminClient::new(&config, &args.node.config)?;
-    let client = match client.select(option, Access::Ordinary).await {
-        Err(error) if is_not_running(&error) => client.for_coin(stored_coin(&config, option)?.0),
-        selected => selected?,
+    let mut writer = RowWriter::new(args.format, Sink::open(&args.output, &args.node.config)?);
+    let selection = Selection {
+        account: args.account,
+        miner: args.miner.clone(),
+        block_number: args.block,
+        payout_id: args.payout,
+        since_ms: args.period.since,
+        until_ms: args.period.until,
     };
-    let selection = selection(args, &config, client.coin())?;
-    let out = match &args.output {
-        Some(file) => {
-            let canonical_paths = (file.canonicalize(), args.node.config.canonicalize());
-            ensure!(
-                !matches!(canonical_paths, (Ok(output), Ok(config)) if output == config),
-                "invalid --output: the export would overwrite the configuration file"
-            );
-            let opened = AtomicFile::replacing_privately(file);
-            Sink::File(opened.with_context(|| format!("cannot create {}", file.display()))?)
-        }
-        None => Sink::Stdout(BufWriter::new(Output)),
-    };
-    let mut writer = RowWriter::new(args.format, out);
-    let result = client
-        .get_lines(&export_request(&selection), &mut |line| {
-            let row =
-                serde_json::from_str(line).context("cannot parse a line of the node's response")?;
-            writer.write(&row)
-        })
-        .await;
-    match result {
-        Ok(()) => {}
+    match export_running(&args.node, option, &selection, &mut writer).await {
         Err(error) if is_not_running(&error) => {
-            let (_, id) = stored_coin(&config, option)?;
-            export_stopped(&config, id, &selection, &mut writer)?;
+            export_stopped(&load(&args.node.config)?, option, selection, &mut writer)?;
         }
-        Err(error) => return Err(explain_interruption(&client, error).await),
+        written => written?,
     }
     writer.finish()
+}
+
+async fn export_running(
+    node: &ConfigArgs,
+    option: &CoinOption,
+    selection: &Selection,
+    writer: &mut RowWriter,
+) -> anyhow::Result<()> {
+    let client = node.coin_client(option, Access::Ordinary).await?;
+    match client.get_lines(&export_request(selection), &mut |line| writer.write_line(line)).await {
+        Ok(()) => Ok(()),
+        Err(error) => Err(explain_interruption(&client, error).await),
+    }
 }
 
 /// Names the archive files that the node lacks. It can only abort a response that has begun, so the
@@ -143,9 +146,11 @@ async fn explain_interruption(client: &AdminClient, error: anyhow::Error) -> any
     if !matches!(error.downcast_ref(), Some(AdminClientError::NoResponse { .. })) {
         return error;
     }
-    let status = client.get_long_running(paths::ARCHIVE).await;
-    let segments = status.map(|status| status.value.segments).unwrap_or_default();
-    let own = segments.into_iter().filter(|segment| segment.coin == client.coin().name);
+    let Ok(status) = client.get_long_running(paths::ARCHIVE).await else {
+        return error.context("cannot complete the export");
+    };
+    let own =
+        status.value.segments.into_iter().filter(|segment| segment.coin == client.coin().name);
     let problems = Vec::from_iter(own.flat_map(|segment| segment.problems));
     if problems.is_empty() {
         anyhow!("cannot complete the export: {}; check the node's log", error.root_cause())
@@ -169,14 +174,21 @@ fn stored_coin(config: &Config, option: &CoinOption) -> anyhow::Result<(PoolCoin
 
 fn export_stopped(
     config: &Config,
-    coin: CoinId,
-    selection: &Selection,
+    option: &CoinOption,
+    mut selection: Selection,
     writer: &mut RowWriter,
 ) -> anyhow::Result<()> {
+    let (coin, id) = stored_coin(config, option)?;
+    if let Some(miner) = &mut selection.miner {
+        let coin = config.coin(Some(&coin.name))?;
+        let addresses = coin.kind.addresses(&coin.sections.pool.network);
+        let address = addresses.and_then(|addresses| addresses.canonical_input(miner));
+        *miner = address.map_err(anyhow::Error::msg).context("invalid --miner")?;
+    }
     let mut written = Ok(());
     read_stopped(config, |view| {
-        view.in_coin(coin, |view| {
-            export(view, selection, &mut |row| {
+        view.in_coin(id, |view| {
+            export(view, &selection, &mut |row| {
                 written = writer.write(&row);
                 if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })
@@ -192,6 +204,19 @@ enum Sink {
 }
 
 impl Sink {
+    fn open(output: &OutputFile, config_file: &Path) -> anyhow::Result<Self> {
+        let OutputFile::File(file) = output else {
+            return Ok(Self::Stdout(BufWriter::with_capacity(BUFFER_BYTES, Output)));
+        };
+        let canonical_paths = (file.canonicalize(), config_file.canonicalize());
+        if matches!(canonical_paths, (Ok(output), Ok(config)) if output == config) {
+            let cause = "the export would overwrite the configuration file";
+            bail!(UsageError(format!("invalid --output: {cause}")));
+        }
+        let opened = AtomicFile::replacing_privately(file);
+        Ok(Self::File(opened.with_context(|| format!("cannot create {}", file.display()))?))
+    }
+
     fn finish(self) -> io::Result<()> {
         match self {
             Self::File(file) => file.finish(),
@@ -214,24 +239,6 @@ impl Write for Sink {
             Self::Stdout(output) => output.flush(),
         }
     }
-}
-
-fn selection(args: &ExportArgs, config: &Config, coin: &PoolCoin) -> anyhow::Result<Selection> {
-    let canonical = |text: &str| -> anyhow::Result<String> {
-        let coin = config.coin(Some(&coin.name))?;
-        let addresses = coin.kind.addresses(&coin.sections.pool.network);
-        let address = addresses.and_then(|addresses| addresses.canonical_input(text));
-        address.map_err(anyhow::Error::msg)
-    };
-    let miner = args.miner.as_deref().map(canonical).transpose();
-    Ok(Selection {
-        account: args.account,
-        miner: miner.context("invalid --miner")?,
-        block_number: args.block,
-        payout_id: args.payout,
-        since_ms: args.since,
-        until_ms: args.until,
-    })
 }
 
 fn export_request(selection: &Selection) -> Get<()> {
@@ -281,6 +288,18 @@ impl RowWriter {
         match format {
             ExportFormat::Json => Self::Json(out),
             ExportFormat::Csv => Self::Csv(Box::new(CsvWriter::new(out)), CsvState::default()),
+        }
+    }
+
+    /// Writes a line of the node's response. It is already in the JSON format, and parsing it would
+    /// take longer than the node takes to write it.
+    fn write_line(&mut self, line: &str) -> anyhow::Result<()> {
+        match self {
+            Self::Json(out) => writeln!(out, "{line}").context("cannot write the export"),
+            Self::Csv(csv, state) => {
+                let row = serde_json::from_str(line).context("cannot parse the node's response")?;
+                write_csv(csv, state, &row)
+            }
         }
     }
 
@@ -412,42 +431,9 @@ fn account(name: &str) -> Result<Account, String> {
     account_by_name(name).ok_or_else(|| format!("unknown account \"{name}\""))
 }
 
-/// Parses a date, an RFC 3339 timestamp or a Unix time into milliseconds since the Unix epoch.
-fn time_ms(text: &str) -> Result<u64, String> {
-    if let Ok(milliseconds) = text.parse() {
-        return Ok(milliseconds);
-    }
-    let moment = text.parse::<Timestamp>().or_else(|_| {
-        // `Date::from_str` would also accept a time without an offset, and drop it.
-        TimeZone::UTC.to_timestamp(Date::strptime("%Y-%m-%d", text)?.into())
-    });
-    let milliseconds = moment.ok().map(Timestamp::as_millisecond);
-    milliseconds.and_then(|milliseconds| u64::try_from(milliseconds).ok()).ok_or_else(|| {
-        "expected a date (2026-11-26), a timestamp (2026-11-26T08:00:00Z) or Unix time in \
-             milliseconds"
-            .to_owned()
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn time_is_a_date_or_has_an_offset() {
-        for (text, expected) in [
-            ("2027-01-01", Some(1_798_761_600_000)),
-            ("2027-01-01T02:00:00.25+02:00", Some(1_798_761_600_250)),
-            ("2027-01-01T00:00:01Z", Some(1_798_761_601_000)),
-            ("1798761600000", Some(1_798_761_600_000)),
-            ("2027-01-01T08:00:00", None),
-            ("2027-02-29", None),
-            ("27-01-01", None),
-            ("01-02-2027", None),
-        ] {
-            assert_eq!(time_ms(text).ok(), expected, "{text}");
-        }
-    }
 
     #[test]
     fn csv_has_extra_columns_only_for_incentives_or_non_default_coin() {
@@ -467,28 +453,12 @@ mod tests {
             let out = Sink::File(AtomicFile::replacing(&file).unwrap());
             let mut writer = RowWriter::new(ExportFormat::Csv, out);
             for line in EXPORT.replace("FORMAT", format).lines() {
-                writer.write(&serde_json::from_str(line).unwrap()).unwrap();
+                writer.write_line(line).unwrap();
             }
             writer.finish().unwrap();
             let table = std::fs::read_to_string(file).unwrap();
             let has_line_end = |end| table.contains(&format!("{end}\n"));
             assert!(ends.into_iter().all(has_line_end), "{table}");
-        }
-    }
-
-    #[test]
-    fn parses_dates_timestamps_and_unix_milliseconds() {
-        let day = 1_795_651_200_000;
-        for (text, milliseconds) in [
-            ("2026-11-26", day),
-            ("2026-11-26T08:00:00Z", day + 8 * 3_600_000),
-            ("2026-11-26T08:00:00+02:00", day + 6 * 3_600_000),
-            ("1795651200000", day),
-        ] {
-            assert_eq!(time_ms(text), Ok(milliseconds), "{text}");
-        }
-        for text in ["", "today", "2026-13-01", "1969-12-31", "-5"] {
-            assert!(time_ms(text).is_err(), "{text}");
         }
     }
 }

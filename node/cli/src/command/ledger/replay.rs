@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{Read, stdin};
 use std::path::Path;
-use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
 use raftpool_api::ledger::export::{
@@ -15,25 +14,24 @@ use raftpool_api::ledger::export::{
 use raftpool_base::text;
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::terminal::formatting::sanitize;
+use serde_json::json;
 
+use crate::contract::{Exit, Report};
 use incentives::IncentiveCheck;
 
-pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<ExitCode> {
+pub(super) fn execute(file: Option<&Path>) -> anyhow::Result<Report> {
     let problems = match file {
         Some(file) => {
             replay(File::open(file).with_context(|| format!("cannot open {}", file.display()))?)?
         }
         None => replay(stdin())?,
     };
-    for problem in &problems {
-        println!("{problem}");
-    }
-    if problems.is_empty() {
-        println!("every balance is the sum of its entries");
-        Ok(ExitCode::SUCCESS)
+    let (text, exit) = if problems.is_empty() {
+        ("every balance is the sum of its entries".into(), Exit::Success)
     } else {
-        Ok(ExitCode::FAILURE)
-    }
+        (String::from_iter(problems.iter().map(|it| sanitize(it) + "\n")), Exit::Failure)
+    };
+    Ok(Report::new(text, json!({"problems": problems})).with_exit(exit))
 }
 
 /// Replays an export and returns all discrepancies. Ignores the blank lines that editors may add.

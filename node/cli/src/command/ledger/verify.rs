@@ -1,7 +1,6 @@
 //! `raftpool ledger verify` and `raftpool ledger archive`
 
 use std::path::Path;
-use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,41 +8,41 @@ use raftpool_api::ledger::archive_types::{ArchiveStatus, Verified};
 use raftpool_api::{At, Verifier, paths};
 use raftpool_archive::ArchiveDirectory;
 use raftpool_client::admin_client::{AdminClient, is_not_running};
-use raftpool_server::config::{Config, environment};
+use raftpool_server::config::Config;
 use raftpool_server::ledger_verifier::NodeVerifier;
 use raftpool_server::terminal::formatting::{sanitize, size, table};
 use raftpool_server::terminal::progress::Progress;
 
-use super::read_stopped;
-use crate::arguments::OutputFormat;
+use super::{load, read_stopped};
+use crate::contract::{Exit, Report};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
 
-pub(super) async fn verify(config_file: &Path, is_full: bool) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(config_file, environment()?)?;
-    let client = AdminClient::new(&config, config_file)?;
+pub(super) async fn verify(config_file: &Path, is_full: bool) -> anyhow::Result<Report> {
+    let client = AdminClient::from_config_file(config_file)?;
     let bar = Progress::items("verifying", 0);
     let (index, verified) = match verify_running(&client, is_full, &bar).await {
         Ok(At { index, value, .. }) => (index, value),
         // No checkpoint is saved, because a file written by root would be in the node's way.
-        Err(error) if is_not_running(&error) => read_stopped(&config, |view| {
-            let mut report = |done, total| bar.set(done, total);
-            let (verified, _) = stopped(&config).inspect(view, is_full, &mut report)?;
-            Ok((view.index()?, verified))
-        })?,
+        Err(error) if is_not_running(&error) => {
+            let config = load(config_file)?;
+            read_stopped(&config, |view| {
+                let mut report = |done, total| bar.set(done, total);
+                let (verified, _) = stopped(&config).inspect(view, is_full, &mut report)?;
+                Ok((view.index()?, verified))
+            })?
+        }
         Err(error) => return Err(error),
     };
-    drop(bar);
-    let Verified { digest, violations } = verified;
-    println!("index {index}, digest {digest}");
-    for violation in &violations {
-        println!("invariant violated: {violation}");
-    }
-    if !violations.is_empty() {
-        return Ok(ExitCode::FAILURE);
-    }
-    println!("every invariant holds");
-    Ok(ExitCode::SUCCESS)
+    let Verified { digest, violations } = &verified;
+    let mut text = format!("index {index}, digest {digest}\n");
+    text.extend(violations.iter().map(|it| format!("invariant violated: {}\n", sanitize(it))));
+    let (verdict, exit) = if violations.is_empty() {
+        ("every invariant holds", Exit::Success)
+    } else {
+        ("", Exit::Failure)
+    };
+    Ok(Report::new(text + verdict, &verified).with_field("index", index).with_exit(exit))
 }
 
 async fn verify_running(
@@ -67,25 +66,21 @@ async fn verify_running(
     }
 }
 
-pub(super) async fn archive(config_file: &Path, output: OutputFormat) -> anyhow::Result<ExitCode> {
-    let config = Config::load_without_secrets(config_file, environment()?)?;
-    let client = AdminClient::new(&config, config_file)?;
+pub(super) async fn archive(config_file: &Path) -> anyhow::Result<Report> {
+    let client = AdminClient::from_config_file(config_file)?;
+    let config = load(config_file);
+    let directory = config.as_ref().ok().map(Config::archive_directory);
     let status = match client.get_long_running(paths::ARCHIVE).await {
         Ok(At { value, .. }) => value,
         Err(error) if is_not_running(&error) => {
+            let config = config?;
             read_stopped(&config, |view| stopped(&config).archive(view))?
         }
         Err(error) => return Err(error),
     };
-    match output {
-        OutputFormat::Text => print!("{}", described(&status, &config.archive_directory())),
-        OutputFormat::Json => println!("{}", serde_json::to_string_pretty(&status)?),
-    }
-    if status.segments.iter().all(|it| it.problems.is_empty()) {
-        Ok(ExitCode::SUCCESS)
-    } else {
-        Ok(ExitCode::FAILURE)
-    }
+    let is_complete = status.segments.iter().all(|it| it.problems.is_empty());
+    let exit = if is_complete { Exit::Success } else { Exit::Failure };
+    Ok(Report::new(described(&status, directory.as_deref()), &status).with_exit(exit))
 }
 
 fn stopped(config: &Config) -> NodeVerifier {
@@ -93,7 +88,7 @@ fn stopped(config: &Config) -> NodeVerifier {
     NodeVerifier::new(config, Arc::new(directory))
 }
 
-fn described(status: &ArchiveStatus, directory: &Path) -> String {
+fn described(status: &ArchiveStatus, directory: Option<&Path>) -> String {
     let notices = String::from_iter(status.notices.iter().map(|it| sanitize(it) + "\n"));
     if status.segments.is_empty() {
         return format!("no history has been archived yet\n{notices}");
@@ -110,5 +105,6 @@ fn described(status: &ArchiveStatus, directory: &Path) -> String {
         ]);
         problems.extend(segment.problems.iter().map(|it| sanitize(it) + "\n"));
     }
-    format!("directory {}\n{}{problems}{notices}", directory.display(), table(&rows))
+    let directory = directory.map(|path| format!("directory {}\n", path.display()));
+    format!("{}{}{problems}{notices}", directory.unwrap_or_default(), table(&rows))
 }
