@@ -9,6 +9,7 @@
 //! | `contract` | Prints a command's result or error, and derives its exit code |
 //! | `arguments`, `amount`, `period`, `operation_id`, `output_file`, `confirmation` | Arguments, parsers and the prompt that several commands share |
 //! | `change` | Tells whether the ledger has applied a change or ignored it |
+//! | `audit_log` | Tells a repeated removal from a mistyped name |
 //! | `doctor` | Checks a host and a node from outside |
 //! | `restart` | Whether edited files await a restart of the node |
 //! | `wording` | Today's terms for released names |
@@ -21,6 +22,7 @@ extern crate raftpool_server;
 
 mod amount;
 mod arguments;
+mod audit_log;
 mod change;
 pub mod command;
 mod confirmation;

@@ -4,19 +4,23 @@ mod key;
 mod list;
 
 use std::path::PathBuf;
-use std::process::ExitCode;
 
+use anyhow::bail;
 use clap::{Args, Subcommand};
 use raftpool_api::accounts::admin_types::{
-    CreateUserRequest, PasswordRequest, RoleRequest, SuspendRequest, UserRequest,
+    CreateUserRequest, PasswordRequest, RoleRequest, Standing, SuspendRequest, UserRequest,
 };
 use raftpool_api::incentives::types::PayeeConfirmation;
+use raftpool_api::input::trimmed;
 use raftpool_api::paths;
+use raftpool_client::admin_client::{AdminClient, AdminClientError};
 use raftpool_server::config::read_secret;
 use raftpool_server::system::user_name;
+use serde_json::json;
 
 use super::examples;
 use crate::arguments::{ConfigArgs, OptionalReason};
+use crate::contract::Report;
 
 const ROLES: [&str; 5] = ["viewer", "support", "cashier", "owner", "none"];
 
@@ -38,6 +42,8 @@ pub(crate) enum AccountCommand {
     /// `raftpool help accounts`.
     Reencrypt(ConfigArgs),
     /// Create an account, such as the first owner, even while registration is closed
+    ///
+    /// If an active account has this name and role, it keeps its password, and none is printed.
     #[command(after_help = examples::ACCOUNT_CREATE)]
     Create(CreateArgs),
     /// List accounts with their role and state
@@ -60,7 +66,8 @@ pub(crate) enum AccountCommand {
     ResetFactors(AccountArgs),
     /// Set a new password for an account
     ///
-    /// Also revokes the account's sessions, tokens and links, and reverts its pending changes.
+    /// Also revokes the account's sessions, tokens and links, and reverts its pending changes, even
+    /// if the password is the same.
     Password(PasswordArgs),
     /// Confirm an account's new commission address when the previous one's wallet cannot sign
     ///
@@ -119,21 +126,20 @@ pub(crate) struct RoleArgs {
     role: String,
 }
 
-pub(super) async fn execute(command: &AccountCommand) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &AccountCommand) -> anyhow::Result<Report> {
     match command {
-        AccountCommand::CreateKey(args) => key::execute(args)?,
-        AccountCommand::Reencrypt(args) => key::reseal(args).await?,
-        AccountCommand::Create(args) => create(args).await?,
-        AccountCommand::List(args) => list::execute(args).await?,
-        AccountCommand::Role(args) => set_role(args).await?,
-        AccountCommand::Suspend(args) => suspend(args, true).await?,
-        AccountCommand::Resume(args) => suspend(args, false).await?,
-        AccountCommand::ResetFactors(args) => reset_factors(args).await?,
-        AccountCommand::Password(args) => set_password(args).await?,
-        AccountCommand::ConfirmPayee(args) => confirm_payee(args).await?,
-        AccountCommand::Delete(args) => delete(args).await?,
+        AccountCommand::CreateKey(args) => key::execute(args),
+        AccountCommand::Reencrypt(args) => key::reseal(args).await,
+        AccountCommand::Create(args) => create(args).await,
+        AccountCommand::List(args) => list::execute(args).await,
+        AccountCommand::Role(args) => set_role(args).await,
+        AccountCommand::Suspend(args) => suspend(args, true).await,
+        AccountCommand::Resume(args) => suspend(args, false).await,
+        AccountCommand::ResetFactors(args) => reset_factors(args).await,
+        AccountCommand::Password(args) => set_password(args).await,
+        AccountCommand::ConfirmPayee(args) => confirm_payee(args).await,
+        AccountCommand::Delete(args) => delete(args).await,
     }
-    Ok(ExitCode::SUCCESS)
 }
 
 /// Generates a password of 96 random bits, grouped for easy typing.
@@ -141,21 +147,29 @@ fn new_password() -> String {
     rand::random::<[[u8; 3]; 4]>().map(hex::encode).join("-")
 }
 
-async fn create(CreateArgs { new, role }: &CreateArgs) -> anyhow::Result<()> {
-    let client = new.account.node.client()?;
+async fn create(CreateArgs { new, role }: &CreateArgs) -> anyhow::Result<Report> {
+    let (account, client) = (&new.account, new.account.node.client()?);
     let request = CreateUserRequest {
         author: user_name(),
-        reason: new.account.reason.text("account created"),
-        name: new.account.name.clone(),
+        reason: account.reason.text("account created"),
+        name: account.name.clone(),
         password: new.password()?,
         role: Some(role.clone()),
     };
+    if let Some(Some(Standing { row, .. })) = account.standing(&client).await? {
+        let (state, own_role) = (list::state_of(&row), list::role_of(&row));
+        let exists = format!("exists, is {state}, and has the role {own_role}");
+        if row.is_suspended || row.is_pending || !role.eq_ignore_ascii_case(own_role) {
+            bail!("cannot create account {}: it {exists}", account.name);
+        }
+        let report = account.unchanged(&format!("{exists}; it keeps its password"));
+        return Ok(if new.password_file.is_some() { report } else { report.with_secret("") });
+    }
     let index = client.post(paths::CREATE_USER, &request).await?.index;
-    new.print_result("created account", index, &request.password);
-    Ok(())
+    Ok(new.changed("created account", index, &request.password))
 }
 
-async fn set_password(args: &PasswordArgs) -> anyhow::Result<()> {
+async fn set_password(args: &PasswordArgs) -> anyhow::Result<Report> {
     let client = args.account.node.client()?;
     let request = PasswordRequest {
         author: user_name(),
@@ -164,25 +178,30 @@ async fn set_password(args: &PasswordArgs) -> anyhow::Result<()> {
         password: args.password()?,
     };
     let index = client.post(paths::SET_PASSWORD, &request).await?.index;
-    args.print_result("changed the password of", index, &request.password);
-    Ok(())
+    Ok(args.changed("changed the password of", index, &request.password))
 }
 
-async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Result<()> {
+async fn confirm_payee(PayeeArgs { account, address }: &PayeeArgs) -> anyhow::Result<Report> {
     let client = account.node.client()?;
+    let payee = trimmed(address).to_owned();
+    if account.is(&client, |it| it.confirmed_payees.contains(&payee)).await? {
+        return Ok(account.unchanged("needs no confirmation of this commission address"));
+    }
     let request = PayeeConfirmation {
         author: user_name(),
         reason: account.reason.text("commission address confirmed"),
         name: account.name.clone(),
-        payee: address.clone(),
+        payee,
     };
     let index = client.post(paths::CONFIRM_PAYEE, &request).await?.index;
-    println!("confirmed the commission address of {} at log index {index}", account.name);
-    Ok(())
+    Ok(account.changed("confirmed the commission address of", index, ""))
 }
 
-async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<()> {
-    let client = account.node.client()?;
+async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<Report> {
+    let (client, role) = (account.node.client()?, role.to_lowercase());
+    if account.is(&client, |it| it.is_confirmed && list::role_of(&it.row) == role).await? {
+        return Ok(account.unchanged(&format!("has the role {role}")));
+    }
     let request = RoleRequest {
         author: user_name(),
         reason: account.reason.text("role changed"),
@@ -190,52 +209,83 @@ async fn set_role(RoleArgs { account, role }: &RoleArgs) -> anyhow::Result<()> {
         role: Some(role.clone()),
     };
     let index = client.post(paths::SET_ROLE, &request).await?.index;
-    println!("set the role of {} to {role} at log index {index}", account.name);
-    Ok(())
+    let text = format!("set the role of {} to {role} at log index {index}", account.name);
+    Ok(Report::changed(text, json!({"name": account.name, "index": index})))
 }
 
-async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<()> {
+async fn suspend(args: &AccountArgs, is_suspended: bool) -> anyhow::Result<Report> {
     let client = args.node.client()?;
-    let state = if is_suspended { "account suspended" } else { "account activated" };
+    let (state, done) =
+        if is_suspended { ("suspended", "suspended") } else { ("active", "activated") };
+    if args.is(&client, |it| list::state_of(&it.row) == state).await? {
+        return Ok(args.unchanged(&format!("is {state}")));
+    }
     let request = SuspendRequest {
         author: user_name(),
-        reason: args.reason.text(state),
+        reason: args.reason.text(&format!("account {done}")),
         name: args.name.clone(),
         is_suspended,
     };
     let index = client.post(paths::SUSPEND_USER, &request).await?.index;
-    let done = if is_suspended { "suspended" } else { "activated" };
-    println!("{done} account {} at log index {index}", args.name);
-    Ok(())
+    Ok(args.changed(&format!("{done} account"), index, ""))
 }
 
-async fn reset_factors(args: &AccountArgs) -> anyhow::Result<()> {
+async fn reset_factors(args: &AccountArgs) -> anyhow::Result<Report> {
     let client = args.node.client()?;
-    let request = args.request("2FA reset");
-    let index = client.post(paths::RESET_FACTORS, &request).await?.index;
-    println!(
-        "removed the 2FA methods and sessions of {} at log index {index}; the password alone is \
-         now enough to log in",
-        args.name
-    );
-    Ok(())
+    if args.is(&client, |it| it.is_reset).await? {
+        return Ok(args.unchanged("has no 2FA method, session, token or link"));
+    }
+    let index = client.post(paths::RESET_FACTORS, &args.request("2FA reset")).await?.index;
+    let note = "; the password alone is now enough to log in";
+    Ok(args.changed("removed the 2FA methods and sessions of", index, note))
 }
 
-async fn delete(args: &AccountArgs) -> anyhow::Result<()> {
+async fn delete(args: &AccountArgs) -> anyhow::Result<Report> {
     let client = args.node.client()?;
-    let request = args.request("account deleted");
-    let index = client.post(paths::DELETE_USER, &request).await?.index;
-    println!("deleted account {} at log index {index}", args.name);
-    Ok(())
+    // A deleted miner's name is kept nowhere, so it cannot be told from a mistyped one.
+    if matches!(args.standing(&client).await?, Some(None)) {
+        return Ok(args.unchanged("does not exist"));
+    }
+    let index = client.post(paths::DELETE_USER, &args.request("account deleted")).await?.index;
+    Ok(args.changed("deleted account", index, ""))
 }
 
 impl AccountArgs {
+    /// Returns the account if it exists, or `None` if the node has not been upgraded and cannot tell.
+    async fn standing(&self, client: &AdminClient) -> anyhow::Result<Option<Option<Standing>>> {
+        match client.get(paths::STANDING.with("name", &self.name)).await {
+            Ok(found) => Ok(Some(found.value.account)),
+            Err(error) => match error.downcast_ref() {
+                Some(AdminClientError::Rejected { status: 404, .. }) => Ok(None),
+                _ => Err(error),
+            },
+        }
+    }
+
+    /// Returns whether the account exists and meets `condition`.
+    async fn is(
+        &self,
+        client: &AdminClient,
+        condition: impl FnOnce(Standing) -> bool,
+    ) -> anyhow::Result<bool> {
+        Ok(self.standing(client).await?.flatten().is_some_and(condition))
+    }
+
     fn request(&self, action: &str) -> UserRequest {
         UserRequest {
             author: user_name(),
             reason: self.reason.text(action),
             name: self.name.clone(),
         }
+    }
+
+    fn changed(&self, action: &str, index: u64, note: &str) -> Report {
+        let text = format!("{action} {} at log index {index}{note}", self.name);
+        Report::changed(text, json!({"name": self.name, "index": index}))
+    }
+
+    fn unchanged(&self, state: &str) -> Report {
+        Report::unchanged(&format!("account {} {state}", self.name), json!({"name": self.name}))
     }
 }
 
@@ -247,15 +297,12 @@ impl PasswordArgs {
         }
     }
 
-    /// Prints the result. A generated password is the only output on stdout, so that scripts can
-    /// capture it.
-    fn print_result(&self, action: &str, index: u64, password: &str) {
-        let done = format!("{action} {} at log index {index}", self.account.name);
+    /// Shows the password only if it was generated.
+    fn changed(&self, action: &str, index: u64, password: &str) -> Report {
         if self.password_file.is_some() {
-            println!("{done}");
-        } else {
-            eprintln!("{done}; the password cannot be shown again:");
-            println!("{password}");
+            return self.account.changed(action, index, "");
         }
+        let report = self.account.changed(action, index, "; the password cannot be shown again:");
+        report.with_field("password", password).with_secret(password)
     }
 }

@@ -2,21 +2,26 @@
 
 use std::fmt::Write;
 use std::net::IpAddr;
-use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::bail;
+use anyhow::{bail, ensure};
 use clap::{Args, Subcommand};
 use raftpool_api::bans::types::{BanRequest, Bans, LiftRequest};
+use raftpool_api::dto::enums::ChangeKind;
 use raftpool_api::{At, paths};
-use raftpool_client::admin_client::AdminClient;
+use raftpool_client::admin_client::{AdminClient, AdminClientError, encode_path_segment};
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::bans::{IpNetwork, parse_ip};
 use raftpool_server::system::{now_ms, user_name};
-use raftpool_server::terminal::formatting::{duration, pluralize};
+use raftpool_server::terminal::formatting::{date_time, duration, pluralize, sanitize};
 use serde_json::json;
 
-use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat, QueryArgs};
+use crate::arguments::{ConfigArgs, OptionalReason};
+use crate::audit_log;
+use crate::contract::{Report, UsageError};
+
+/// A ban that would extend an equal one by less than this part of its duration is a repetition.
+const REPETITION_DIVISOR: u64 = 100;
 
 /// Add, list and lift bans
 ///
@@ -30,10 +35,11 @@ pub(crate) enum BanCommand {
     /// Ban a worker, an address, an IP address or a network on all nodes
     ///
     /// Matching miners are disconnected immediately and receive the reason. Balances, payouts and
-    /// accepted shares are not affected.
+    /// accepted shares are not affected. Repeating a ban extends it, unless that would add less than
+    /// 1 % of its duration.
     Add(AddArgs),
     /// List the cluster-wide bans and the local bans of this node
-    List(QueryArgs),
+    List(ConfigArgs),
     /// Lift the ban on a worker, an address, an IP address or a network
     ///
     /// A cluster-wide ban is lifted on every node immediately, and the author and reason are
@@ -74,23 +80,16 @@ pub(crate) struct LiftArgs {
     reason: OptionalReason,
 }
 
-pub(super) async fn execute(command: &BanCommand, option: &CoinOption) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &BanCommand, option: &CoinOption) -> anyhow::Result<Report> {
     match command {
-        BanCommand::Add(args) => add(args, option).await?,
-        BanCommand::List(args) => list(args, option).await?,
-        BanCommand::Lift(args) => lift(args, option).await?,
+        BanCommand::Add(args) => add(args, option).await,
+        BanCommand::List(node) => {
+            let client = node.coin_client(option, Access::Ordinary).await?;
+            let all = all_bans(&client).await?;
+            Ok(Report::new(ban_listing(&all.value, now_ms()), all).about(&client))
+        }
+        BanCommand::Lift(args) => lift(args, option).await,
     }
-    Ok(ExitCode::SUCCESS)
-}
-
-async fn list(args: &QueryArgs, option: &CoinOption) -> anyhow::Result<()> {
-    let client = args.node.coin_client(option, Access::Ordinary).await?;
-    let all = all_bans(&client).await?;
-    match args.output {
-        OutputFormat::Text => client.print_report(&ban_listing(&all.value, now_ms())),
-        OutputFormat::Json => println!("{:#}", json!(all)),
-    }
-    Ok(())
 }
 
 /// Fetches all pages of bans and merges them into one response.
@@ -108,7 +107,7 @@ async fn all_bans(client: &AdminClient) -> anyhow::Result<At<Bans>> {
     Ok(response)
 }
 
-async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<()> {
+async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
     let is_network = parse_target_ip(&args.target).is_some();
     let request = BanRequest {
@@ -119,20 +118,45 @@ async fn add(args: &AddArgs, option: &CoinOption) -> anyhow::Result<()> {
         network: is_network.then(|| args.target.clone()),
         duration_ms: u64::try_from(args.duration.as_millis()).unwrap_or(u64::MAX),
     };
-    let response = client.post(paths::BAN, &request).await?;
-    let time = duration(request.duration_ms);
-    println!("banned {} on all nodes for {time}", response.target);
-    if let Some(warning) = response.warning {
-        eprintln!("warning: {warning}");
+    let all = all_bans(&client).await?.value;
+    if let Some(until_ms) = repeated_until_ms(&all, &request, now_ms()) {
+        let state = format!("this ban is active until {}", date_time(until_ms));
+        return Ok(Report::unchanged(&state, json!({"until_ms": until_ms})));
     }
-    if is_network && client.coins().await.is_ok_and(|coins| coins.len() > 1) {
+    let response = client.post(paths::BAN, &request).await?;
+    if let Some(warning) = &response.warning {
+        eprintln!("warning: {}", sanitize(warning));
+    }
+    if is_network && client.coin().is_one_of_several {
         let name = &client.coin().name;
         eprintln!("warning: the ban applies only to {name}; repeat it with --coin for other coins");
     }
-    Ok(())
+    let time = duration(request.duration_ms);
+    Ok(Report::changed(format!("banned {} on all nodes for {time}", response.target), response))
 }
 
-async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
+/// Returns the end of the active ban that `request` only repeats.
+fn repeated_until_ms(all: &Bans, request: &BanRequest, now_ms: u64) -> Option<u64> {
+    let miner = request.address.as_deref().map(|address| stored_address(all, address));
+    let network = request.network.as_deref().and_then(|text| text.parse::<IpNetwork>().ok());
+    let network = network.map(|network| network.to_string());
+    let (reason, until_ms) = match request.worker.as_deref() {
+        None | Some("*") => {
+            let ban = all.broad.iter().find(|it| it.miner == miner && it.network == network)?;
+            (&ban.reason, ban.until_ms)
+        }
+        Some(worker) => {
+            let mut of_miner = all.bans.iter().filter(|it| Some(&it.miner) == miner.as_ref());
+            let ban = of_miner.find(|it| it.worker == worker)?;
+            (&ban.reason, ban.until_ms)
+        }
+    };
+    let needed_ms = request.duration_ms - request.duration_ms / REPETITION_DIVISOR;
+    let is_long_enough = until_ms.saturating_sub(now_ms) >= needed_ms;
+    (all.source.is_current && *reason == request.reason && is_long_enough).then_some(until_ms)
+}
+
+async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
     let all = all_bans(&client).await?.value;
     let request = LiftRequest {
@@ -143,31 +167,83 @@ async fn lift(args: &LiftArgs, option: &CoinOption) -> anyhow::Result<()> {
         network: None,
         ip: None,
     };
-    let lifts = match parse_target_ip(&args.address) {
-        Some(ip) => vec![lift_for_ip(&all, &args.address, ip, &request)?],
+    let ip = parse_target_ip(&args.address);
+    let lifts = match ip {
+        Some(ip) => Vec::from_iter(lift_for_ip(&all, &args.address, ip, &request)?),
         None => lifts_for_miner(&all, args, &request),
     };
-    if lifts.is_empty() {
-        bail!("no worker of {} is banned", args.address);
-    }
+    let mut lifted = Vec::new();
     for (request, target) in lifts {
-        client.post(paths::LIFT_BAN, &request).await?;
-        println!("lifted the ban on {target}");
+        match client.post(paths::LIFT_BAN, &request).await {
+            Ok(changed) => {
+                // A later request may fail.
+                println!("lifted the ban on {}", sanitize(&target));
+                let LiftRequest { miner, worker, network, .. } = &request;
+                let index = changed.index;
+                lifted.push(
+                    json!({"miner": miner, "worker": worker, "network": network, "index": index}),
+                );
+            }
+            Err(error) if is_conflict(&error) && !is_banned(&all, &request) => {}
+            Err(error) => return Err(error),
+        }
     }
-    Ok(())
+    if !lifted.is_empty() {
+        return Ok(Report::changed("", json!({"items": lifted})));
+    }
+    ensure!(
+        all.source.is_current,
+        "cannot reach the leader; nothing has changed, so it is safe to retry"
+    );
+    let state = match ip {
+        Some(_) => format!("{} is not banned", args.address),
+        None => describe_unbanned(&client, args).await?,
+    };
+    Ok(Report::unchanged(&state, json!({"items": []})))
+}
+
+fn is_conflict(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref(), Some(AdminClientError::Rejected { status: 409, .. }))
+}
+
+/// Returns whether a listed ban covers the target of `request`. Only the node knows whether a named
+/// worker is listed under a shortened name.
+fn is_banned(all: &Bans, request: &LiftRequest) -> bool {
+    let (Some(miner), Some(worker)) = (&request.miner, &request.worker) else {
+        return true;
+    };
+    all.broad.iter().any(|ban| ban.miner == request.miner)
+        || banned_workers(all, miner).contains(worker)
+}
+
+/// Describes a miner or worker without a ban. Fails if its name is probably mistyped.
+async fn describe_unbanned(client: &AdminClient, args: &LiftArgs) -> anyhow::Result<String> {
+    let LiftArgs { address, worker, .. } = args;
+    let request = paths::MINER_WORKERS.with_segment(&encode_path_segment(address));
+    let search = worker.as_deref().unwrap_or_default();
+    // The node rejects an invalid address.
+    let found = client.get(request.with("search", search).with("limit", 100)).await?.value;
+    let Some(worker) = worker else {
+        return Ok(format!("no worker of {address} is banned"));
+    };
+    let is_known = found.next_after.is_some()
+        || found.items.iter().any(|it| it.name == *worker)
+        || audit_log::has_change(client, ChangeKind::BanLifted, address, worker).await?;
+    ensure!(is_known, "{address} has no worker or ban with the name \"{worker}\"");
+    Ok(format!("worker {worker} of {address} is not banned"))
 }
 
 /// A lift request and a description of its target.
 type Lift = (LiftRequest, String);
 
-/// Builds the request that lifts the ban on exactly this IP address or network.
+/// Builds the request that lifts the ban on exactly this IP address or network, if there is one.
 fn lift_for_ip(
     all: &Bans,
     input: &str,
     ip: IpAddr,
     template: &LiftRequest,
-) -> anyhow::Result<Lift> {
-    let network = input.parse::<IpNetwork>().map_err(anyhow::Error::msg)?;
+) -> anyhow::Result<Option<Lift>> {
+    let network = input.parse::<IpNetwork>().map_err(UsageError)?;
     let is_banned = |network: &IpNetwork| {
         let text = Some(network.to_string());
         all.broad.iter().any(|ban| ban.network == text)
@@ -175,11 +251,11 @@ fn lift_for_ip(
     if !is_banned(&network) {
         match IpNetwork::containing(ip).find(is_banned) {
             Some(other) => bail!("{input} has no ban of its own, but {other} is banned"),
-            None => bail!("{input} is not banned"),
+            None => return Ok(None),
         }
     }
     let request = LiftRequest { network: Some(network.to_string()), ..template.clone() };
-    Ok((request, format!("{network} on all nodes")))
+    Ok(Some((request, format!("{network} on all nodes"))))
 }
 
 /// Builds the requests that lift the ban on one worker or, if none is specified, the bans on the
@@ -233,7 +309,7 @@ fn ban_listing(response: &Bans, now_ms: u64) -> String {
     let (bans, local_bans) = (&response.bans, &response.of_this_node);
     let mut text = String::new();
     // Writing to a string cannot fail.
-    let _ = writeln!(text, "{} banned on all nodes", pluralize(bans.len(), "worker"));
+    let _ = writeln!(text, "{} on all nodes", pluralize(bans.len() + response.broad.len(), "ban"));
     for ban in bans {
         let _ = writeln!(
             text,
@@ -243,9 +319,6 @@ fn ban_listing(response: &Bans, now_ms: u64) -> String {
             describe_ban(ban.until_ms, &ban.reason, now_ms),
             sanitize(&ban.author),
         );
-    }
-    if !response.broad.is_empty() {
-        text.push_str("Addresses and networks banned on all nodes\n");
     }
     for ban in &response.broad {
         let target = ban.miner.as_deref().or(ban.network.as_deref());
@@ -278,12 +351,6 @@ fn describe_ban(until_ms: u64, reason: &str, now_ms: u64) -> String {
     format!("{left} left, {}", sanitize(reason))
 }
 
-/// Replaces control characters. Names and reasons are untrusted and must not be able to control the
-/// terminal.
-fn sanitize(text: &str) -> String {
-    text.replace(char::is_control, " ")
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::Value;
@@ -309,12 +376,32 @@ mod tests {
         let template: LiftRequest = serde_json::from_value(json!({"reason": "r"})).unwrap();
         let lift =
             |input: &str| lift_for_ip(&all, input, parse_target_ip(input).unwrap(), &template);
-        assert_eq!(lift("[2001:db8::1]:51000").unwrap().1, "2001:db8::/64 on all nodes");
-        let network = lift("203.0.113.0/24").unwrap();
+        assert_eq!(lift("[2001:db8::1]:51000").unwrap().unwrap().1, "2001:db8::/64 on all nodes");
+        let network = lift("203.0.113.0/24").unwrap().unwrap();
         assert_eq!(network.1, "203.0.113.0/24 on all nodes");
         let error = lift("203.0.113.7").unwrap_err().to_string();
         assert!(error.ends_with("203.0.113.0/24 is banned"), "{error}");
+        assert!(lift("198.51.100.7").unwrap().is_none());
+        assert!(ban_listing(&all, 0).starts_with("2 bans on all nodes\n"));
         assert!(ban_listing(&all, 0).contains("  203.0.113.0/24: 1 second left, r (by otto)"));
+    }
+
+    #[test]
+    fn ban_is_repeated_only_with_its_target_and_reason_and_nearly_its_end() {
+        let ban = json!({"miner": "xel:a", "worker": "rig", "reason": "r", "since_ms": 0,
+            "until_ms": 1_000, "author": "otto"});
+        let all = bans(&json!([ban]), &json!([]));
+        for (worker, reason, now_ms, expected) in [
+            (Some("rig"), "r", 10, Some(1_000)),
+            (Some("rig"), "r", 11, None),
+            (Some("rig"), "other", 0, None),
+            (Some("other"), "r", 0, None),
+            (None, "r", 0, None),
+        ] {
+            let request = json!({"address": "XEL:A", "worker": worker, "reason": reason, "duration_ms": 1_000});
+            let request = serde_json::from_value(request).unwrap();
+            assert_eq!(repeated_until_ms(&all, &request, now_ms), expected, "{request:?}");
+        }
     }
 
     #[test]
@@ -350,7 +437,7 @@ mod tests {
         );
         assert_eq!(
             ban_listing(&response, 2_000),
-            "1 worker banned on all nodes\n\
+            "1 ban on all nodes\n\
              \x20 rig 1 of xel:a: 1 minute left, 41 of its 50 shares were bad (by node 1)\n\
              2 bans on node 2 only\n\
              \x20 203.0.113.7: 3 seconds left, garbage\n\

@@ -3,7 +3,6 @@
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 
 use anyhow::{Context, ensure};
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
@@ -14,7 +13,8 @@ use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_ledger::branding::LOGO_BYTES_MAX;
 use raftpool_server::system::user_name;
 
-use crate::arguments::{ConfigArgs, OptionalReason, QueryArgs};
+use crate::arguments::{ConfigArgs, OptionalReason};
+use crate::contract::{Report, UsageError};
 
 /// Size limit of the terms file. It exceeds the UTF-8 size of the longest valid terms; the ledger
 /// enforces a limit in characters.
@@ -34,7 +34,7 @@ const EXAMPLES: &str = r"Examples:
 #[derive(Debug, Subcommand)]
 pub(crate) enum BrandingCommand {
     /// Show the branding
-    Show(QueryArgs),
+    Show(ConfigArgs),
     /// Change the branding
     ///
     /// Only the specified fields change. All texts are plain text.
@@ -89,25 +89,29 @@ enum Field {
 pub(super) async fn execute(
     command: &BrandingCommand,
     option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<Report> {
     match command {
-        BrandingCommand::Show(args) => {
-            let client = args.node.coin_client(option, Access::Ordinary).await?;
-            let shown = client.show(paths::BRANDING, args.output, |at| listing(&at.value));
-            shown.await?;
+        BrandingCommand::Show(node) => {
+            let client = node.coin_client(option, Access::Ordinary).await?;
+            Report::fetch(&client, paths::BRANDING, |at| listing(&at.value)).await
         }
-        BrandingCommand::Set(args) => {
-            let request = build_request(args)?;
-            let mut client = args.node.client()?;
-            // Only the headline is per coin. All coins share the other fields.
-            if request.headline.is_some() {
-                client = client.select(option, Access::Ordinary).await?;
-            }
-            client.post(paths::SET_BRANDING, &request).await?;
-            println!("updated the branding");
-        }
+        BrandingCommand::Set(args) => set(args, option).await,
     }
-    Ok(ExitCode::SUCCESS)
+}
+
+async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<Report> {
+    let request = build_request(args)?;
+    let mut client = args.node.client()?;
+    // Only the headline is per coin. All coins share the other fields.
+    if request.headline.is_some() {
+        client = client.select(option, Access::Ordinary).await?;
+    }
+    // Reading the settings makes the node catch up with the leader, and tells whether it has.
+    let is_current = client.get(paths::SETTINGS).await?.value.source.is_current;
+    if is_current && request.is_in_effect(&client.get(paths::BRANDING).await?.value) {
+        return Ok(Report::unchanged("the branding has these values", ()));
+    }
+    Ok(Report::changed("updated the branding", client.post(paths::SET_BRANDING, &request).await?))
 }
 
 fn build_request(args: &SetArgs) -> anyhow::Result<BrandingRequest> {
@@ -135,7 +139,7 @@ impl SetArgs {
         if !self.clear.contains(&field) {
             return Ok(provided);
         }
-        ensure!(provided.is_none(), "cannot both set and clear the same field");
+        ensure!(provided.is_none(), UsageError("cannot both set and clear the same field".into()));
         Ok(Some(T::default()))
     }
 }

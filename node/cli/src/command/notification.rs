@@ -1,7 +1,6 @@
 //! `raftpool notification`
 
 use std::path::PathBuf;
-use std::process::ExitCode;
 
 use anyhow::{Context, anyhow, ensure};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
@@ -11,9 +10,11 @@ use raftpool_notify::{Contact, Message, Transport};
 use raftpool_server::config::{Config, environment, read_secret};
 use raftpool_server::terminal::formatting::sanitize;
 use reqwest::Url;
+use serde_json::json;
 
 use super::examples;
 use crate::arguments::ConfigArgs;
+use crate::contract::{Report, UsageError};
 
 /// Test notification channels
 #[derive(Debug, Subcommand)]
@@ -45,13 +46,14 @@ pub(crate) struct TestArgs {
 
 pub(super) async fn execute(
     NotificationCommand::Test(args): &NotificationCommand,
-) -> anyhow::Result<ExitCode> {
+) -> anyhow::Result<Report> {
     let config = Config::load_without_secrets(&args.node.config, environment()?)?.raw;
     let transport = args.channel.or_else(|| infer_transport(&args.to));
-    let transport = transport.context(
+    let transport = transport.context(UsageError(
         "cannot infer the channel: --to is not an email address, a URL or a phone number starting \
-         with +; specify --channel",
-    )?;
+         with +; specify --channel"
+            .into(),
+    ))?;
     let (transports, name) = (config.transports()?, transport.name());
     ensure!(
         transports.offered().contains(&transport),
@@ -62,7 +64,7 @@ pub(super) async fn execute(
     let secret = args.secret_file.as_ref();
     let contact = Contact {
         transport,
-        to: transports.check(transport, &args.to).context("invalid --to")?,
+        to: transports.check(transport, &args.to).context(UsageError("invalid --to".into()))?,
         secret: secret.map(|file| read_secret("--secret-file", file)).transpose()?,
     };
     let text = format!("This is a test notification from node {} of the pool.", config.node.id);
@@ -73,8 +75,8 @@ pub(super) async fn execute(
     if transport == Transport::Telegram {
         transports.check_telegram().await.context("the message was sent, but the bot is faulty")?;
     }
-    println!("sent by {name}: the server accepted the message; check that it arrives");
-    Ok(ExitCode::SUCCESS)
+    let text = format!("sent by {name}: the server accepted the message; check that it arrives");
+    Ok(Report::new(text, json!({"channel": name})))
 }
 
 fn transport() -> impl TypedValueParser<Value = Transport> {

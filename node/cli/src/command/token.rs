@@ -2,20 +2,24 @@
 
 pub(super) mod list;
 
-use std::process::ExitCode;
-
+use anyhow::ensure;
 use clap::{Args, Subcommand};
+use raftpool_api::dto::enums::ChangeKind;
 use raftpool_api::paths;
-use raftpool_api::tokens::types::{CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest};
+use raftpool_api::tokens::types::{
+    CreateTokenRequest, RequireTokenRequest, RevokeTokenRequest, Token,
+};
 use raftpool_base::time::DAY_MS;
-use raftpool_client::admin_client::encode_path_segment;
 use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_server::system::{now_ms, user_name};
+use raftpool_server::terminal::formatting::sanitize;
 use serde_json::json;
 
 use super::examples;
-use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};
-use list::ListTokensArgs;
+use crate::arguments::{ConfigArgs, OptionalReason};
+use crate::audit_log;
+use crate::contract::Report;
+use list::{ListTokensArgs, fetch_tokens};
 
 /// Create, list and revoke the tokens that authorize mining to an address
 ///
@@ -32,6 +36,8 @@ pub(crate) enum TokenCommand {
     /// The pool stores only a hash of the token. Give the token to the person who mines to the
     /// address. It goes in the miner's password, either alone or as `token=...` next to other
     /// options. Creating a token does not restrict access by itself: see `raftpool token require`.
+    ///
+    /// If the address has a valid token with this label and worker, none is created or printed.
     #[command(after_help = examples::TOKEN_CREATE)]
     Create(CreateTokenArgs),
     /// List the tokens of an address, or all addresses that have or require tokens
@@ -65,9 +71,6 @@ pub(crate) struct CreateTokenArgs {
     days: Option<u32>,
     #[command(flatten)]
     reason: OptionalReason,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
-    output: OutputFormat,
 }
 
 #[derive(Debug, Args)]
@@ -95,22 +98,30 @@ pub(crate) struct RequireTokenArgs {
     reason: OptionalReason,
 }
 
-pub(super) async fn execute(
-    command: &TokenCommand,
-    option: &CoinOption,
-) -> anyhow::Result<ExitCode> {
+pub(super) async fn execute(command: &TokenCommand, option: &CoinOption) -> anyhow::Result<Report> {
     match command {
-        TokenCommand::Create(args) => create(args, option).await?,
-        TokenCommand::List(args) => list::execute(args, option).await?,
-        TokenCommand::Revoke(args) => revoke(args, option).await?,
-        TokenCommand::Require(args) => require(args, option).await?,
+        TokenCommand::Create(args) => create(args, option).await,
+        TokenCommand::List(args) => list::execute(args, option).await,
+        TokenCommand::Revoke(args) => revoke(args, option).await,
+        TokenCommand::Require(args) => require(args, option).await,
     }
-    Ok(ExitCode::SUCCESS)
 }
 
-/// Creates a token. Only the token is printed to standard output, so that scripts can capture it.
-async fn create(args: &CreateTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
+async fn create(args: &CreateTokenArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
+    let existing = fetch_tokens(&client, &args.address, false).await?.value;
+    let (label, worker) = (sanitize(&args.label), args.worker.as_deref().map(str::trim));
+    let has_name = |it: &&Token| it.label == label.trim() && it.worker.as_deref() == worker;
+    if let Some(token) = existing.items.iter().filter(has_name).find(|it| !it.is_expired) {
+        let state = format!("token {} has this label and worker", token.id);
+        let advice = "for another token, choose another --label or revoke this one";
+        // The expiry is from this host's clock, and the creation from the ledger's.
+        let days = |end_ms: u64| (end_ms.saturating_sub(token.made_at_ms) + DAY_MS / 2) / DAY_MS;
+        let has_days = token.expires_at_ms.map(days) == args.days.map(u64::from);
+        ensure!(has_days, "{state}, but another lifetime; {advice}");
+        let details = json!({"address": existing.address, "id": token.id});
+        return Ok(Report::unchanged(&format!("{state}; {advice}"), details).with_secret(""));
+    }
     let expiry_ms = |days: u32| now_ms().saturating_add(u64::from(days) * DAY_MS);
     let request = CreateTokenRequest {
         author: user_name(),
@@ -121,51 +132,57 @@ async fn create(args: &CreateTokenArgs, option: &CoinOption) -> anyhow::Result<(
         expires_at_ms: args.days.map(expiry_ms),
     };
     let created = client.post(paths::MAKE_TOKEN, &request).await?;
-    if args.output == OutputFormat::Json {
-        println!("{:#}", json!(created));
-        return Ok(());
-    }
-    eprintln!("created token {} for {}; it cannot be shown again:", created.id, created.address);
-    println!("{}", created.token);
-    Ok(())
+    let (id, address) = (&created.id, &created.address);
+    let text = format!("created token {id} for {address}; it cannot be shown again:");
+    Ok(Report::changed(text, &created).with_secret(&created.token))
 }
 
-async fn revoke(args: &RevokeTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
+async fn revoke(args: &RevokeTokenArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
+    let existing = fetch_tokens(&client, &args.address, false).await?.value;
+    let id = args.id.to_lowercase();
+    if existing.source.is_current
+        && existing.items.iter().all(|token| token.id != id)
+        && audit_log::has_change(&client, ChangeKind::TokenRevoked, &existing.address, &id).await?
+    {
+        return Ok(Report::unchanged(&format!("token {id} is revoked"), json!({"id": id})));
+    }
     let request = RevokeTokenRequest {
         author: user_name(),
         reason: args.reason.text("token revoked"),
         address: args.address.clone(),
-        id: args.id.clone(),
+        id: id.clone(),
     };
     let revoked = client.post(paths::REVOKE_TOKEN, &request).await?;
-    println!(
-        "revoked token {} at log index {}; if the address requires a token, connections that use \
+    let text = format!(
+        "revoked token {id} at log index {}; if the address requires a token, connections that use \
          it are closed within moments",
-        args.id, revoked.index
+        revoked.index
     );
-    Ok(())
+    Ok(Report::changed(text, revoked).with_field("id", id))
 }
 
-async fn require(args: &RequireTokenArgs, option: &CoinOption) -> anyhow::Result<()> {
+async fn require(args: &RequireTokenArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
-    let existing = paths::TOKENS.with_segment(&encode_path_segment(&args.address));
-    let existing = client.get(existing).await?.value;
-    let request = RequireTokenRequest {
-        author: user_name(),
-        reason: args.reason.text("token requirement changed"),
-        address: args.address.clone(),
-        is_required: !args.off,
+    let existing = fetch_tokens(&client, &args.address, false).await?.value;
+    let (address, is_required) = (&existing.address, !args.off);
+    let state = format!("{address} requires {} token", if is_required { "a" } else { "no" });
+    let note = if is_required && existing.items.iter().all(|token| token.is_expired) {
+        "\nthe address has no valid token: no miner can mine to it until you create one"
+    } else {
+        ""
     };
-    let changed = client.post(paths::REQUIRE_TOKEN, &request).await?;
-    let (address, index) = (&args.address, changed.index);
-    if args.off {
-        println!("{address} requires no token as of log index {index}");
-        return Ok(());
-    }
-    println!("{address} requires a token as of log index {index}");
-    if existing.items.iter().all(|token| token.is_expired) {
-        println!("the address has no valid token: no miner can mine to it until you create one");
-    }
-    Ok(())
+    let report = if existing.source.is_current && existing.is_required == is_required {
+        Report::unchanged(&(state + note), ())
+    } else {
+        let request = RequireTokenRequest {
+            author: user_name(),
+            reason: args.reason.text("token requirement changed"),
+            address: address.clone(),
+            is_required,
+        };
+        let changed = client.post(paths::REQUIRE_TOKEN, &request).await?;
+        Report::changed(format!("{state} as of log index {}{note}", changed.index), changed)
+    };
+    Ok(report.with_field("address", address))
 }

@@ -63,6 +63,13 @@ impl Report {
         Self { text: client.coin().heading() + &self.text, ..self }
     }
 
+    /// Prints the text on standard error, and `secret` alone on standard output, where a script
+    /// captures it.
+    pub(crate) fn with_secret(self, secret: &str) -> Self {
+        eprintln!("{}", self.text);
+        Self { text: secret.to_owned(), ..self }
+    }
+
     /// Sets the verdict of a check.
     pub(crate) fn with_exit(self, exit: Exit) -> Self {
         Self { exit, ..self }

@@ -20,6 +20,13 @@ pub fn create_key_file(file: &Path) -> anyhow::Result<()> {
     written.with_context(|| format!("cannot write {shown} (an existing file is never overwritten)"))
 }
 
+/// Returns whether `file` can be read and has valid keys.
+pub fn is_key_file(file: &Path) -> bool {
+    // Reading a pipe or a device might never end.
+    file.is_file()
+        && raftpool_base::text::read(file).is_ok_and(|text| Keyring::parse(&text).is_ok())
+}
+
 /// Appends a new key to a valid key file.
 pub fn add_key(file: &Path) -> anyhow::Result<()> {
     let text = format!("{}\n{}\n", raftpool_base::text::read(file)?.trim_end(), new_key_line());
@@ -52,7 +59,7 @@ mod tests {
         assert_eq!(file.metadata().unwrap().mode() & 0o777, PRIVATE);
 
         std::fs::write(&file, "[pool]\n").unwrap();
-        assert!(add_key(&file).is_err());
+        assert!(add_key(&file).is_err() && !is_key_file(&file));
         assert_eq!(text(), "[pool]\n");
     }
 }

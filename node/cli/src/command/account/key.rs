@@ -6,11 +6,14 @@ use anyhow::{Context, ensure};
 use clap::Args;
 use raftpool_api::accounts::admin_types::ResealRequest;
 use raftpool_api::paths;
-use raftpool_server::host::key_file::{add_key, create_key_file};
+use raftpool_server::host::key_file::{add_key, create_key_file, is_key_file};
 use raftpool_server::system::user_name;
 use raftpool_server::terminal::formatting::pluralize;
+use raftpool_server::terminal::progress::Progress;
+use serde_json::json;
 
 use crate::arguments::ConfigArgs;
+use crate::contract::Report;
 
 #[derive(Debug, Args)]
 pub(crate) struct KeyArgs {
@@ -21,52 +24,58 @@ pub(crate) struct KeyArgs {
     add: bool,
 }
 
-pub(super) async fn reseal(args: &ConfigArgs) -> anyhow::Result<()> {
+pub(super) async fn reseal(args: &ConfigArgs) -> anyhow::Result<Report> {
     let client = args.client()?;
+    let _progress = Progress::waiting("re-encrypting");
     let (mut after, mut resealed) = (None, 0);
-    loop {
-        let author = user_name();
-        let request = ResealRequest { author, after };
-        let step = client.post(paths::RESEAL, &request).await?;
+    let last = loop {
+        let step =
+            client.post(paths::RESEAL, &ResealRequest { author: user_name(), after }).await?;
         resealed += step.resealed;
-        after = step.next_after;
-        if after.is_none() {
-            println!("re-encrypted {} with key {}", pluralize(resealed, "value"), step.key_id);
-            ensure!(
-                step.left == 0,
-                "some values are still encrypted with another key ({} left): check that every node \
-                 encrypts with this key and that this node has all other keys, then run the \
-                 command again",
-                step.left
-            );
-            println!("no account depends on another key any more");
-            return Ok(());
+        if step.next_after.is_none() {
+            break step;
         }
-    }
+        after = step.next_after;
+    };
+    let done = format!("re-encrypted {} with key {}", pluralize(resealed, "value"), last.key_id);
+    ensure!(
+        last.left == 0,
+        "{done}, but some values are still encrypted with another key ({} left): check that every \
+         node encrypts with this key and that this node has all other keys, then run the command \
+         again",
+        last.left
+    );
+    let state = "no account depends on another key any more";
+    let details = json!({"key_id": last.key_id, "reencrypted": resealed});
+    Ok(match resealed {
+        0 => Report::unchanged(state, details),
+        _ => Report::changed(format!("{done}\n{state}"), details),
+    })
 }
 
-pub(super) fn execute(args: &KeyArgs) -> anyhow::Result<()> {
+pub(super) fn execute(args: &KeyArgs) -> anyhow::Result<Report> {
     let file = args.file.display();
-    if args.add {
+    let details = json!({"file": file.to_string()});
+    let text = if args.add {
         add_key(&args.file).with_context(|| format!("cannot add a key to {file}"))?;
-        println!("Appended a new key to {file}. Next steps:");
-        println!(
-            "- copy the file to every node and restart the nodes, so that all of them can decrypt \
-             with the new key"
-        );
-        println!(
-            "- move the new key to the first line, then copy and restart again, so that the nodes \
-             encrypt with it"
-        );
-        println!("- run `raftpool account reencrypt`; you can then remove the other keys");
-        return Ok(());
-    }
-    create_key_file(&args.file)?;
-    println!("Created {file}. Next steps:");
-    println!("- copy it to every node and set `key_file` in [accounts] to its path");
-    println!(
-        "- keep a copy separate from the backups: they do not include it, and users cannot log in \
-         without it"
-    );
-    Ok(())
+        format!(
+            "Appended a new key to {file}. Next steps:\n\
+             - copy the file to every node and restart the nodes, so that all of them can\n  \
+               decrypt with the new key\n\
+             - move the new key to the first line, then copy and restart again, so that the\n  \
+               nodes encrypt with it\n\
+             - run `raftpool account reencrypt`; you can then remove the other keys"
+        )
+    } else if is_key_file(&args.file) {
+        return Ok(Report::unchanged(&format!("{file} is already a key file"), details));
+    } else {
+        create_key_file(&args.file)?;
+        format!(
+            "Created {file}. Next steps:\n\
+             - copy it to every node and set `key_file` in [accounts] to its path\n\
+             - keep a copy separate from the backups: they do not include it, and users\n  \
+               cannot log in without it"
+        )
+    };
+    Ok(Report::changed(text, details))
 }

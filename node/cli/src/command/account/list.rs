@@ -7,14 +7,15 @@ use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::ago;
 use serde_json::json;
 
-use crate::arguments::{OutputFormat, QueryArgs};
+use crate::arguments::ConfigArgs;
+use crate::contract::Report;
 
 const PAGE_SIZE: u8 = 100;
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
-    query: QueryArgs,
+    node: ConfigArgs,
     /// List only accounts whose name starts with this text, or that track this address
     #[arg(long, value_name = "TEXT", value_parser = crate::arguments::name)]
     search: Option<String>,
@@ -23,18 +24,26 @@ pub(crate) struct ListArgs {
     operators: bool,
 }
 
-pub(super) async fn execute(args: &ListArgs) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &ListArgs) -> anyhow::Result<Report> {
     let rows = fetch_all(args).await?;
-    match args.query.output {
-        OutputFormat::Json => println!("{:#}", json!({ "items": rows })),
-        OutputFormat::Text if rows.is_empty() => println!("no accounts"),
-        OutputFormat::Text => print_table(&rows, now_ms()),
+    let text = if rows.is_empty() { "no accounts".into() } else { describe(&rows, now_ms()) };
+    Ok(Report::new(text, json!({ "items": rows })))
+}
+
+pub(super) fn role_of(row: &UserRow) -> &str {
+    row.role.as_ref().map_or("none", |role| role.as_str())
+}
+
+pub(super) fn state_of(row: &UserRow) -> &'static str {
+    match (row.is_suspended, row.is_pending) {
+        (_, true) => "pending",
+        (true, false) => "suspended",
+        (false, false) => "active",
     }
-    Ok(())
 }
 
 async fn fetch_all(args: &ListArgs) -> anyhow::Result<Vec<UserRow>> {
-    let client = args.query.node.client()?;
+    let client = args.node.client()?;
     let (mut rows, mut after) = (Vec::new(), None::<String>);
     loop {
         let mut request = paths::USERS.with("limit", PAGE_SIZE);
@@ -56,20 +65,16 @@ async fn fetch_all(args: &ListArgs) -> anyhow::Result<Vec<UserRow>> {
     }
 }
 
-fn print_table(rows: &[UserRow], now_ms: u64) {
+fn describe(rows: &[UserRow], now_ms: u64) -> String {
     let width = rows.iter().map(|row| row.name.len()).fold(4, usize::max);
-    let print = |[name, role, state, factor, created]: [&str; 5]| {
-        println!("{name:<width$}  {role:<7}  {state:<9}  {factor:<3}  {created}");
+    let line = |[name, role, state, factor, created]: [&str; 5]| {
+        format!("{name:<width$}  {role:<7}  {state:<9}  {factor:<3}  {created}\n")
     };
-    print(["NAME", "ROLE", "STATE", "2FA", "CREATED"]);
+    let mut text = line(["NAME", "ROLE", "STATE", "2FA", "CREATED"]);
     for row in rows {
         let role = row.role.as_ref().map_or("-", |role| role.as_str());
-        let state = match (row.is_suspended, row.is_pending) {
-            (_, true) => "pending",
-            (true, false) => "suspended",
-            (false, false) => "active",
-        };
         let factor = if row.has_second_factor { "yes" } else { "no" };
-        print([&row.name, role, state, factor, &ago(row.created_at_ms, now_ms)]);
+        text += &line([&row.name, role, state_of(row), factor, &ago(row.created_at_ms, now_ms)]);
     }
+    text
 }

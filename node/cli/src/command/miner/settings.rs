@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use anyhow::ensure;
+use anyhow::bail;
 use clap::Args;
 use raftpool_api::blocks::effort_types::Luck;
 use raftpool_api::dto::Decimal;
@@ -14,9 +14,11 @@ use raftpool_client::coin_option::{Access, CoinOption};
 use raftpool_client::pool_coin::PoolCoin;
 use raftpool_server::system::{now_ms, user_name};
 use raftpool_server::terminal::formatting::{ago, date_time, sanitize, table};
+use serde_json::json;
 
-use crate::amount::AmountInput;
-use crate::arguments::{ConfigArgs, OptionalReason, OutputFormat};
+use crate::amount::{AmountError, AmountInput};
+use crate::arguments::{ConfigArgs, OptionalReason};
+use crate::contract::{Listing, Report, UsageError};
 use crate::wording::{approval_line, payout_status, stop_line};
 
 #[derive(Debug, Args)]
@@ -26,21 +28,20 @@ pub(crate) struct ShowMinerArgs {
     /// The miner's address
     #[arg(value_parser = crate::arguments::address)]
     address: String,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
-    output: OutputFormat,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct SetMinerArgs {
     #[command(flatten)]
     node: ConfigArgs,
-    /// The miner's address, or `all` with `--threshold-atomic 0` to clear every miner's own
-    /// threshold
+    /// The miner's address, or `all` with `--threshold 0` to clear every miner's own threshold
     #[arg(value_parser = crate::arguments::address)]
     address: String,
-    /// Payout threshold, in atomic units or with the coin's symbol; 0 uses the pool's threshold
-    #[arg(long, value_name = "AMOUNT", value_parser = AmountInput::parse)]
+    /// Payout threshold with its unit, such as "2.5 XEL"; 0 uses the pool's threshold
+    #[arg(long, value_name = "AMOUNT", value_parser = threshold)]
+    threshold: Option<AmountInput>,
+    /// The same in atomic units
+    #[arg(long, value_name = "NUMBER", value_parser = atomic, conflicts_with = "threshold")]
     threshold_atomic: Option<AmountInput>,
     /// Payout scheme for shares that do not specify one; `default` uses the pool's default scheme
     #[arg(long, value_name = "SCHEME")]
@@ -49,53 +50,77 @@ pub(crate) struct SetMinerArgs {
     reason: OptionalReason,
 }
 
-pub(super) async fn show(args: &ShowMinerArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn show(args: &ShowMinerArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
-    let coin = client.coin();
     let request = paths::MINER_TERMS.with_segment(&encode_path_segment(&args.address));
-    let text = |terms: &At<MinerTerms>| describe(&terms.value, now_ms(), coin);
-    client.show(request, args.output, text).await
+    let text = |terms: &At<MinerTerms>| describe(&terms.value, now_ms(), client.coin());
+    Report::fetch(&client, request, text).await
 }
 
-pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn set(args: &SetMinerArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Financial).await?;
     let coin = client.coin();
-    let threshold = args.threshold_atomic.as_ref();
+    let threshold = args.threshold.as_ref().or(args.threshold_atomic.as_ref());
     let threshold = threshold.map(|amount| amount.atomic(coin.currency));
     let threshold = threshold.transpose()?.map(Decimal::from);
     if args.address.eq_ignore_ascii_case("all") {
-        ensure!(
-            threshold == Some(Decimal(0)) && args.scheme.is_none(),
-            "`all` only clears the miners' own thresholds: use --threshold-atomic 0, without --scheme"
-        );
+        if threshold != Some(Decimal(0)) || args.scheme.is_some() {
+            let rule = "`all` only clears the miners' own thresholds";
+            bail!(UsageError(format!("{rule}: use --threshold 0, without --scheme")));
+        }
         return clear_thresholds(&client, args).await;
     }
     let terms = read_terms(&client, &args.address).await?;
-    client.post(paths::SET_PREFERENCES, &request(args, &terms.address, threshold)).await?;
-    print!("{}", describe(&read_terms(&client, &args.address).await?, now_ms(), coin));
-    Ok(())
+    let (address, own) = (&terms.address, &terms.preferences);
+    let own_scheme = own.own_scheme.as_ref().map_or("default", |scheme| scheme.as_str());
+    if terms.source.is_current
+        && threshold.is_none_or(|wanted| wanted == own.own_threshold_atomic.unwrap_or_default())
+        && args.scheme.as_ref().is_none_or(|wanted| wanted.trim().eq_ignore_ascii_case(own_scheme))
+    {
+        let state = format!("{address} has these settings");
+        return Ok(Report::unchanged(&state, json!({"address": address})));
+    }
+    let changed = client.post(paths::SET_PREFERENCES, &request(args, address, threshold)).await?;
+    let text = match read_terms(&client, address).await {
+        Ok(terms) => describe(&terms, now_ms(), coin),
+        Err(_) => format!("changed the settings of {address} at log index {}", changed.index),
+    };
+    Ok(Report::changed(text, changed).with_field("address", address))
 }
 
 /// Prints each threshold as it is cleared, so that the operator can restore it.
-async fn clear_thresholds(client: &AdminClient, args: &SetMinerArgs) -> anyhow::Result<()> {
-    let mut cleared = 0;
+async fn clear_thresholds(client: &AdminClient, args: &SetMinerArgs) -> anyhow::Result<Report> {
+    let mut cleared = Listing::begin();
     let mut next_page = Some(paths::MINERS);
     while let Some(path) = next_page {
         let page = client.get(path).await?.value.miners;
-        for miner in page.items {
-            let terms = read_terms(client, &miner.address).await?;
+        for address in page.items.iter().map(|miner| &miner.address) {
+            let terms = read_terms(client, address).await?;
             let Some(threshold) = terms.preferences.own_threshold_atomic else {
                 continue;
             };
-            let request = request(args, &miner.address, Some(Decimal(0)));
-            client.post(paths::SET_PREFERENCES, &request).await?;
-            println!("{} had a threshold of {}", miner.address, client.coin().amount(threshold));
-            cleared += 1;
+            client.post(paths::SET_PREFERENCES, &request(args, address, Some(Decimal(0)))).await?;
+            let amount = client.coin().amount(threshold);
+            let item = json!({"address": address, "former_threshold_atomic": threshold});
+            cleared.page(&[item], |_| format!("{address} had a threshold of {amount}\n"));
         }
         next_page = page.next_after.map(|after| paths::MINERS.with("after", after));
     }
-    println!("thresholds cleared: {cleared}; the pool's threshold applies to every miner");
-    Ok(())
+    let state = "the pool's threshold applies to every miner";
+    Ok(match cleared.count() {
+        0 => Report::unchanged(state, ()),
+        count => Report::changed(format!("thresholds cleared: {count}; {state}"), ()),
+    })
+}
+
+/// Zero is the same in every unit.
+fn threshold(input: &str) -> Result<AmountInput, AmountError> {
+    if input.trim() == "0" { atomic(input) } else { AmountInput::parse(input) }
+}
+
+/// The option's name is the unit of a bare number.
+fn atomic(input: &str) -> Result<AmountInput, AmountError> {
+    AmountInput::parse(input).or_else(|_| AmountInput::parse(&format!("{input} atomic")))
 }
 
 async fn read_terms(client: &AdminClient, address: &str) -> anyhow::Result<MinerTerms> {
@@ -220,9 +245,17 @@ fn describe_settings(terms: &MinerTerms, now_ms: u64, coin: &PoolCoin) -> String
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
+
+    #[test]
+    fn only_zero_and_the_atomic_option_need_no_unit() {
+        let value = |amount: Result<AmountInput, AmountError>| {
+            amount.and_then(|amount| amount.atomic(PoolCoin::default().currency)).ok()
+        };
+        let inputs = ["0", "25", "0.5 XEL", "0.5"];
+        assert_eq!(inputs.map(threshold).map(value), [Some(0), None, Some(50_000_000), None]);
+        assert_eq!(inputs.map(atomic).map(value), [Some(0), Some(25), Some(50_000_000), None]);
+    }
 
     #[test]
     fn next_payout_comes_first_and_payouts_have_dates_and_transactions() {

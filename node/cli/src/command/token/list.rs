@@ -11,7 +11,8 @@ use raftpool_server::system::now_ms;
 use raftpool_server::terminal::formatting::{ago, duration, pluralize, sanitize};
 use serde_json::json;
 
-use crate::arguments::{ConfigArgs, OutputFormat};
+use crate::arguments::ConfigArgs;
+use crate::contract::Report;
 
 const PAGE_SIZE: u8 = 100;
 
@@ -26,12 +27,9 @@ pub(crate) struct ListTokensArgs {
     /// are valid again
     #[arg(long)]
     restored: bool,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
-    output: OutputFormat,
 }
 
-pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyhow::Result<()> {
+pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let client = args.node.coin_client(option, Access::Ordinary).await?;
     let (response, text) = match &args.address {
         Some(address) => {
@@ -47,11 +45,7 @@ pub(super) async fn execute(args: &ListTokensArgs, option: &CoinOption) -> anyho
             (json!({ "items": rules }), rule_list(&rules))
         }
     };
-    match args.output {
-        OutputFormat::Text => client.print_report(&text),
-        OutputFormat::Json => println!("{response:#}"),
-    }
-    Ok(())
+    Ok(Report::new(text, response).about(&client))
 }
 
 /// Formats the tokens that were restored from a backup, for all addresses.
@@ -60,7 +54,7 @@ pub(crate) async fn describe_restored(client: &AdminClient) -> anyhow::Result<St
 }
 
 /// Fetches the tokens of an address; with `is_restored`, only those restored from a backup.
-async fn fetch_tokens(
+pub(super) async fn fetch_tokens(
     client: &AdminClient,
     address: &str,
     is_restored: bool,
