@@ -1,10 +1,12 @@
 //! Operator CLI commands against running and stopped nodes.
 
+mod daily;
 mod guides;
 mod help;
 mod links;
 pub(crate) mod migration;
 mod retries;
+mod second_runs;
 mod settings;
 mod support;
 
@@ -371,7 +373,7 @@ async fn an_export_never_replaces_the_configuration() -> Result<()> {
     let (pool, ..) = stopped_pool().await?;
     let before = fs::read(pool.config_file())?;
     let file = pool.config_file().display().to_string();
-    pool.node.cli_error(&["ledger", "export"], &["--output", &file])?;
+    pool.node.usage_error(&["ledger", "export"], &["--output", &file])?;
     ensure!(fs::read(pool.config_file())? == before);
     Ok(())
 }

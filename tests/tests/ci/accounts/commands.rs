@@ -65,10 +65,10 @@ async fn test_notification_is_delivered_or_reports_server_error() -> Result<()> 
     for (to, text) in [
         ("nobody@mail.example", "Recipient address rejected"),
         ("+49 151 12345678", "the sms channel is not configured"),
-        ("-100123", "--channel"),
     ] {
         ensure_contains(&node.cli_error(&test, &["--to", to])?, text)?;
     }
+    ensure_contains(&node.usage_error(&test, &["--to", "-100123"])?, "--channel")?;
     std::fs::write(server.directory.path().join("password"), "another one")?;
     ensure_contains(&node.cli_error(&test, &["--to", "me@mail.example"])?, "535")
 }

@@ -5,7 +5,7 @@ use std::time::SystemTime;
 use anyhow::{Context, Result, ensure};
 use raftpool_ledger::cluster::read;
 use raftpool_ledger::command::Settings;
-use raftpool_ledger::incentives::{day_of, start_ms};
+use raftpool_ledger::incentives::{date_of, day_of};
 use raftpool_ledger::view::LedgerView;
 use raftpool_tests::cluster::{ClusterOptions, ClusterPool, Member};
 use raftpool_tests::command::{ensure_contains, run};
@@ -189,7 +189,7 @@ async fn fetch_history(member: &Member, first_day: u64) -> Result<Vec<Value>> {
 }
 
 fn export_csv(member: &Member, first_day: u64) -> Result<Value> {
-    let until = start_ms(first_day + 90).to_string();
+    let until = date_of(first_day + 90).context("no date")?.to_string();
     let options = ["--format", "csv", "--until", &until];
     Ok(member.process.run_cli(&["ledger", "export"], &options)?.into())
 }

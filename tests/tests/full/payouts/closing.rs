@@ -61,7 +61,7 @@ async fn closing_pays_dust_and_miners_with_own_thresholds() -> Result<()> {
     })
     .await?;
     // Closing only suspended the miners' own thresholds.
-    ensure_contains(&node.cli_error(&["miner", "set"], &["all"])?, "`all` only clears")?;
-    let printed = node.run_cli(&["miner", "set"], &["all", "--threshold-atomic=0"])?;
+    ensure_contains(&node.usage_error(&["miner", "set"], &["all"])?, "`all` only clears")?;
+    let printed = node.run_cli(&["miner", "set"], &["all", "--threshold=0"])?;
     ensure_contains(&printed, &format!("thresholds cleared: {MINER_COUNT};"))
 }
