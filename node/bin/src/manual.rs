@@ -53,7 +53,7 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "monitoring", "operations/monitoring.md", "the status, Prometheus and alerts";
         "clusters", "operations/cluster.md", "add, drain and replace nodes";
         "upgrading", "operations/upgrading.md", "upgrade to a new version";
-        "mining-ports", "operations/miners.md", "mining ports, tokens and bans";
+        "mining-ports", "operations/miners.md", "miners, ports, tokens and bans";
         "payouts", "operations/payouts.md", "manage payouts";
         "payout-states", "operations/payout-states.md", "troubleshoot delayed payouts";
         "backups", "operations/backups.md", "backups and recovery";
