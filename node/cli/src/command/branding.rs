@@ -14,6 +14,7 @@ use raftpool_ledger::branding::LOGO_BYTES_MAX;
 use raftpool_server::system::user_name;
 
 use crate::arguments::{ConfigArgs, OptionalReason};
+use crate::change;
 use crate::contract::{Report, UsageError};
 
 /// Size limit of the terms file. It exceeds the UTF-8 size of the longest valid terms; the ledger
@@ -106,12 +107,8 @@ async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<Report> {
     if request.headline.is_some() {
         client = client.select(option, Access::Ordinary).await?;
     }
-    // Reading the settings makes the node catch up with the leader, and tells whether it has.
-    let is_current = client.get(paths::SETTINGS).await?.value.source.is_current;
-    if is_current && request.is_in_effect(&client.get(paths::BRANDING).await?.value) {
-        return Ok(Report::unchanged("the branding has these values", ()));
-    }
-    Ok(Report::changed("updated the branding", client.post(paths::SET_BRANDING, &request).await?))
+    let changed = change::apply(&client, paths::SET_BRANDING, &request).await?;
+    Ok(change::report(changed, "updated the branding", "the branding has these values"))
 }
 
 fn build_request(args: &SetArgs) -> anyhow::Result<BrandingRequest> {

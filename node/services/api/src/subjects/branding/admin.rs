@@ -32,26 +32,6 @@ pub(crate) async fn change(
     admin.propose(&author, ChangeKind::BrandingChanged, body).await
 }
 
-impl BrandingRequest {
-    /// Returns whether `current` already has every value that this request would store.
-    pub fn is_in_effect(&self, current: &BrandingSettings) -> bool {
-        let holds = |wanted: &Option<String>, normalize: fn(&str) -> String, current: &str| {
-            wanted.as_deref().is_none_or(|wanted| normalize(wanted) == current)
-        };
-        let logo = current.logo_url.split_once(',').unwrap_or_default().1;
-        let links = current.links.iter().map(|link| (link.label.clone(), link.url.clone()));
-        holds(&self.name, line, &current.name)
-            && holds(&self.accent_colour, colour, &current.accent_colour)
-            && holds(&self.headline, line, &current.headline)
-            && holds(&self.announcement, line, &current.announcement)
-            && holds(&self.terms, lines, &current.terms.join("\n"))
-            && holds(&self.logo, without_whitespace, logo)
-            && self.links.as_ref().is_none_or(|wanted| {
-                wanted.iter().map(|link| (line(&link.label), url(&link.url))).eq(links)
-            })
-    }
-}
-
 fn command_of(request: BrandingRequest, coin: CoinId) -> AdminResult<SetBranding> {
     let logo = request.logo.map(|text| STANDARD.decode(without_whitespace(&text)));
     let logo = logo.transpose().map_err(|_| Problem::field("logo", "expected base64"))?;
