@@ -126,11 +126,11 @@ test-oldest-monero: test-programs ## test the clients and payouts with the oldes
 	RAFTPOOL_MONERO=oldest ops/bin/test-suite.sh oldest-monero
 
 xelis-programs:
-	@command -v xelis_daemon && command -v xelis_wallet || { \
-	  echo "this test needs xelis_daemon and xelis_wallet on the PATH: see https://github.com/xelis-project/xelis-blockchain/releases" >&2; \
+	@command -v xelis_daemon && command -v xelis_wallet && command -v xelis_miner || { \
+	  echo "this test needs xelis_daemon, xelis_wallet and xelis_miner on the PATH: see https://github.com/xelis-project/xelis-blockchain/releases" >&2; \
 	  exit 1; }
 
-test-xelis: xelis-programs setup dashboard ## test a pool with the xelis_daemon and xelis_wallet on the PATH, on a private chain
+test-xelis: xelis-programs setup dashboard ## test pools with the XELIS programs on the PATH, on private chains
 	$(cargo) test --locked --workspace --test system -- xelis::pool_ --ignored --nocapture
 
 browser: packages-browser build ## test the dashboard in Chromium against three nodes; saves screenshots in dashboard/e2e/shots

@@ -1,11 +1,12 @@
-//! `make test-xelis`: a pool with the official XELIS daemon and wallet of any version, on a private
-//! chain. No suite includes it.
+//! `make test-xelis`: pools with the official XELIS daemon, wallet and miner of any version, on
+//! private chains. No suite includes it.
 
 mod calls;
 mod chain;
 mod payees;
 mod pool;
 mod programs;
+mod reorganization;
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -19,16 +20,26 @@ use serde_json::{Value, json};
 use chain::Chain;
 use payees::Payees;
 use pool::Pool;
-use programs::{ProofOfWork, Wallet};
+use programs::{Peer, ProofOfWork, Wallet};
 
 const STEP_DEADLINE: Duration = Duration::from_mins(30);
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs xelis_daemon and xelis_wallet"]
+#[ignore = "needs the XELIS programs"]
 async fn pool_mines_pays_and_recovers_with_the_official_programs() -> Result<()> {
     programs::print_versions().await?;
+    keep_logs_of_failure(run_steps).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs the XELIS programs"]
+async fn pool_credits_the_official_miner_what_a_reorganized_chain_pays() -> Result<()> {
+    keep_logs_of_failure(reorganization::run_steps).await
+}
+
+async fn keep_logs_of_failure(steps: impl AsyncFnOnce(&Path) -> Result<()>) -> Result<()> {
     let directory = tempfile::tempdir()?;
-    let outcome = Box::pin(run_steps(directory.path())).await;
+    let outcome = Box::pin(steps(directory.path())).await;
     if outcome.is_err() {
         println!("the logs are kept in {}", directory.keep().display());
     }
@@ -77,12 +88,12 @@ struct SettledBlock {
 
 impl Fixture {
     async fn start(root: &Path) -> Result<Self> {
-        let mut chain = Chain::start(root).await?;
+        let mut chain = Chain::start(&root.join("daemon")).await?;
         let mut wallet = Wallet::create(root, "pool", &chain.daemon).await?;
         wallet.save_database().await?;
         let payees = Payees::create(root, &chain).await?;
         chain.pass_early_forks().await?;
-        chain.daemon.restart(ProofOfWork::Verified).await?;
+        chain.daemon.restart(ProofOfWork::Verified, Peer::None).await?;
         let pool = Pool::configure(root, &chain.daemon, &wallet)?;
         wait::until_ok("doctor accepts both programs", || async {
             wallet.client.reconnect().await?;
@@ -111,7 +122,7 @@ impl Fixture {
         .await
         .with_context(|| pool.diagnosis())?;
 
-        chain.daemon.restart(ProofOfWork::Skipped).await?;
+        chain.daemon.restart(ProofOfWork::Skipped, Peer::None).await?;
         let path = format!("/api/v1/blocks/{hash}");
         let settled = chain
             .grow_until("the block settles", async || {
@@ -162,7 +173,7 @@ impl Fixture {
         // A node requests a rescan only after a fault.
         self.wallet.client.rescan(0).await?;
         self.chain.grow().await?;
-        self.check_audit(left_atomic).await?;
+        check_audit(&self.pool, &self.wallet, &self.chain, left_atomic).await?;
 
         self.pool.kill().await;
         self.wallet.restore_database().await?;
@@ -177,7 +188,7 @@ impl Fixture {
         node.end_pauses(&[])?;
         let next = node.run_cli_json(&["payout", "simulate"], &[])?;
         ensure!(next["payees"] == json!([]), "the restored pool would pay again: {next}");
-        self.check_audit(left_atomic).await?;
+        check_audit(&self.pool, &self.wallet, &self.chain, left_atomic).await?;
         self.check_paid_once(&recovered).await?;
         node.verify_ledger()
     }
@@ -189,19 +200,24 @@ impl Fixture {
         self.chain.daemon.rpc.call("get_nonce", account).await?.check("nonce", 1)?;
         self.payees.check_received(payout).await
     }
+}
 
-    async fn check_audit(&self, balance_atomic: u64) -> Result<()> {
-        self.wallet.wait_for_balance(balance_atomic).await?;
-        let audit = async || {
-            let found = self.pool.audit().await?;
-            for list in ["problems", "differences", "spends"] {
-                ensure!(found[list] == json!([]), "it has {list}: {found}");
-            }
-            ensure!(atomic(&found["wallet_atomic"]) == Some(balance_atomic.into()), "{found}");
-            Ok(())
-        };
-        self.chain.grow_until("the audit agrees with the wallet", audit).await
-    }
+async fn check_audit(
+    pool: &Pool,
+    wallet: &Wallet,
+    chain: &Chain,
+    balance_atomic: u64,
+) -> Result<()> {
+    wallet.wait_for_balance(balance_atomic).await?;
+    let audit = async || {
+        let found = pool.audit().await?;
+        for list in ["problems", "differences", "spends"] {
+            ensure!(found[list] == json!([]), "it has {list}: {found}");
+        }
+        ensure!(atomic(&found["wallet_atomic"]) == Some(balance_atomic.into()), "{found}");
+        Ok(())
+    };
+    chain.grow_until("the audit agrees with the wallet", audit).await
 }
 
 fn with_status(record: Value, status: &str) -> Result<Value> {

@@ -14,7 +14,7 @@ use raftpool_xelis_chain::{
 };
 use raftpool_xelis_pow::Hasher;
 
-use super::programs::{Daemon, ProofOfWork};
+use super::programs::Daemon;
 
 /// A fork above this height is not one that a private chain passes at its start.
 const EARLY_FORK_HEIGHT_MAX: u64 = 100;
@@ -25,8 +25,8 @@ pub(super) struct Chain {
 }
 
 impl Chain {
-    pub(super) async fn start(root: &Path) -> Result<Self> {
-        let daemon = Daemon::start(root, ProofOfWork::Skipped).await?;
+    pub(super) async fn start(directory: &Path) -> Result<Self> {
+        let daemon = Daemon::start(directory).await?;
         let client = DaemonClient::new(&daemon.rpc.url(), Network::Devnet, DEADLINE)?;
         Ok(Self { daemon, client })
     }
@@ -86,6 +86,10 @@ impl Chain {
             "submit_block accepted a block without proof of work"
         );
         Ok(())
+    }
+
+    pub(super) async fn height(&self) -> Result<u64> {
+        Ok(self.client.info().await?.height)
     }
 
     pub(super) async fn difficulty(&self) -> Result<u64> {

@@ -1,7 +1,9 @@
-//! Runs the daemon and the wallet with the options that the setup guide and its services give them.
+//! Runs the daemon, the wallet and the miner with the options that the guides and their services
+//! give them.
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
@@ -21,9 +23,10 @@ pub(super) const RPC_PASSWORD: &str = "RPC_PASSWORD";
 
 const DAEMON: &str = "xelis_daemon";
 const WALLET: &str = "xelis_wallet";
+const MINER: &str = "xelis_miner";
 
 pub(super) async fn print_versions() -> Result<()> {
-    for program in [DAEMON, WALLET] {
+    for program in [DAEMON, WALLET, MINER] {
         let output = Command::new(program).arg("--version").output().await;
         let output = output.with_context(|| format!("cannot run {program} from the PATH"))?;
         ensure!(output.status.success(), "{program} --version: {output:?}");
@@ -38,36 +41,87 @@ pub(super) enum ProofOfWork {
     Skipped,
 }
 
+/// The other daemon of a chain. A private chain has no seed nodes.
+#[derive(Clone, Copy)]
+pub(super) enum Peer {
+    /// The daemon neither dials nor accepts one.
+    None,
+    /// The daemon accepts one, and dials none.
+    Incoming,
+    Outgoing(SocketAddr),
+}
+
 pub(super) struct Daemon {
     pub(super) rpc: Rpc,
+    /// Where the daemon listens for its peer.
+    pub(super) p2p: SocketAddr,
     process: Process,
 }
 
 impl Daemon {
-    pub(super) async fn start(root: &Path, work: ProofOfWork) -> Result<Self> {
-        let rpc = Rpc::reserve()?;
-        let process = Self::serve(&root.join("daemon"), &rpc, work).await?;
-        Ok(Self { rpc, process })
+    /// Starts a daemon without a peer, on the chain in `directory` or on a new one.
+    pub(super) async fn start(directory: &Path) -> Result<Self> {
+        let (rpc, p2p) = (Rpc::reserve()?, free_address());
+        let process = Self::serve(directory, &rpc, p2p, ProofOfWork::Skipped, Peer::None).await?;
+        Ok(Self { rpc, p2p, process })
     }
 
-    pub(super) async fn restart(&mut self, work: ProofOfWork) -> Result<()> {
+    pub(super) async fn restart(&mut self, work: ProofOfWork, peer: Peer) -> Result<()> {
         self.process.stop().await?;
-        self.process = Self::serve(&self.process.directory, &self.rpc, work).await?;
+        self.process =
+            Self::serve(&self.process.directory, &self.rpc, self.p2p, work, peer).await?;
         Ok(())
     }
 
-    async fn serve(directory: &Path, rpc: &Rpc, work: ProofOfWork) -> Result<Process> {
-        let mut options = Options::read("ops/examples/xelis-daemon.service", "ExecStart=")?
+    /// Copies the chain, whose first block is random, and then awaits the daemon of that copy.
+    pub(super) async fn share_chain(&mut self, directory: &Path) -> Result<()> {
+        self.process.stop().await?;
+        let (own, work) = (&self.process.directory, ProofOfWork::Skipped);
+        copy_all(own, directory)?;
+        self.process = Self::serve(own, &self.rpc, self.p2p, work, Peer::Incoming).await?;
+        Ok(())
+    }
+
+    async fn serve(
+        directory: &Path,
+        rpc: &Rpc,
+        p2p: SocketAddr,
+        work: ProofOfWork,
+        peer: Peer,
+    ) -> Result<Process> {
+        let options = Options::read("ops/examples/xelis-daemon.service", "ExecStart=")?
             .with("network", "devnet")
             .with("dir-path", "./")
             .with("rpc-bind-address", rpc.address)
-            .with("p2p-bind-address", free_address())
-            // The daemon dials no other peer or seed node, and nothing listens here.
-            .with("exclusive-nodes", free_address());
+            .with("p2p-bind-address", p2p);
+        let mut options = match peer {
+            // Nothing listens there.
+            Peer::None => options.with("exclusive-nodes", free_address()),
+            Peer::Incoming => options.with("p2p-max-outgoing-peers", 0),
+            Peer::Outgoing(address) => options.with("exclusive-nodes", address),
+        };
         if work == ProofOfWork::Skipped {
             options = options.with("skip-pow-verification", "");
         }
         Process::spawn(DAEMON, directory, &options)?.wait_for(rpc).await
+    }
+}
+
+/// The official miner. It mines until it is dropped.
+pub(super) struct Miner(Process);
+
+impl Miner {
+    pub(super) fn start(root: &Path, pool: SocketAddr, address: &str) -> Result<Self> {
+        let options = Options::read("docs/mining/connect.md", "xelis_miner --")?
+            .with("daemon-address", format!("ws://{pool}"))
+            .with("miner-address", address)
+            .with("num-threads", 1)
+            .with("disable-interactive-mode", "");
+        Process::spawn(MINER, &root.join("miner"), &options).map(Self)
+    }
+
+    pub(super) fn describe(&self) -> String {
+        self.0.describe()
     }
 }
 
