@@ -1,4 +1,4 @@
-//! A command with an operation ID is applied at most once (guarantee P21).
+//! A command with an operation ID is applied at most once (guarantee P4).
 
 use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{Account, Command, Operation};

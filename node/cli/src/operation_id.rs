@@ -1,5 +1,5 @@
 //! The ID with which a command that moves funds can be repeated without acting twice (guarantee
-//! P21).
+//! P4).
 
 use std::ffi::OsString;
 use std::sync::OnceLock;

@@ -1,4 +1,4 @@
-//! A retry never moves funds twice (guarantee P21), and an amount needs its unit.
+//! A retry never moves funds twice (guarantee P4), and an amount needs its unit.
 
 use std::io::{Read, Write};
 use std::net::Shutdown;

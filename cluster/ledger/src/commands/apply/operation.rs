@@ -1,4 +1,4 @@
-//! Operation IDs, with which an operator's retry never acts twice (guarantee P21).
+//! Operation IDs, with which an operator's retry never acts twice (guarantee P4).
 //!
 //! A record is kept permanently, like the audit entry of its command, because a retry may come at
 //! any time. A rejected command leaves its ID unused.

@@ -1,5 +1,5 @@
 //! Operation IDs: a repeated request returns its first result instead of acting again (guarantee
-//! P21). The ledger enforces that at the command's position in the log.
+//! P4). The ledger enforces that at the command's position in the log.
 
 use raftpool_ledger::command::Operation;
 use raftpool_ledger::{OPERATION_ID_BYTES_MAX, Rule};
