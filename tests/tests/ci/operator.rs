@@ -1,5 +1,6 @@
 //! Operator CLI commands against running and stopped nodes.
 
+mod contract;
 mod daily;
 mod guides;
 mod help;
