@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.."
 # The hosts run binaries that are built here, so their C library must not be older.
 suite=trixie
 if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then suite=bookworm; fi
-packages=systemd,systemd-sysv,dbus,sudo,curl,iproute2,procps,ca-certificates,adduser,openssl
+packages=systemd,systemd-sysv,dbus,sudo,curl,iproute2,procps,ca-certificates,adduser,openssl,ansible-core,python3-apt
 root=${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}/debian-$suite-$(sha256sum <<<"$packages" | cut -c1-16)
 
 # Tests that need the directory start at the same time.

@@ -68,6 +68,7 @@ pub(crate) fn pages() -> Vec<ManualPage> {
         "gateways", "features/gateways.md", "pay miners through PayPal or Stripe";
         "gateway-operations", "features/gateway-operations.md", "terms, approvals and accounting";
         "site-branding", "features/branding.md", "the site's name, logo, texts and languages";
+        "scripting", "reference/scripting.md", "JSON, exit codes, repeated commands, and Ansible";
         "limits", "reference/limits.md", "limits and the behaviour when they are reached";
         "load", "reference/load.md", "behaviour under load, and load tests";
         "access", "reference/access.md", "roles, stolen credentials and privacy";

@@ -2,6 +2,7 @@
 //!
 //! Commands and configuration come from the manual, with only its placeholders substituted.
 
+mod ansible;
 mod first_day;
 mod machine;
 mod manual;

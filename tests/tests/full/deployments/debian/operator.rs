@@ -272,7 +272,7 @@ impl Operator {
         Ok(())
     }
 
-    async fn boot(&mut self, host: u64) -> Result<()> {
+    pub async fn boot(&mut self, host: u64) -> Result<()> {
         let machine =
             Machine::boot(&self.hosts.host(host), &self.disk(host), &self.directory).await?;
         self.machines.insert(host, machine);
