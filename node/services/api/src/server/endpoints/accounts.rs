@@ -127,7 +127,7 @@ endpoints! {
 
     /// Deletes the account, including its groups and contacts.
     ///
-    /// Its addresses continue to earn rewards, and are paid on chain. Like every change, it fails with
+    /// Its addresses continue to earn rewards, and are paid on chain. Like every request, it fails with
     /// `other_account` if the header `X-Raftpool-Account` has another username.
     DELETE "/api/v1/account" => profile::delete_account, Cookie,
         no_content("The account was deleted");

@@ -23,7 +23,7 @@ use crate::foundation::{At, Problem, problem};
 
 /// How many times per idle timeout a session that only reads records its activity in the ledger.
 const TOUCHES_PER_IDLE_TIME: u64 = 6;
-/// The username for which a change is meant. A browser's windows share one cookie, so a login in one
+/// The username for which a request is meant. A browser's windows share one cookie, so a login in one
 /// changes the account of all.
 const ACCOUNT_HEADER: &str = "x-raftpool-account";
 
@@ -91,17 +91,25 @@ impl Caller {
             let detail = "the session, token or link is missing or has expired; log in to continue";
             return Err(Problem::new(problem::LOGIN_REQUIRED, detail));
         };
+        caller.require_named_account()?;
         if parts.method.is_safe() {
             caller.touch().await;
         } else if let Access::ReadOnlyToken | Access::Link = caller.access {
             let detail = "this token or link is read-only";
             return Err(Problem::new(problem::FORBIDDEN, detail));
-        } else if caller.header(ACCOUNT_HEADER).is_some_and(|name| name != caller.name) {
-            let detail = "the request names another account than the one that is logged in, so \
-                          nothing has changed";
-            return Err(Problem::new(problem::OTHER_ACCOUNT, detail));
         }
         Ok(caller)
+    }
+
+    /// A link is exempt, because it must not confirm guesses at the username.
+    fn require_named_account(&self) -> Result<(), Problem> {
+        let is_other = self.header(ACCOUNT_HEADER).is_some_and(|name| name != self.name);
+        if is_other && self.access != Access::Link {
+            let detail = "the request names another account than the one that is logged in, so \
+                          nothing was read or changed";
+            return Err(Problem::new(problem::OTHER_ACCOUNT, detail));
+        }
+        Ok(())
     }
 
     /// Removes the addresses that a link for one address must not show.
@@ -118,8 +126,9 @@ impl Caller {
         let Ok(request) = AccountRequest::of(parts) else {
             return Ok(None);
         };
-        let caller = Self::find(&request).await?;
-        Ok(caller.filter(|caller| caller.access == Access::Session))
+        let caller = Self::find(&request).await?.filter(|caller| caller.access == Access::Session);
+        caller.as_ref().map(Self::require_named_account).transpose()?;
+        Ok(caller)
     }
 
     /// Authenticates the request. A bearer token takes precedence over a cookie, because a

@@ -53,7 +53,7 @@ async fn previews_list_the_gateway_commissions_and_links_that_end() -> Result<()
 }
 
 #[tokio::test]
-async fn window_of_one_account_changes_nothing_in_another() -> Result<()> {
+async fn window_of_one_account_reads_and_changes_nothing_in_another() -> Result<()> {
     let (pool, browser) = setup().await?;
     let first_window = browser.with("x-raftpool-account", NAME);
     browser.post(ACCOUNT, json!({"name": "shed", "password": PASSWORD})).await?.expect(201)?;
@@ -61,6 +61,9 @@ async fn window_of_one_account_changes_nothing_in_another() -> Result<()> {
     let proposed = pool.cluster.proposal_count();
     for path in [ACCOUNT.to_owned(), path("addresses/xet:alice"), path("totp"), path("sessions")] {
         assert_eq!(first_window.delete(&path).await?.code(), "other_account", "{path}");
+    }
+    for path in [ACCOUNT.to_owned(), path("export"), path("addresses"), path("security")] {
+        assert_eq!(first_window.get(&path).await?.code(), "other_account", "{path}");
     }
     assert_eq!(pool.cluster.proposal_count(), proposed);
     browser.with("x-raftpool-account", "shed").delete(ACCOUNT).await?.expect(204)?;
