@@ -148,7 +148,7 @@ impl Site {
     /// Every second page is a miner's.
     async fn open_stream(&self, visitor: u32, counts: &Counts) -> Result<TcpStream> {
         let miner = if visitor.is_multiple_of(2) { "miner:ADDRESS," } else { "" };
-        let path = format!("events?compact=true&topics=blocks,{miner}nodes,payouts,pool");
+        let path = format!("events?compact=true&topics=blocks,{miner}nodes,payouts,pool,subjects");
         for _ in 0..OPEN_ATTEMPTS {
             let opening = self.request(visitor, &path, "accept-encoding: gzip");
             if let Some(stream) = counts.count(opening).await {

@@ -214,6 +214,8 @@ fn unreferenced_schemas() -> Schemas {
         BonusShare,
         crate::events::types::Hello,
         crate::events::types::Reset,
+        crate::events::types::ChangedSubjects,
+        crate::events::types::Subject,
         ResetReasonName,
         crate::events::types::Ping,
         crate::events::types::BlockChanges,

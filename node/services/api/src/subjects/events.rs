@@ -11,17 +11,21 @@
 //! Pending updates are stored once, in a ring buffer. A client that falls behind the buffer
 //! receives a `reset` event and must fetch its data again. Streams share the values that they have
 //! sent, and the patches between them (`version`).
+//!
+//! For data without events, `tracker` compares `digests`, and streams name the subjects that differ.
 
 mod changes;
 mod compact;
+mod digests;
 mod hub;
 mod miners;
 pub(crate) mod public;
 mod stream;
 mod topics;
+mod tracker;
 pub mod types;
 mod version;
 
 pub(crate) use hub::Hub;
 pub(crate) use stream::open;
-pub(crate) use topics::Topics;
+pub(crate) use topics::{Topics, account_topic};

@@ -1,6 +1,7 @@
 //! The event stream across three nodes whose ledgers advance at different speeds.
 
 mod compact;
+mod subjects;
 
 use std::time::Duration;
 

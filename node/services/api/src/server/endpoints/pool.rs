@@ -223,11 +223,12 @@ endpoints! {
     /// missed and the client must fetch all data again. `ping` is sent after 15 seconds without an
     /// event.
     ///
-    /// Changes that move no funds, such as the signing of a payout, produce no event. Each topic sends
-    /// at most one message per second, unless block and payout changes alternate within that second.
+    /// Changes that move no funds, such as the signing of a payout, have no event of their own;
+    /// `subjects` names the data to fetch again. Each topic sends at most one message per second,
+    /// unless block and payout changes alternate within that second.
     /// The server closes a stream after one hour.
     GET "/api/v1/events" => events::public::events, Anyone,
         media("text/event-stream", "The event stream. Each event has JSON data: `Hello`, \
-            `Reset`, `Ping`, `BlockChanges`, `PayoutChanges`, `At_Pool`, `Nodes` or \
-            `MinerNews`");
+            `Reset`, `Ping`, `BlockChanges`, `PayoutChanges`, `At_Pool`, `Nodes`, \
+            `MinerNews` or `ChangedSubjects`");
 }

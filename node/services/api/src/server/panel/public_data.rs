@@ -20,9 +20,10 @@ const DOWNLOADS_MAX: usize = 2;
 
 const OF_MINER: &str = "/api/v1/miners/{address}";
 /// What a miner's page reads about the pool.
-const OF_POOL: [&str; 7] = [
+const OF_POOL: [&str; 8] = [
     "/api/v1/coins",
     "/api/v1/connect",
+    "/api/v1/events",
     "/api/v1/network",
     "/api/v1/nodes",
     "/api/v1/pool",

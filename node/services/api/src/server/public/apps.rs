@@ -132,10 +132,11 @@ impl<'a> Shared<'a> {
             PoolCollector::new(coin.id, &app.cluster, Arc::clone(&app.clock), &coin.live)?;
         coin.registry.register(Box::new(collector))?;
         let pool = Arc::new(PoolCache::default());
+        let farms = Arc::default();
         let hub = Hub::start(
-            app.reader.clone(),
+            &app,
             Arc::clone(&pool),
-            Arc::clone(&coin.control),
+            Arc::clone(&farms),
             self.streams.clone(),
             format!("{}-{}", coin.live.node().build.version, self.site.version()),
             Duration::from_millis(self.config.event_stream_age_ms_max),
@@ -154,7 +155,6 @@ impl<'a> Shared<'a> {
             proxies: Arc::clone(&self.proxies),
             request_timeout: Duration::from_millis(self.config.request_timeout_ms),
         };
-        let farms = Arc::default();
         let miner_stats = Arc::new(MinerStatsCache::new(&farms));
         let state = ApiState {
             checks: Checks::new(

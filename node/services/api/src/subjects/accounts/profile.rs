@@ -25,6 +25,7 @@ use super::types::{
 };
 use super::{addresses, canonical_name, incentives, reset, sales, securing};
 use crate::auth::{Access, AccountRequest, Caller, ContactChannel, ListenerKind, Viewer};
+use crate::events::account_topic;
 use crate::foundation::dto::number::time_ms;
 use crate::foundation::issuer::{random_id, short_id};
 use crate::foundation::{JsonBody, Problem, QueryParams, created, parse_body, problem, uncached};
@@ -179,7 +180,7 @@ fn exported(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountExport, Sta
         }
     }
     Ok(AccountExport {
-        account: overview(view, caller)?,
+        account: AccountOverview { event_topic: None, ..overview(view, caller)? },
         security,
         groups: groups::exported(view, &caller.record)?,
         notices: notifications::export(view, &caller.record)?,
@@ -221,6 +222,7 @@ fn overview(view: &LedgerView<'_>, caller: &Caller) -> Result<AccountOverview, S
         limit,
         addresses: if shows_addresses { addresses_of(user, view.coin_id()) } else { Vec::new() },
         coins: coins.into_iter().map(|coin| coin.name).collect(),
+        event_topic: Some(account_topic(&caller.hash)),
     })
 }
 

@@ -63,6 +63,9 @@ pub struct AccountOverview {
     pub addresses: Vec<AccountAddress>,
     /// Names of all coins of which the account tracks an address.
     pub coins: Vec<String>,
+    /// The topic with which `/api/v1/events` reports changes of this account, for as long as this
+    /// credential is valid. It reveals only when they happen. Null in an export.
+    pub event_topic: Option<String>,
 }
 
 /// An address tracked by an account.

@@ -123,7 +123,7 @@ fn encode_snapshot(address: &str, mut old: Value, mut new: Value) -> String {
 }
 
 /// Returns the cluster's health and verdict, and whether each node is serving.
-fn availability(nodes: &Value) -> String {
+pub(super) fn availability(nodes: &Value) -> String {
     let items = nodes["items"].as_array().into_iter().flatten();
     let serving = Vec::from_iter(items.map(|node| &node["serving"]));
     json!([serving, nodes["health"], nodes["is_cut_off"], nodes["delayed_methods"]]).to_string()

@@ -13,21 +13,29 @@ use tokio::sync::{Semaphore, broadcast, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use super::changes::{Change, changes_after};
+use super::compact::availability;
+use super::digests::{Scope, digest};
 use super::miners::WatchedMiner;
-use super::types::MinerUpdate;
+use super::tracker::{Changed, Tracker};
+use super::types::{MinerUpdate, Subject};
 use super::version::Version;
+use crate::cluster::connect_types::Connect;
 use crate::cluster::known_nodes::KnownNodes;
 use crate::foundation::json::to_text;
-use crate::foundation::node::control::ClusterControl;
-use crate::foundation::{At, Reader};
+use crate::foundation::{App, At, Reader};
 use crate::pool::summary::PoolCache;
 use crate::pool::types::{PayoutQueue, Pool};
+use crate::workers::totals::FarmCache;
 
 /// Time between reads, which limits each topic to one message per second.
 const TICK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Time between polls of the cluster status. Each poll queries every node.
-const NODES_POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// Time between polls of the cluster status. Each poll queries every node, so every second one only
+/// serves to tell open pages of an outage.
+const NODES_POLL_INTERVAL: Duration = Duration::from_millis(2_500);
+
+/// Number of pages that may refetch their data in the same second.
+const PAGES_PER_SECOND: usize = 500;
 
 /// Number of ticks buffered for slow clients: about one minute.
 const TICKS_KEPT: usize = 64;
@@ -49,6 +57,7 @@ pub(crate) struct Hub {
     pub(super) ticks: broadcast::Sender<Arc<Tick>>,
     /// Number of streams watching each address.
     watched: Mutex<HashMap<String, usize>>,
+    pub(super) tracker: Arc<Tracker>,
     /// The pool summary with which the latest stream has opened.
     initial_pool: Mutex<Option<Arc<Version>>>,
     /// The latest node list; `None` before the first poll.
@@ -78,25 +87,28 @@ pub(super) struct Tick {
     pub(super) nodes: Option<Arc<Version>>,
     /// Updates for watched miners, by address.
     pub(super) miners: HashMap<String, Arc<Version>>,
+    pub(super) changed: Changed,
+    pub(super) spread_ms: u64,
 }
 
 impl Hub {
     /// Spawns the background tasks, which run until `stopped` changes.
     pub(crate) fn start(
-        reader: Reader,
+        app: &App,
         pool: Arc<PoolCache>,
-        control: Arc<dyn ClusterControl>,
+        farms: Arc<FarmCache>,
         permits: ConnectionLimiter,
         build: String,
         stream_age_max: Duration,
         stopped: watch::Receiver<bool>,
     ) -> Arc<Self> {
         let hub = Arc::new(Self {
-            reader: reader.lane(READS_MAX),
+            reader: app.reader.lane(READS_MAX),
             opening: Semaphore::new(OPENING_MAX),
             pool,
             ticks: broadcast::Sender::new(TICKS_KEPT),
             watched: Mutex::default(),
+            tracker: Arc::default(),
             initial_pool: Mutex::default(),
             nodes: watch::Sender::new(None),
             known_nodes: Arc::default(),
@@ -106,7 +118,8 @@ impl Hub {
             stopped: stopped.clone(),
         });
         tokio::spawn(Arc::clone(&hub).run(stopped.clone()));
-        tokio::spawn(Arc::clone(&hub).poll_nodes(control, stopped));
+        tokio::spawn(Arc::clone(&hub.tracker).run(app.clone(), farms, stopped.clone()));
+        tokio::spawn(Arc::clone(&hub).poll_nodes(app.clone(), stopped));
         hub
     }
 
@@ -137,7 +150,7 @@ impl Hub {
             let nodes_update = nodes.has_changed().unwrap_or(false);
             let nodes_update = nodes_update.then(|| nodes.borrow_and_update().clone()).flatten();
             match position.filter(|_| read_up_to == Some(applied)) {
-                Some(index) if nodes_update.is_some() => {
+                Some(index) if nodes_update.is_some() || self.tracker.has_changes() => {
                     self.publish(index, 0, Update::empty(index), nodes_update)
                 }
                 Some(_) => {}
@@ -229,26 +242,40 @@ impl Hub {
             pool,
             nodes,
             miners: miners.collect(),
+            changed: self.tracker.take_changes(),
+            spread_ms: self.spread_ms(),
         }));
+    }
+
+    /// Returns the time over which the open pages must spread their requests.
+    pub(super) fn spread_ms(&self) -> u64 {
+        (self.tracker.streams() / PAGES_PER_SECOND) as u64 * 1_000
     }
 
     /// Polls the cluster status periodically, for the `nodes` topic and for the API URLs that pages
     /// may fail over to.
-    async fn poll_nodes(
-        self: Arc<Self>,
-        control: Arc<dyn ClusterControl>,
-        mut stopped: watch::Receiver<bool>,
-    ) {
+    async fn poll_nodes(self: Arc<Self>, app: App, mut stopped: watch::Receiver<bool>) {
         let mut ticks = tokio::time::interval(NODES_POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        loop {
+        for is_regular in [true, false].into_iter().cycle() {
             tokio::select! {
                 _ = ticks.tick() => {}
                 _ = stopped.changed() => return,
             }
-            let nodes = self.known_nodes.update(control.status().await);
-            if let Ok(text) = to_text(&nodes) {
-                self.nodes.send_replace(Some(Version::new(text)));
+            if !is_regular && self.tracker.streams() == 0 {
+                continue;
+            }
+            let status = app.control.status().await;
+            let connect = Connect::new(&app.about, status.clone());
+            self.tracker.note(&Scope::Pool, Subject::Connect, digest(&connect));
+            if let Ok(nodes) = to_text(&self.known_nodes.update(status)).map(Version::new) {
+                let is_same = |known: &Arc<Version>| {
+                    known.essentials(availability) == nodes.essentials(availability)
+                };
+                let is_urgent = !self.nodes.borrow().as_ref().is_some_and(is_same);
+                if is_regular || is_urgent {
+                    self.nodes.send_replace(Some(nodes));
+                }
             }
         }
     }
@@ -291,7 +318,7 @@ impl Drop for WatchGuard {
 }
 
 /// Ignores poisoning: the values are never left partially updated.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 

@@ -22,8 +22,9 @@ const NO_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 query_params! {
     /// The topics of an event stream, and the position at which it resumes.
     EventsParams {
-        /// Comma-separated list of one or more of `pool`, `blocks`, `payouts`, `nodes` and
-        /// `miner:<address>` (at most four miners). Defaults to `pool,blocks,payouts`.
+        /// Comma-separated list of one or more of `pool`, `blocks`, `payouts`, `nodes`, `subjects`,
+        /// `miner:<address>` (at most four miners) and an account's `event_topic`. Defaults to
+        /// `pool,blocks,payouts`.
         topics: Option<Topics>,
         /// ID of the last event received, from any node. The `Last-Event-ID` header takes
         /// precedence.

@@ -1,5 +1,6 @@
 //! A single event stream: its position in the log and its pending events.
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::fmt::Write;
 use std::net::IpAddr;
@@ -20,7 +21,8 @@ use super::compact::Compactor;
 use super::hub::{Hub, Tick, WatchGuard, stream_deadline};
 use super::miners::initial_miner_update;
 use super::topics::Topics;
-use super::types::{Hello, MinerUpdate, Ping, Reset};
+use super::tracker::Tracked;
+use super::types::{ChangedSubjects, Hello, MinerUpdate, Ping, Reset, Subject};
 use super::version::Version;
 use crate::foundation::dto::enums::ResetReason;
 use crate::foundation::json::to_text;
@@ -61,6 +63,9 @@ struct Client {
     ends_at: Instant,
     /// Fires no later than the next ping or the end. It is moved only then, not for every event.
     timer: Pin<Box<Sleep>>,
+    tracked: Tracked,
+    /// The spread that the client was last told.
+    spread_ms: u64,
     _watched: WatchGuard,
     _permit: Permit,
 }
@@ -101,7 +106,7 @@ pub(crate) async fn open(
     let _turn = turn.map_err(|_| Problem::new(problem::BUSY, "retry, or try another node"))?;
     // Subscribe before reading, so that no tick is missed in between.
     let (ticks, watched) = (hub.ticks.subscribe(), hub.watch(&topics.miners));
-    let wanted = topics.clone();
+    let (tracked, wanted) = (hub.tracker.track(topics.scopes()), topics.clone());
     let pool = Arc::clone(&hub.pool);
     let queue = pool.queue(&hub.reader, None).await?;
     let query = move |view: &LedgerView<'_>| {
@@ -123,6 +128,8 @@ pub(crate) async fn open(
         last_sent_at: Instant::now(),
         ends_at: stream_deadline(hub),
         timer: Box::pin(tokio::time::sleep(PING_INTERVAL.min(hub.stream_age_max))),
+        tracked,
+        spread_ms: 0,
         _watched: watched,
         _permit: permit,
     });
@@ -183,6 +190,7 @@ impl Client {
             self.push_snapshot("miner", &news.address, &Version::new(json(news)));
         }
         self.push_due_snapshots();
+        self.push_subjects(self.tracked.recently_changed(), self.hub.spread_ms());
     }
 
     async fn next(mut self: Box<Self>) -> Option<(Result<String, Infallible>, Box<Self>)> {
@@ -228,6 +236,7 @@ impl Client {
             self.push_changes(&tick.changes);
             self.position = self.position.max(tick.index);
         }
+        self.push_subjects(self.tracked.select(&tick.changed), tick.spread_ms);
         // Skip snapshots that are older than the client's position.
         if self.position > tick.index {
             return;
@@ -245,6 +254,15 @@ impl Client {
             }
         }
         self.push_due_snapshots();
+    }
+
+    fn push_subjects(&mut self, subjects: BTreeSet<Subject>, spread_ms: u64) {
+        // A spread that shrinks can wait, so a number of streams that wavers causes no events.
+        if self.topics.subjects && (!subjects.is_empty() || spread_ms > self.spread_ms) {
+            self.spread_ms = spread_ms;
+            let changed = ChangedSubjects { subjects: Vec::from_iter(subjects), spread_ms };
+            self.push(Some(self.position), "subjects", &json(&changed));
+        }
     }
 
     /// `address` is empty except for a miner.

@@ -3,14 +3,17 @@
 use raftpool_ledger::settings::ADDRESS_BYTES_MAX;
 use utoipa::openapi::Object;
 
+use super::digests::Scope;
 use crate::foundation::input::{is_address, shorten};
 use crate::foundation::{Cursor, ParamValue, Problem};
 
 /// Maximum number of miners that one stream can watch.
 const MINERS_MAX: usize = 4;
+const HASH_BYTES: usize = 32;
 /// The length of a list with every topic and the longest addresses.
-const LENGTH_MAX: usize =
-    "pool,blocks,payouts,nodes".len() + MINERS_MAX * (",miner:".len() + ADDRESS_BYTES_MAX);
+const LENGTH_MAX: usize = "pool,blocks,payouts,nodes,subjects,account:".len()
+    + 2 * HASH_BYTES
+    + MINERS_MAX * (",miner:".len() + ADDRESS_BYTES_MAX);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Topics {
@@ -18,12 +21,44 @@ pub(crate) struct Topics {
     pub(crate) blocks: bool,
     pub(crate) payouts: bool,
     pub(crate) nodes: bool,
+    pub(crate) subjects: bool,
     pub(crate) miners: Vec<String>,
+    /// The hash of a credential.
+    account: Option<[u8; HASH_BYTES]>,
+}
+
+/// Returns the topic of the account that has the credential with this hash.
+///
+/// A browser's stream cannot send a bearer token, nor a cookie to another node. The hash cannot be
+/// guessed, authenticates no request, and stops working with its credential.
+pub(crate) fn account_topic(hash: &[u8; HASH_BYTES]) -> String {
+    format!("account:{}", hex::encode(hash))
+}
+
+impl Topics {
+    /// Returns the scopes whose subjects the stream reports.
+    pub(super) fn scopes(&self) -> Vec<Scope> {
+        if !self.subjects {
+            return Vec::new();
+        }
+        let miners = self.miners.iter().cloned().map(Scope::Miner);
+        let account =
+            self.account.iter().flat_map(|&it| [Scope::Account(it), Scope::Addresses(it)]);
+        miners.chain(account).chain([Scope::Pool]).collect()
+    }
 }
 
 impl Default for Topics {
     fn default() -> Self {
-        Self { pool: true, blocks: true, payouts: true, nodes: false, miners: Vec::new() }
+        Self {
+            pool: true,
+            blocks: true,
+            payouts: true,
+            nodes: false,
+            subjects: false,
+            miners: Vec::new(),
+            account: None,
+        }
     }
 }
 
@@ -47,6 +82,10 @@ impl ParamValue for Topics {
                 "blocks" => topics.blocks = true,
                 "payouts" => topics.payouts = true,
                 "nodes" => topics.nodes = true,
+                "subjects" => topics.subjects = true,
+                _ if topics.account.is_none() && topic.starts_with("account:") => {
+                    topics.account = Some(account_hash(topic).ok_or_else(|| unknown(name, topic))?);
+                }
                 _ => match topic.strip_prefix("miner:").filter(|text| is_address(text)) {
                     Some(address) => topics.miners.push(address.to_owned()),
                     None => return Err(unknown(name, topic)),
@@ -64,9 +103,14 @@ impl ParamValue for Topics {
     }
 }
 
+fn account_hash(topic: &str) -> Option<[u8; HASH_BYTES]> {
+    hex::decode(topic.strip_prefix("account:")?).ok()?.try_into().ok()
+}
+
 fn unknown(name: &str, topic: &str) -> Problem {
     let detail = format!(
-        "unknown topic \"{}\": expected pool, blocks, payouts, nodes or miner:<address>",
+        "unknown topic \"{}\": expected pool, blocks, payouts, nodes, subjects, miner:<address> or \
+         one account's topic",
         shorten(topic)
     );
     Problem::parameter(name, detail)
@@ -84,7 +128,9 @@ mod tests {
         assert_eq!(topics.miners, ["xel:a", "xel:b"]);
         let defaults = Topics::default();
         assert!(defaults.pool && defaults.blocks && defaults.payouts && !defaults.nodes);
-        for invalid in ["", "block", "pool,", "miner:", "miner:a b", "pool;blocks", "POOL"] {
+        for invalid in
+            ["", "block", "pool,", "miner:", "miner:a b", "pool;blocks", "POOL", "account:1f"]
+        {
             assert!(read(invalid).is_err(), "{invalid}");
         }
         let many = "miner:a,miner:b,miner:c,miner:d,miner:e";

@@ -37,6 +37,38 @@ pub struct Ping {
     pub index: u64,
 }
 
+/// `event: subjects`: data without events of its own has changed, and should be fetched again.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ChangedSubjects {
+    /// The subjects that have changed. It may be empty, or list one that the client already has.
+    pub subjects: Vec<Subject>,
+    /// Clients should wait a random time of at most this length before they fetch data because of
+    /// any event. It grows with the number of the node's streams.
+    pub spread_ms: u64,
+}
+
+/// Data that changes as a whole.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Subject {
+    /// The account of an `account:` topic, including the end of its session.
+    Account,
+    /// The branding and the terms of service.
+    Branding,
+    /// The list of coins, and their closures.
+    Coins,
+    /// The addresses at which miners connect, and which nodes serve them.
+    Connect,
+    /// The list of incidents.
+    Incidents,
+    /// A miner of a `miner:` or `account:` topic, other than by shares and earnings.
+    Miner,
+    /// The network's difficulty, by more than a tenth.
+    Network,
+    /// The pool's settings, and the pause of payouts.
+    Settings,
+}
+
 /// `event: blocks`
 #[derive(Debug, Serialize, ToSchema)]
 pub struct BlockChanges {
