@@ -14,19 +14,20 @@ export type Owned = AccountIncentives["addresses"][number];
 
 export const accountIncentivesQuery = queryOptions({
   queryKey: ["account", "incentives"],
+  changesWith: ["account", "miner", "settings", "funds", "averages"],
   meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/incentives`, { signal })),
 });
 
 export const commissionsQuery = {
-  ...historyQuery(["account", "commissions"], (query, signal) =>
+  ...historyQuery(["account", "commissions"], ["funds"], (query, signal) =>
     dataOf(client.GET(`${ACCOUNT}/commissions`, { params: { query }, signal })),
   ),
   meta: PRIVATE,
 };
 
 export const fullCreditsQuery = (address: string) => ({
-  ...historyQuery(["account", "credits", address], (query, signal) => {
+  ...historyQuery(["account", "credits", address], ["funds"], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${ACCOUNT}/addresses/{address}/credits`, { params, signal }));
   }),

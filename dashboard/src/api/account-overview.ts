@@ -12,6 +12,7 @@ const ACCOUNT = "/api/v1/account";
 export const accountSeriesQuery = (step: SeriesStep, length_ms: number) =>
   queryOptions({
     queryKey: ["account", "series", step, length_ms],
+    changesWith: ["account", "history"],
     meta: PRIVATE,
     queryFn: ({ signal }) => {
       const query = { step, since_ms: Math.floor(poolNow() - length_ms) };
@@ -22,12 +23,14 @@ export const accountSeriesQuery = (step: SeriesStep, length_ms: number) =>
 
 export const accountEarningsQuery = queryOptions({
   queryKey: ["account", "earnings"],
+  changesWith: ["account", "funds"],
   meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/earnings`, { signal })),
 });
 
 export const accountPayoutsQuery = queryOptions({
   queryKey: ["account", "payouts"],
+  changesWith: ["account", "miner", "payouts", "settings"],
   meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/payouts`, { signal })),
 });
@@ -36,6 +39,7 @@ export const accountPayoutsQuery = queryOptions({
 export const recentSalesQuery = (address: string, limit: number) =>
   queryOptions({
     queryKey: ["account", "recent-sales", address, limit],
+    changesWith: ["miner"],
     meta: PRIVATE,
     queryFn: ({ signal }) => {
       const params = { path: { address }, query: { limit } };

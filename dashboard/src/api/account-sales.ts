@@ -18,13 +18,14 @@ export type Sale = Schemas["SaleReceipt"];
 
 export const payoutMethodsQuery = queryOptions({
   queryKey: ["account", "payout-methods"],
+  changesWith: "polling",
   meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/payout-methods`, { signal })),
   refetchInterval: REFRESH_MS,
 });
 
 export const salesQuery = (address: string) => ({
-  ...historyQuery(["account", "sales", address], (query, signal) =>
+  ...historyQuery(["account", "sales", address], "polling", (query, signal) =>
     dataOf(client.GET(`${ADDRESS}/sales`, { params: { path: { address }, query }, signal })),
   ),
   meta: PRIVATE,
@@ -34,6 +35,7 @@ export const salesQuery = (address: string) => ({
 export const saleQuery = (id: number) =>
   queryOptions({
     queryKey: ["account", "sale", id],
+    changesWith: "polling",
     meta: PRIVATE,
     queryFn: ({ signal }) =>
       dataOf(client.GET(`${ACCOUNT}/sales/{id}`, { params: { path: { id } }, signal })),

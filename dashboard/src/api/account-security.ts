@@ -25,6 +25,7 @@ const byId = (id: string) => ({ params: { path: { id } } });
 
 export const securityQuery = queryOptions({
   queryKey: ["account", "security"],
+  changesWith: ["account", "averages"],
   meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/security`, { signal })),
 });

@@ -3,8 +3,8 @@
 import { type QueryClient, queryOptions } from "@tanstack/react-query";
 import { authResultOf, type SecondFactor } from "./auth";
 import { dataOf, doneOf } from "./client";
-import { clearPrivateData, PRIVATE } from "./privacy";
-import { privateClient as client, isLoggedOut } from "./private";
+import { clearPrivateData, PRIVATE, shownAccount } from "./privacy";
+import { privateClient as client, isLoggedOut, readShownAccount } from "./private";
 import { serviceQuery } from "./service";
 import type { ResponseOf } from "./types";
 
@@ -19,22 +19,27 @@ export type ResetProof = { token: string } | { wallet: Signed & { name: string; 
 /** The logged-in account, or null. Null is data, so it stays in place during a refetch. */
 export const accountQuery = queryOptions({
   queryKey: ["account", "self"],
+  changesWith: ["account"],
   meta: PRIVATE,
-  queryFn: ({ signal }) =>
-    dataOf(client.GET(ACCOUNT, { signal })).catch((error: unknown) => {
-      if (isLoggedOut(error)) return null;
-      throw error;
-    }),
+  queryFn: ({ client: cache, queryKey, signal }) =>
+    readShownAccount(cache, queryKey, () => dataOf(client.GET(ACCOUNT, { signal }))).catch(
+      (error: unknown) => {
+        if (isLoggedOut(error)) return null;
+        throw error;
+      },
+    ),
 });
 
 export const addressesQuery = queryOptions({
   queryKey: ["account", "addresses"],
+  changesWith: ["account", "miner", "funds", "payouts", "averages"],
   meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${ACCOUNT}/addresses`, { signal })),
 });
 
 /** Discards data that was read before the session began. */
 export async function handleLogin(queryClient: QueryClient): Promise<void> {
+  shownAccount.set(null);
   updateSession(queryClient, true);
   await queryClient.resetQueries({ queryKey: ["account"] });
 }

@@ -14,6 +14,7 @@ export type ProofPart = components["schemas"]["ProofPart"];
 export const blockProofQuery = (hash: string, amount_atomic: string, miner?: string) =>
   infiniteQueryOptions({
     queryKey: ["proof", hash, amount_atomic, miner],
+    changesWith: ["settings", "averages"],
     initialPageParam: null as string | null,
     queryFn: ({ pageParam, signal }) => {
       const query = {
@@ -35,6 +36,7 @@ const CREDIT_KINDS = ["block_settled", "block_distributed"];
 export const blockCreditQuery = (block: number, address: string) =>
   queryOptions({
     queryKey: ["credit", block, address],
+    changesWith: ["funds"],
     queryFn: async ({ signal }) => {
       const journal = await dataOf(
         client.GET("/api/v1/journal", { params: { query: { block, limit: 100 } }, signal }),

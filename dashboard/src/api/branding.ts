@@ -25,6 +25,7 @@ function embedded(): Branding | undefined {
 
 const brandingQuery = queryOptions({
   queryKey: ["branding"],
+  changesWith: ["branding"],
   queryFn: ({ signal }): Promise<Branding> => dataOf(client.GET("/api/v1/branding", { signal })),
   initialData: embedded,
   staleTime: 60_000,

@@ -6,17 +6,20 @@ import { client, dataOf } from "./client";
 
 export const coinsQuery = queryOptions({
   queryKey: ["coins"],
+  changesWith: ["coins"],
   queryFn: ({ signal }) => dataOf(client.GET("/api/v1/coins", { signal })),
   staleTime: 300_000,
 });
 
 /** The summary of a coin other than the page's. */
-export const otherPoolQuery = (name: string) => ({
-  queryKey: ["coins", name, "pool"],
-  // Every coin has the documented endpoints under its own prefix.
-  queryFn: ({ signal }: { signal: AbortSignal }) =>
-    dataOf(client.GET(`/api/v1/coins/${name}/pool` as "/api/v1/pool", { signal })),
-});
+export const otherPoolQuery = (name: string) =>
+  queryOptions({
+    queryKey: ["coins", name, "pool"],
+    changesWith: ["coins", "averages"],
+    // Every coin has the documented endpoints under its own prefix.
+    queryFn: ({ signal }) =>
+      dataOf(client.GET(`/api/v1/coins/${name}/pool` as "/api/v1/pool", { signal })),
+  });
 
 /** Empty until the list has arrived. */
 export function useCoins(): readonly Coin[] {

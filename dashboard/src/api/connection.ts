@@ -1,6 +1,9 @@
 // The state of the event stream, for the header's indicator and for components that await data.
 
+import { notifyManager, useQueryClient } from "@tanstack/react-query";
+import { useCallback, useSyncExternalStore } from "react";
 import { createStore } from "./store";
+import { canChange } from "./subjects";
 
 export type ConnectionState = "connecting" | "live" | "reconnecting" | "polling";
 
@@ -36,4 +39,21 @@ export function noteReceived(change?: Partial<Connection>): void {
 /** Records that requests get no data, unless the stream still delivers it. */
 export function noteUnreachable(): void {
   if (connectionStore.get().state !== "live") changeConnection({ isUnreachable: true });
+}
+
+/** When the oldest shown data that cannot be refreshed was loaded, or null if there is none. */
+export function useStaleSince(): number | null {
+  const cache = useQueryClient().getQueryCache();
+  const subscribe = useCallback(
+    (notify: () => void) => cache.subscribe(notifyManager.batchCalls(notify)),
+    [cache],
+  );
+  return useSyncExternalStore(subscribe, () => {
+    const failed = cache.findAll({
+      type: "active",
+      predicate: (query) =>
+        query.state.error !== null && query.state.data !== undefined && canChange(query),
+    });
+    return failed.length > 0 ? Math.min(...failed.map(({ state }) => state.dataUpdatedAt)) : null;
+  });
 }

@@ -1,6 +1,7 @@
 // Downloads a CSV file that the node sends in parts, each naming the next in its Link header.
 
 import { fetchFromAnyNode, fetchFromOrigin, problemOf } from "./client";
+import { withShownAccount } from "./privacy";
 
 /** A part has up to 10,000 rows, and the visitor's link may be slow. */
 const PART_TIMEOUT_MS = 120_000;
@@ -31,8 +32,9 @@ export async function readCsv(
 
 /** A long history can reach the rate limit, or find the node busy with other downloads. */
 async function fetchPart(url: URL, send: typeof fetchFromAnyNode): Promise<Response> {
+  const headers = send === fetchFromOrigin ? withShownAccount(new Headers()) : {};
   for (let retries = 0; ; retries += 1) {
-    const response = await send(new Request(url), PART_TIMEOUT_MS);
+    const response = await send(new Request(url, { headers }), PART_TIMEOUT_MS);
     if (response.ok) return response;
     const seconds = Number(response.headers.get("retry-after") ?? Number.NaN);
     if (retries === RETRIES_MAX || !(seconds <= RETRY_AFTER_MAX_S)) {

@@ -7,7 +7,17 @@ import { changeConnection, noteReceived } from "./connection";
 import { currentBase, knownBases, leaveBase } from "./nodes";
 
 export const PATH = "/api/v1/events";
-const EVENTS = ["hello", "ping", "reset", "pool", "blocks", "payouts", "nodes", "miner"] as const;
+const EVENTS = [
+  "hello",
+  "ping",
+  "reset",
+  "pool",
+  "blocks",
+  "payouts",
+  "nodes",
+  "miner",
+  "subjects",
+] as const;
 export type EventName = (typeof EVENTS)[number];
 export type EventHandler = (name: EventName, data: unknown) => void;
 

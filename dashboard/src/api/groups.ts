@@ -26,15 +26,13 @@ export const PREFIXES_MAX = 16;
 const GROUPS = "/api/v1/account/groups";
 const WORKERS = "/api/v1/account/workers";
 const WORKERS_PER_CHANGE_MAX = 1_000;
-const FIGURES_EVERY_MS = 30_000;
-const HISTORY_EVERY_MS = 300_000;
 
 export const groupsQuery = (within: AddressScope = {}) =>
   queryOptions({
     queryKey: ["account", "groups", within],
+    changesWith: ["account", "miner", "averages"],
     meta: PRIVATE,
     queryFn: ({ signal }) => dataOf(client.GET(GROUPS, { params: { query: within }, signal })),
-    refetchInterval: FIGURES_EVERY_MS,
   });
 
 export const groupSeriesQuery = (
@@ -45,6 +43,7 @@ export const groupSeriesQuery = (
 ) =>
   queryOptions({
     queryKey: ["account", "group", id, within, "series", step, length_ms],
+    changesWith: ["account", "history"],
     meta: PRIVATE,
     queryFn: ({ signal }) => {
       const query = { ...within, step, since_ms: Math.floor(poolNow() - length_ms) };
@@ -53,23 +52,23 @@ export const groupSeriesQuery = (
       );
     },
     placeholderData: keepPreviousData,
-    refetchInterval: HISTORY_EVERY_MS,
   });
 
 export const groupEarningsQuery = (id: number, within: AddressScope) =>
   queryOptions({
     queryKey: ["account", "group", id, within, "earnings"],
+    changesWith: ["account", "funds"],
     meta: PRIVATE,
     queryFn: ({ signal }) => {
       const params = { path: { id }, query: within };
       return dataOf(client.GET(`${GROUPS}/{id}/earnings`, { params, signal }));
     },
-    refetchInterval: HISTORY_EVERY_MS,
   });
 
 export const accountWorkersQuery = (wanted: WorkersFilter) =>
   infiniteQueryOptions({
     queryKey: ["account", "workers", wanted],
+    changesWith: ["account", "miner", "averages"],
     meta: PRIVATE,
     initialPageParam: null as string | null,
     queryFn: ({ pageParam, signal }) => {
@@ -78,7 +77,6 @@ export const accountWorkersQuery = (wanted: WorkersFilter) =>
     },
     getNextPageParam: (page) => page.next_after,
     placeholderData: keepPreviousData,
-    refetchInterval: FIGURES_EVERY_MS,
   });
 
 /** Updates a group, or creates one if there is no ID. */

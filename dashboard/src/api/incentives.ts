@@ -20,6 +20,7 @@ const OF_MINER = "/api/v1/miners/{address}";
 
 export const incentivesQuery = queryOptions({
   queryKey: ["incentives"],
+  changesWith: ["settings", "coins", "funds", "history"],
   queryFn: ({ signal }) => dataOf(client.GET("/api/v1/incentives", { signal })),
 });
 
@@ -35,13 +36,14 @@ export function useIncentives(): { incentives: Incentives | undefined; isLoading
   return { incentives: enabled ? data : undefined, isLoading: enabled && !isFetched };
 }
 
-export const bonusesQuery = historyQuery(["bonuses"], (query, signal) =>
+export const bonusesQuery = historyQuery(["bonuses"], ["settings", "funds"], (query, signal) =>
   dataOf(client.GET("/api/v1/bonuses", { params: { query }, signal })),
 );
 
 export const bonusProofQuery = (day: number) =>
   infiniteQueryOptions({
     queryKey: ["bonuses", day],
+    changesWith: ["settings", "averages"],
     initialPageParam: null as string | null,
     queryFn: ({ pageParam, signal }) => {
       const query = {
@@ -57,16 +59,17 @@ export const bonusProofQuery = (day: number) =>
 export const minerIncentivesQuery = (address: string) =>
   queryOptions({
     queryKey: ["miner", address, "incentives"],
+    changesWith: ["miner", "settings", "history"],
     queryFn: ({ signal }) =>
       dataOf(client.GET(`${OF_MINER}/incentives`, { params: { path: { address } }, signal })),
   });
 
 export const creditsQuery = (address: string) =>
-  historyQuery(["miner", address, "credits"], (query, signal) =>
+  historyQuery(["miner", address, "credits"], ["earnings", "history"], (query, signal) =>
     dataOf(client.GET(`${OF_MINER}/credits`, { params: { path: { address }, query }, signal })),
   );
 
 export const minerBonusesQuery = (address: string) =>
-  historyQuery(["miner", address, "bonuses"], (query, signal) =>
+  historyQuery(["miner", address, "bonuses"], ["earnings", "history"], (query, signal) =>
     dataOf(client.GET(`${OF_MINER}/bonuses`, { params: { path: { address }, query }, signal })),
   );

@@ -1,8 +1,22 @@
 import { QueryClient, QueryObserver } from "@tanstack/react-query";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { coinsQuery } from "./coins";
 import { changeConnection, connectionStore } from "./connection";
+import { incentivesQuery } from "./incentives";
 import { announcement, apply, minerUpdates } from "./live";
-import { type BlockFilter, blocksQuery, minerQuery, poolQuery, workersQuery } from "./queries";
+import { minerEarningsQuery } from "./miner";
+import {
+  type BlockFilter,
+  blocksQuery,
+  connectQuery,
+  effortQuery,
+  minerPayoutsQuery,
+  minerQuery,
+  networkQuery,
+  poolQuery,
+  workersQuery,
+} from "./queries";
+import type { ChangesWith } from "./subjects";
 
 let client: QueryClient;
 beforeEach(() => {
@@ -24,15 +38,28 @@ test("a pool event updates its fields and keeps the others", () => {
   expect(client.getQueryData(poolQuery.queryKey)).toEqual({ hashrate: 2, node: { id: 3 } });
 });
 
-test("a payout pause refetches incidents, and a hashrate change does not", () => {
-  const settings = { network: "devnet" };
-  const payouts = { paused_reason: null };
-  client.setQueryData(poolQuery.queryKey, { hashrate: 1, settings, payouts } as never);
-  client.setQueryData(["incidents"], { pages: [] });
-  apply(client, "pool", { hashrate: 2, settings, payouts });
-  expect(isStale(["incidents"])).toBe(false);
-  apply(client, "pool", { hashrate: 2, settings, payouts: { paused_reason: "a fork" } });
-  expect(isStale(["incidents"])).toBe(true);
+/** Caches data for a query, and tells whether the events so far have made it stale. */
+function cached(query: { queryKey: readonly unknown[]; changesWith: ChangesWith }, data: unknown) {
+  vi.useFakeTimers();
+  client.getQueryCache().build(client, query).setData(data);
+  return () => vi.advanceTimersByTime(1_000) && isStale(query.queryKey);
+}
+
+test("a closure refetches the coins and the servers, and nothing else", () => {
+  const queries = [coinsQuery, connectQuery, incentivesQuery, networkQuery];
+  const areStale = queries.map((query) => cached(query, {}));
+  apply(client, "subjects", { subjects: ["coins", "connect"], spread_ms: 0 });
+  expect(areStale.map((isStale) => isStale())).toEqual([true, true, true, false]);
+});
+
+test("a miner's earnings are refetched when they arrive, and not for a share", () => {
+  client.setQueryData(["miner", "a"], { earned_atomic: "0" });
+  const areEarningsStale = cached(minerEarningsQuery("a"), {});
+  const stale = ["0", "5"].map((earned_atomic, shares) => {
+    apply(client, "miner", { address: "a", miner: { earned_atomic, shares }, workers: [] });
+    return areEarningsStale();
+  });
+  expect(stale).toEqual([false, true]);
 });
 
 test("a pool event creates no partial cache entry", () => {
@@ -65,19 +92,24 @@ test("a block moves through the cached lists, which stay contiguous", () => {
 
 test("a block that is found during a request is added to its response", async () => {
   const queryKey = ["blocks", "recent"];
-  const loading = client.fetchQuery({ queryKey, queryFn: async () => ({ items: [blockOf(1)] }) });
+  const loading = client.fetchQuery({
+    queryKey,
+    changesWith: "events",
+    queryFn: async () => ({ items: [blockOf(1)] }),
+  });
   sendBlock("block_found", blockOf(2));
   await loading;
   expect(client.getQueryData(queryKey)).toEqual({ items: [blockOf(2), blockOf(1)] });
 });
 
-test("a miner's payouts are refetched when it is paid, and not for a share", () => {
-  const payouts = ["miner", "a", "payouts"];
-  client.setQueryData(["miner", "a"], {});
-  client.setQueryData(payouts, { pages: [] });
+test("a miner and its payouts are refetched when it is paid, and not for a share", () => {
+  const areStale = [
+    cached(minerQuery("a"), { paid_atomic: "0" }),
+    cached(minerPayoutsQuery("a"), { pages: [] }),
+  ];
   const stale = ["0", "0", "5"].map((paid_atomic, shares) => {
     apply(client, "miner", { address: "a", miner: { paid_atomic, shares }, workers: [] });
-    return isStale(payouts);
+    return areStale.every((isStale) => isStale());
   });
   expect(stale).toEqual([false, false, true]);
 });
@@ -132,7 +164,7 @@ test("the page is marked outdated only when the nodes run another version", () =
 });
 
 test("data is refetched after a disconnect, but not after a topic change", () => {
-  client.setQueryData(["effort"], {});
+  cached(effortQuery, {});
   changeConnection({ state: "live" });
   apply(client, "hello", { node_id: 1, build: "two" });
   expect(isStale(["effort"])).toBe(false);
@@ -147,7 +179,13 @@ test.each(["hello", "reset"] as const)("each page refetches at its own time afte
     vi.spyOn(Math, "random").mockReturnValue(random);
     const [page, start_ms, times_ms] = [new QueryClient(), Date.now(), [] as number[]];
     const queryFn = () => times_ms.push(Date.now() - start_ms);
-    const shown = { queryKey: ["effort"], queryFn, initialData: 0, staleTime: Infinity };
+    const shown = {
+      changesWith: "events" as const,
+      queryKey: ["effort"],
+      queryFn,
+      initialData: 0,
+      staleTime: Infinity,
+    };
     const unsubscribe = new QueryObserver(page, shown).subscribe(() => {});
     changeConnection({ state: "reconnecting" });
     apply(page, name, { node_id: 2, build: "two" });

@@ -1,23 +1,15 @@
 // Applies stream events to the query cache. State events (pool, nodes, miner) replace cached data;
-// block and payout events update the lists and are announced.
+// block and payout events update the lists and are announced. subjects.ts refetches the rest.
 
 import type { InfiniteData, QueryClient } from "@tanstack/react-query";
-import { setPoolTime } from "@/lib/clock";
 import { changeConnection, connectionStore, noteUnreachable } from "./connection";
 import { type EventName, EventStream } from "./events";
 import { applyBlock, applyPayout } from "./histories";
 import { learnBases } from "./nodes";
-import {
-  connectQuery,
-  minerPayoutsQuery,
-  minerQuery,
-  nodesQuery,
-  poolQuery,
-  workersQuery,
-} from "./queries";
-import { refreshMinutes } from "./refresh";
+import { connectQuery, minerQuery, nodesQuery, poolQuery, workersQuery } from "./queries";
 import type { components } from "./schema";
 import { createStore } from "./store";
+import { canChange, Refresher } from "./subjects";
 import type { Block, Miner, Nodes, Payout, Pool, Workers } from "./types";
 
 const POLL_MS = 30_000;
@@ -25,9 +17,8 @@ const POLL_MS = 30_000;
 const OLD_MS = 45_000;
 const CHECK_MS = 5_000;
 const MINUTE_MS = 60_000;
-/** The pages of a dead node reach the next one together, so each refetches at a random time. */
-const REFETCH_SPREAD_MS = 10_000;
-const DEFAULT_TOPICS = ["pool", "blocks", "payouts", "nodes"];
+const SITE_TOPICS = ["pool", "blocks", "payouts", "nodes"];
+const PAYMENT_FIELDS = ["in_flight_atomic", "paid_atomic", "selling_atomic"] as const;
 
 type Schemas = components["schemas"];
 export type MinerUpdate = Schemas["MinerNews"];
@@ -40,43 +31,68 @@ export const announcement = createStore<Announcement | null>(null);
 export const minerUpdates = createStore<ReadonlyMap<string, MinerUpdate>>(new Map());
 
 let build: string | null = null;
-let refetch: ReturnType<typeof setTimeout> | undefined;
+/** The caches that the stream keeps current. A read-only link has one of its own. */
+const caches = new Set<QueryClient>();
+const refreshers = new WeakMap<QueryClient, Refresher>();
 
-/** Starts the stream and the timers; the returned `stop` ends them. */
-export function startLive(queryClient: QueryClient): { stream: EventStream; stop: () => void } {
-  const stream = new EventStream((name, data) => apply(queryClient, name, data));
-  const unsubscribers = DEFAULT_TOPICS.map((topic) => stream.subscribe(topic));
-  const poll = setInterval(() => {
-    if (!document.hidden && connectionStore.get().state !== "live") refreshShown(queryClient);
-  }, POLL_MS);
-  const check = setInterval(() => checkReachable(queryClient), CHECK_MS);
-  let minutes = 0;
-  const refresh = setInterval(() => {
-    if (document.hidden || connectionStore.get().state !== "live") return;
-    minutes += 1;
-    void queryClient.invalidateQueries({
-      predicate: (query) => minutes % refreshMinutes(query) === 0,
-    });
-  }, MINUTE_MS);
-  const unwatch = watchResponses(queryClient);
-  // Discovers the other nodes before a failover needs them.
-  void queryClient.prefetchQuery(connectQuery);
-  return {
-    stream,
-    stop: () => {
-      for (const end of unsubscribers) end();
-      clearInterval(poll);
-      clearInterval(check);
-      clearInterval(refresh);
-      clearTimeout(refetch);
-      unwatch();
-      stream.stop();
-    },
+function refresherOf(queryClient: QueryClient): Refresher {
+  const refresher = refreshers.get(queryClient) ?? new Refresher(queryClient);
+  refreshers.set(queryClient, refresher);
+  return refresher;
+}
+
+/** Keeps a cache current until the returned function is called. */
+export function keepLive(queryClient: QueryClient): () => void {
+  caches.add(queryClient);
+  return () => {
+    caches.delete(queryClient);
+    refresherOf(queryClient).stop();
   };
 }
 
-function refreshShown(queryClient: QueryClient): void {
-  void queryClient.invalidateQueries({ refetchType: "active" });
+/**
+ * Starts the stream and the timers; the returned `stop` ends them. The panel stays with its own
+ * node, and its components subscribe to the data that they show.
+ */
+export function startLive(queryClient: QueryClient, isPanel = false) {
+  const stream = new EventStream((name, data) => {
+    for (const cache of caches) apply(cache, name, data);
+  });
+  const refreshAll = () => {
+    if (!document.hidden) for (const cache of caches) refresherOf(cache).refetchAll();
+  };
+  const isLive = () => connectionStore.get().state === "live";
+  const timers = [
+    setInterval(() => isLive() || refreshAll(), POLL_MS),
+    setInterval(() => isPanel || checkReachable(queryClient), CHECK_MS),
+    setInterval(() => {
+      if (!document.hidden && isLive()) for (const cache of caches) refresherOf(cache).passMinute();
+    }, MINUTE_MS),
+  ];
+  // A hidden tab has no stream, and subjects are not replayed.
+  const catchUp = () => {
+    for (const cache of caches)
+      void cache.invalidateQueries({ predicate: canChange, refetchType: "none" });
+  };
+  document.addEventListener("visibilitychange", catchUp);
+  const ends = [
+    keepLive(queryClient),
+    ...["subjects", ...(isPanel ? [] : SITE_TOPICS)].map((topic) => stream.subscribe(topic)),
+  ];
+  if (!isPanel) {
+    ends.push(watchResponses(queryClient));
+    // Discovers the other nodes before a failover needs them.
+    void queryClient.prefetchQuery(connectQuery);
+  }
+  return {
+    stream,
+    stop: () => {
+      for (const end of ends) end();
+      for (const timer of timers) clearInterval(timer);
+      document.removeEventListener("visibilitychange", catchUp);
+      stream.stop();
+    },
+  };
 }
 
 /** Without a stream, only a request shows whether any node still responds. */
@@ -90,14 +106,7 @@ function checkReachable(queryClient: QueryClient): void {
   }
 }
 
-/** Marks all data as stale, and refetches the shown data after a random delay. */
-function refreshSoon(queryClient: QueryClient): void {
-  void queryClient.invalidateQueries({ refetchType: "none" });
-  clearTimeout(refetch);
-  refetch = setTimeout(() => refreshShown(queryClient), Math.random() * REFETCH_SPREAD_MS);
-}
-
-/** Tracks the pool's clock and its nodes from all responses. */
+/** Tracks the pool's nodes from all responses. */
 function watchResponses(queryClient: QueryClient): () => void {
   return queryClient.getQueryCache().subscribe((event) => {
     if (event.type !== "updated" || event.action.type !== "success") return;
@@ -106,11 +115,7 @@ function watchResponses(queryClient: QueryClient): () => void {
       learnNodes(state.data as { nodes?: Addressed[]; items?: Addressed[] });
     }
     if (event.action.manual) return;
-    if (queryKey[0] === "pool") {
-      const { node } = state.data as Pool;
-      setPoolTime(node.now_ms);
-      changeConnection({ nodeId: node.id });
-    }
+    if (queryKey[0] === "pool") changeConnection({ nodeId: (state.data as Pool).node.id });
   });
 }
 
@@ -122,12 +127,19 @@ function learnNodes({ nodes, items }: { nodes?: Addressed[]; items?: Addressed[]
 
 /** Applies one event to the query cache. */
 export function apply(queryClient: QueryClient, name: EventName, data: unknown): void {
+  const refresher = refresherOf(queryClient);
   switch (name) {
+    case "subjects": {
+      const { subjects, spread_ms } = data as Schemas["ChangedSubjects"];
+      refresher.spread_ms = spread_ms;
+      refresher.note(...subjects);
+      break;
+    }
     case "hello":
       applyHello(queryClient, data as Schemas["Hello"]);
       break;
     case "reset":
-      refreshSoon(queryClient);
+      refresher.noteAll();
       break;
     case "pool":
       applyPoolEvent(queryClient, data as Partial<Pool>);
@@ -141,12 +153,14 @@ export function apply(queryClient: QueryClient, name: EventName, data: unknown):
         applyBlock(queryClient, block);
         invalidate(queryClient, ["block", block.hash]);
       }
+      refresher.note("blocks");
       break;
     case "payouts":
       for (const { change, payout } of (data as Schemas["PayoutChanges"]).items) {
         if (change === "payout_confirmed") announcement.set({ kind: "payout", payout });
         applyPayout(queryClient, payout);
       }
+      refresher.note("payouts");
       break;
     case "miner":
       applyMinerEvent(queryClient, data as MinerUpdate);
@@ -161,7 +175,7 @@ function applyHello(queryClient: QueryClient, hello: Schemas["Hello"]): void {
   // A stream that was reopened for other topics has missed nothing. After a disconnect, data
   // without events may be stale.
   const wasCut = !["live", "connecting"].includes(connectionStore.get().state);
-  if (wasCut) refreshSoon(queryClient);
+  if (wasCut) refresherOf(queryClient).noteAll();
   changeConnection({ nodeId: hello.node_id });
 }
 
@@ -169,11 +183,11 @@ function applyPoolEvent(queryClient: QueryClient, update: Partial<Pool>): void {
   const old = queryClient.getQueryData<Pool>(poolQuery.queryKey);
   if (old === undefined) return;
   queryClient.setQueryData<Pool>(poolQuery.queryKey, { ...old, ...update });
-  // Incidents have no event of their own, so they are detected from the fields they change.
-  const incidentFields = ({ payouts, settings }: Partial<Pool>) =>
-    JSON.stringify([payouts?.paused_reason, settings]);
-  if (incidentFields({ ...old, ...update }) !== incidentFields(old))
-    invalidate(queryClient, ["incidents"]);
+  // Signing a payout moves no funds, so it has no event of its own.
+  for (const payout of update.payouts?.open_payouts ?? []) applyPayout(queryClient, payout);
+  if (update.accounts && JSON.stringify(update.accounts) !== JSON.stringify(old.accounts)) {
+    refresherOf(queryClient).note("funds");
+  }
 }
 
 function applyMinerEvent(queryClient: QueryClient, update: MinerUpdate): void {
@@ -182,15 +196,16 @@ function applyMinerEvent(queryClient: QueryClient, update: MinerUpdate): void {
   const latest = update.workers.length > 0 ? update : { ...update, workers: listed };
   minerUpdates.set(new Map(minerUpdates.get()).set(update.address, latest));
   const { queryKey } = minerQuery(update.address);
-  if (queryClient.getQueryData(queryKey) === undefined) {
+  const shown = queryClient.getQueryData(queryKey);
+  if (shown === undefined) {
     // The miner was unknown until now.
     invalidate(queryClient, queryKey);
     return;
   }
-  const payoutFields = ["in_flight_atomic", "paid_atomic"] as const;
-  if (previous && payoutFields.some((field) => previous[field] !== update.miner?.[field])) {
-    invalidate(queryClient, minerPayoutsQuery(update.address).queryKey);
-  }
+  const before = previous ?? shown;
+  const differs = (field: keyof typeof before) => before[field] !== update.miner?.[field];
+  if (update.miner && PAYMENT_FIELDS.some(differs)) refresherOf(queryClient).note("payments");
+  if (update.miner && differs("earned_atomic")) refresherOf(queryClient).note("earnings");
   queryClient.setQueryData<Miner>(queryKey, (old) =>
     old && update.miner ? { ...old, ...update.miner } : old,
   );

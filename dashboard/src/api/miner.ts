@@ -12,6 +12,7 @@ export type MinerSale = ResponseOf<ReturnType<typeof minerSalesQuery>>["items"][
 export const minerEarningsQuery = (address: string) =>
   queryOptions({
     queryKey: ["miner", address, "earnings"],
+    changesWith: ["earnings", "funds"],
     queryFn: ({ signal }) =>
       dataOf(client.GET(`${OF_MINER}/earnings`, { params: { path: { address } }, signal })),
   });
@@ -20,6 +21,7 @@ export const minerEarningsQuery = (address: string) =>
 export const lastDayQuery = (addresses: readonly string[]) =>
   queryOptions({
     queryKey: ["last-day", addresses],
+    changesWith: ["earnings", "funds"],
     queryFn: async ({ client: cache }) => {
       let sum = 0n;
       for (const address of addresses) {
@@ -32,6 +34,6 @@ export const lastDayQuery = (addresses: readonly string[]) =>
   });
 
 export const minerSalesQuery = (address: string) =>
-  historyQuery(["miner", address, "sales"], (query, signal) =>
+  historyQuery(["miner", address, "sales"], ["miner", "payments"], (query, signal) =>
     dataOf(client.GET(`${OF_MINER}/sales`, { params: { path: { address }, query }, signal })),
   );

@@ -22,28 +22,24 @@ export type Notice = Schemas["At_PageBack_Notice"]["items"][number];
 
 const CONTACTS = "/api/v1/account/contacts";
 const NOTIFICATIONS = "/api/v1/account/notices";
-const HISTORY_EVERY_MS = 30_000;
-const UNVERIFIED_EVERY_MS = 3_000;
 
 export const contactsQuery = queryOptions({
   queryKey: ["account", "contacts"],
+  changesWith: ["account", "settings"],
   meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(CONTACTS, { signal })),
-  // A link verifies a contact in another tab or app.
-  refetchInterval: ({ state }) =>
-    state.data?.items.some((contact) => contact.state === "unconfirmed")
-      ? UNVERIFIED_EVERY_MS
-      : false,
 });
 
 export const notificationSettingsQuery = queryOptions({
   queryKey: ["account", "notices", "settings"],
+  changesWith: ["account"],
   meta: PRIVATE,
   queryFn: ({ signal }) => dataOf(client.GET(`${NOTIFICATIONS}/settings`, { signal })),
 });
 
 export const notificationsQuery = infiniteQueryOptions({
   queryKey: ["account", "notices", "history"],
+  changesWith: ["account", "averages"],
   meta: PRIVATE,
   initialPageParam: null as number | null,
   queryFn: ({ pageParam, signal }) => {
@@ -51,7 +47,6 @@ export const notificationsQuery = infiniteQueryOptions({
     return dataOf(client.GET(NOTIFICATIONS, { params: { query }, signal }));
   },
   getNextPageParam: (page) => page.next_before,
-  refetchInterval: HISTORY_EVERY_MS,
 });
 
 const of = (id: number) => ({ params: { path: { id } } });

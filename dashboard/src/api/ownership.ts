@@ -77,6 +77,7 @@ const settingsKey = (address: string) => ["ownership", address];
 export const settingsQuery = (address: string) =>
   queryOptions({
     queryKey: settingsKey(address),
+    changesWith: ["miner", "payments", "settings", "coins", "averages"],
     meta: PRIVATE,
     queryFn: ({ signal }) =>
       asOwner(address, (proof) => {
@@ -107,6 +108,7 @@ export function requestPayout(address: string) {
 export const referralQuery = (address: string) =>
   queryOptions({
     queryKey: [...settingsKey(address), "referral"],
+    changesWith: ["miner", "settings", "averages"],
     meta: PRIVATE,
     queryFn: ({ signal }) =>
       asOwner(address, (proof) => {
@@ -119,6 +121,7 @@ export const referralQuery = (address: string) =>
 export const paymentProofQuery = (address: string, id: number) =>
   queryOptions({
     queryKey: [...settingsKey(address), "payment", id],
+    changesWith: ["payments"],
     meta: PRIVATE,
     queryFn: async ({ signal }) => {
       try {

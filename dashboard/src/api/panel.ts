@@ -2,14 +2,16 @@
 
 import { keepPreviousData, queryOptions, useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
+import { timed } from "@/lib/clock";
 import { coin } from "@/lib/coin";
 import { SPAN } from "@/lib/time";
 import type { components, paths } from "./panel-schema";
 import { PRIVATE } from "./privacy";
-import { panelRequest } from "./private";
+import { panelRequest, readShownAccount } from "./private";
 
 export const ADMIN = "/admin/v1";
 export const PANEL_KEY = ["panel"];
+/** Most reads include the state of nodes and wallets, which no event announces. */
 const REFRESH_MS = 4_000;
 /** For reads that scan: a search, the journal or every balance. */
 export const SLOW_REFRESH_MS = 10_000;
@@ -50,12 +52,26 @@ export function readQuery<P extends ReadPath>(
   const url = query ? `${resource}?${textOf(query)}` : resource;
   return queryOptions({
     queryKey: [...PANEL_KEY, url],
+    changesWith: isOnce ? "nothing" : "polling",
     meta: PRIVATE,
     queryFn: ({ signal }) => panelRequest<Read<P>>("GET", url, undefined, signal),
     refetchInterval: ({ state }) => (isOnce || state.data === undefined ? false : REFRESH_MS),
     refetchOnWindowFocus: ({ state }) => !isOnce && state.data !== undefined,
   });
 }
+
+/** The operator who is logged in. The response also has the pool's time. */
+export const operatorQuery = queryOptions({
+  ...readQuery("/operator"),
+  meta: PRIVATE,
+  queryFn: ({ client, queryKey, signal }) =>
+    readShownAccount(client, queryKey, () =>
+      timed(
+        panelRequest<Read<"/operator">>("GET", `${ADMIN}/operator`, undefined, signal),
+        (it) => it.now_ms,
+      ),
+    ),
+});
 
 export function useRead<P extends ReadPath>(path: P, options?: ReadOptions) {
   return useQuery(readQuery(path, options));
@@ -74,6 +90,7 @@ export function useList<P extends ReadPath, Row>(
   const resource = resourceOf(path, of, coinName);
   const list = useInfiniteQuery({
     queryKey: [...PANEL_KEY, resource, query],
+    changesWith: "polling",
     meta: PRIVATE,
     initialPageParam: {} as Query,
     queryFn: ({ pageParam, signal }) =>
@@ -106,6 +123,7 @@ export function useForecast(settings: Schemas["AdminSettings"]) {
   const query = useQuery({
     // Outside PANEL_KEY, or every change would wait until it is recomputed.
     queryKey: [path, settings],
+    changesWith: "nothing",
     meta: PRIVATE,
     gcTime: 0,
     staleTime: Number.POSITIVE_INFINITY,
@@ -130,6 +148,7 @@ export function useSettingsReview(settings: Schemas["AdminSettings"], enabled = 
   const path = "/settings/review";
   return useQuery({
     queryKey: [path, settings],
+    changesWith: "nothing",
     meta: PRIVATE,
     enabled,
     gcTime: 0,
@@ -152,6 +171,7 @@ export function useIncome(firstDay: number, lastDay: number | null, coinName?: s
   const isOpen = lastDay === null;
   return useQuery({
     queryKey: [...(isOpen ? PANEL_KEY : []), resource, since_ms, lastDay],
+    changesWith: isOpen ? "polling" : "nothing",
     meta: PRIVATE,
     refetchInterval: isOpen && SLOW_REFRESH_MS,
     ...(!isOpen && { staleTime: Number.POSITIVE_INFINITY }),
@@ -186,6 +206,7 @@ export async function exportCsv(subject: Exported | "income", period: Query): Pr
 /** Outside PANEL_KEY, because no change in the panel affects it. */
 export const panelCoinsQuery = queryOptions({
   queryKey: ["/coins"],
+  changesWith: ["coins"],
   meta: PRIVATE,
   queryFn: () => readOnce("/coins"),
   staleTime: 300_000,
@@ -211,6 +232,7 @@ export function usePreview(path: ChangePath, sent: object | undefined, isTyped: 
   return useQuery({
     // Outside PANEL_KEY, or a change would wait for the preview of its own repetition.
     queryKey: [path, "preview", sent],
+    changesWith: "polling",
     meta: PRIVATE,
     enabled: sent !== undefined,
     gcTime: 0,

@@ -19,7 +19,9 @@ function open() {
     "/api/v1/account": { name: "farm" },
     "/api/v1/account/addresses": { items: [] },
   });
-  const client = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const client = new QueryClient({
+    defaultOptions: { queries: { retry: false, changesWith: "nothing" } },
+  });
   const wrapper = ({ children }: { children: ReactNode }) =>
     createElement(QueryClientProvider, { client }, children);
   const keys = () => client.getQueriesData({}).map(([key]) => key);

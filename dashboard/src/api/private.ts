@@ -2,11 +2,13 @@
 // host name, which resolves to another node when one dies. A mutation is sent once, and repeated
 // only after a rejection that requires step-up authentication.
 
+import { hashKey, type QueryClient, type QueryKey } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
 import { useEffect, useEffectEvent } from "react";
 import { forCoin } from "@/lib/coin";
 import { login as messages } from "@/lib/messages/login";
 import { ApiError, fetchOrNull, problemOf } from "./client";
+import { shownAccount, withShownAccount } from "./privacy";
 import type { paths } from "./schema";
 import { createStore, useStore } from "./store";
 
@@ -14,6 +16,8 @@ import { createStore, useStore } from "./store";
 const RESPONSE_TIMEOUT_MS = 35_000;
 const STEP_UP_REQUIRED = "step_up_required";
 const LOGIN_REQUIRED = "login_required";
+/** These reads ask who is logged in, so they name no account. */
+const WHO = /\/v1\/(account|operator)$/;
 
 /** Requests that are waiting for step-up authentication. */
 export type StepUpRequest = { answer: Promise<boolean>; settle: (isProved: boolean) => void };
@@ -22,8 +26,6 @@ const stepUp = createStore<StepUpRequest | null>(null);
 const lostSessions = createStore(0);
 /** The secret of the open read-only link. */
 export const readOnlyLink = createStore<string | null>(null);
-/** Changes name this account, because a login in another window replaces the cookie of all. */
-export const shownAccount = createStore<string | null>(null);
 
 export const privateClient = createClient<paths>({
   baseUrl: location.origin,
@@ -56,6 +58,27 @@ export async function panelRequest<T>(
   return text === "" ? (undefined as T) : JSON.parse(text);
 }
 
+/**
+ * Reads who is logged in, and binds later requests to that account. If the browser has logged in to
+ * another one, the window changes to it as a whole: all other private data is discarded first.
+ */
+export async function readShownAccount<T extends { name: string }>(
+  queryClient: QueryClient,
+  ownKey: QueryKey,
+  read: () => Promise<T>,
+): Promise<T> {
+  if (readOnlyLink.get() !== null) return read();
+  const former = queryClient.getQueryData<T | null>(ownKey)?.name;
+  const account = await read();
+  shownAccount.set(account.name);
+  if (former !== undefined && former !== account.name) {
+    void queryClient.resetQueries({
+      predicate: ({ meta, queryHash }) => meta?.isPrivate === true && queryHash !== hashKey(ownKey),
+    });
+  }
+  return account;
+}
+
 export function isLoggedOut(error: unknown): boolean {
   return error instanceof ApiError && error.code === LOGIN_REQUIRED;
 }
@@ -85,10 +108,9 @@ export async function fetchPrivately(request: Request): Promise<Response> {
 
 async function send(request: Request): Promise<{ response: Response; code: string | null }> {
   const link = readOnlyLink.get();
-  const headers = new Headers(request.headers);
+  const isNamed = link === null && !(request.method === "GET" && WHO.test(request.url));
+  const headers = isNamed ? withShownAccount(request.headers) : new Headers(request.headers);
   if (link !== null) headers.set("authorization", `Bearer ${link}`);
-  const account = shownAccount.get();
-  if (account !== null) headers.set("x-raftpool-account", account);
   const response = await fetchOrNull(forCoin(request.url), request, RESPONSE_TIMEOUT_MS, {
     headers,
     credentials: link === null ? "same-origin" : "omit",

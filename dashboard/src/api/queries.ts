@@ -2,7 +2,9 @@
 // response's cursor.
 
 import { infiniteQueryOptions, keepPreviousData, queryOptions } from "@tanstack/react-query";
+import { timed } from "@/lib/clock";
 import { client, dataOf } from "./client";
+import type { ChangesWith } from "./subjects";
 
 const V1 = "/api/v1";
 export const PAGE_ROWS = 25;
@@ -15,26 +17,32 @@ export type WorkerFilter = { search?: string; only?: "active" | "offline" | "cle
 
 export const poolQuery = queryOptions({
   queryKey: ["pool"],
-  queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool`, { signal })),
+  changesWith: ["settings", "coins", "connect", "network", "averages"],
+  queryFn: ({ signal }) =>
+    timed(dataOf(client.GET(`${V1}/pool`, { signal })), ({ node }) => node.now_ms),
 });
 
 export const nodesQuery = queryOptions({
   queryKey: ["nodes"],
+  changesWith: "events",
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/nodes`, { signal })),
 });
 
 export const reserveQuery = queryOptions({
   queryKey: ["reserve"],
+  changesWith: ["settings", "coins", "funds", "averages"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/reserve`, { signal })),
 });
 
 export const effortQuery = queryOptions({
   queryKey: ["effort"],
+  changesWith: ["blocks", "history"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool/effort`, { signal })),
 });
 
 export const blockDelaysQuery = queryOptions({
   queryKey: ["lateness"],
+  changesWith: ["blocks", "history"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/pool/lateness`, { signal })),
 });
 
@@ -47,6 +55,7 @@ const refreshWhileNew = ({ state }: { state: { data: { items: unknown[] } | unde
 export const poolSeriesQuery = (step: SeriesStep, length_ms: number) =>
   queryOptions({
     queryKey: ["series", "pool", step, length_ms],
+    changesWith: ["history"],
     queryFn: ({ signal }) => {
       const query = { step, since_ms: Date.now() - length_ms };
       return dataOf(client.GET(`${V1}/pool/series`, { params: { query }, signal }));
@@ -58,6 +67,7 @@ export const poolSeriesQuery = (step: SeriesStep, length_ms: number) =>
 export const blockCountsQuery = (step: SeriesStep, length_ms: number) =>
   queryOptions({
     queryKey: ["series", "blocks", step, length_ms],
+    changesWith: ["blocks", "history"],
     queryFn: ({ signal }) => {
       const query = { step, since_ms: Date.now() - length_ms };
       return dataOf(client.GET(`${V1}/pool/block-counts`, { params: { query }, signal }));
@@ -72,6 +82,7 @@ export const minerSeriesQuery = (
 ) =>
   queryOptions({
     queryKey: ["miner", address, "series", worker, step, length_ms],
+    changesWith: ["history"],
     queryFn: ({ signal }) => {
       const query = {
         step,
@@ -90,10 +101,12 @@ const before = (cursor: number | null) => (cursor === null ? {} : { before: curs
 /** A history whose only parameter is its cursor. */
 export function historyQuery<Page extends { next_before?: number | null }>(
   queryKey: string[],
+  changesWith: ChangesWith,
   fetchPage: (query: { limit: number; before?: number }, signal: AbortSignal) => Promise<Page>,
 ) {
   return infiniteQueryOptions({
     queryKey,
+    changesWith,
     initialPageParam: null as number | null,
     queryFn: ({ pageParam, signal }) =>
       fetchPage({ limit: PAGE_ROWS, ...before(pageParam) }, signal),
@@ -101,9 +114,11 @@ export function historyQuery<Page extends { next_before?: number | null }>(
   });
 }
 
+/** Events update the lists of blocks and payouts, but the settings decide whom they name. */
 export const blocksQuery = (filter: BlockFilter = "all") =>
   infiniteQueryOptions({
     queryKey: ["blocks", filter],
+    changesWith: ["settings"],
     initialPageParam: null as number | null,
     queryFn: ({ pageParam, signal }) => {
       const query = {
@@ -118,6 +133,7 @@ export const blocksQuery = (filter: BlockFilter = "all") =>
 
 export const recentBlocksQuery = queryOptions({
   queryKey: ["blocks", "recent"],
+  changesWith: ["settings"],
   queryFn: ({ signal }) =>
     dataOf(client.GET(`${V1}/blocks`, { params: { query: { limit: RECENT_BLOCKS } }, signal })),
 });
@@ -128,17 +144,23 @@ const DISTRIBUTION_REFRESH_MS = 5_000;
 export const blockQuery = (hash: string) =>
   queryOptions({
     queryKey: ["block", hash],
+    changesWith: ["settings", "averages"],
     queryFn: ({ signal }) =>
       dataOf(client.GET(`${V1}/blocks/{hash}`, { params: { path: { hash } }, signal })),
     refetchInterval: ({ state }) => state.data?.is_handed_out === false && DISTRIBUTION_REFRESH_MS,
   });
 
-export const payoutsQuery = historyQuery(["payouts", "all"], (query, signal) => {
-  return dataOf(client.GET(`${V1}/payouts`, { params: { query }, signal }));
-});
+export const payoutsQuery = historyQuery(
+  ["payouts", "all"],
+  ["settings", "incidents"],
+  (query, signal) => {
+    return dataOf(client.GET(`${V1}/payouts`, { params: { query }, signal }));
+  },
+);
 
 export const incidentsQuery = infiniteQueryOptions({
   queryKey: ["incidents"],
+  changesWith: ["incidents", "connect"],
   initialPageParam: null as number | null,
   queryFn: ({ pageParam, signal }) => {
     const query = { limit: 10, ...before(pageParam) };
@@ -150,6 +172,7 @@ export const incidentsQuery = infiniteQueryOptions({
 export const minerQuery = (address: string) =>
   queryOptions({
     queryKey: ["miner", address],
+    changesWith: ["miner", "payments", "funds", "settings", "coins", "network", "averages"],
     queryFn: ({ signal }) =>
       dataOf(client.GET(`${V1}/miners/{address}`, { params: { path: { address } }, signal })),
   });
@@ -158,6 +181,7 @@ export const minerQuery = (address: string) =>
 export const workersQuery = (address: string, filter: WorkerFilter = {}) =>
   infiniteQueryOptions({
     queryKey: ["miner", address, "workers", filter],
+    changesWith: ["miner", "settings", "averages"],
     initialPageParam: null as string | null,
     queryFn: ({ pageParam, signal }) => {
       const query = { limit: 100, ...filter, ...(pageParam === null ? {} : { after: pageParam }) };
@@ -169,26 +193,32 @@ export const workersQuery = (address: string, filter: WorkerFilter = {}) =>
   });
 
 export const minerPayoutsQuery = (address: string) =>
-  historyQuery(["miner", address, "payouts"], (query, signal) => {
-    const params = { path: { address }, query };
-    return dataOf(client.GET(`${V1}/miners/{address}/payouts`, { params, signal }));
-  });
+  historyQuery(
+    ["miner", address, "payouts"],
+    ["miner", "payments", "settings"],
+    (query, signal) => {
+      const params = { path: { address }, query };
+      return dataOf(client.GET(`${V1}/miners/{address}/payouts`, { params, signal }));
+    },
+  );
 
-/** Only the operator changes it, so it is rarely refetched. */
 export const connectQuery = queryOptions({
   queryKey: ["connect"],
+  changesWith: ["connect", "branding"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/connect`, { signal })),
   staleTime: 60_000,
 });
 
 export const networkQuery = queryOptions({
   queryKey: ["network"],
+  changesWith: ["network", "history"],
   queryFn: ({ signal }) => dataOf(client.GET(`${V1}/network`, { signal })),
 });
 
 export const workerQuery = (address: string, worker: string) =>
   queryOptions({
     queryKey: ["miner", address, "worker", worker],
+    changesWith: ["miner", "settings", "averages"],
     queryFn: ({ signal }) => {
       const params = { path: { address, worker } };
       return dataOf(client.GET(`${V1}/miners/{address}/workers/{worker}`, { params, signal }));
@@ -196,13 +226,17 @@ export const workerQuery = (address: string, worker: string) =>
   });
 
 export const statementQuery = (address: string) =>
-  historyQuery(["miner", address, "statement"], (query, signal) => {
-    const params = { path: { address }, query };
-    return dataOf(client.GET(`${V1}/miners/{address}/statement`, { params, signal }));
-  });
+  historyQuery(
+    ["miner", address, "statement"],
+    ["miner", "payments", "earnings"],
+    (query, signal) => {
+      const params = { path: { address }, query };
+      return dataOf(client.GET(`${V1}/miners/{address}/statement`, { params, signal }));
+    },
+  );
 
 export const rewardsQuery = (address: string) =>
-  historyQuery(["miner", address, "rewards"], (query, signal) => {
+  historyQuery(["miner", address, "rewards"], ["blocks", "earnings"], (query, signal) => {
     const params = { path: { address }, query };
     return dataOf(client.GET(`${V1}/miners/{address}/rewards`, { params, signal }));
   });

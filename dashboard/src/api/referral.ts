@@ -9,6 +9,7 @@ export function useReferral() {
   const code = useInvitation();
   const { data, isLoading } = useQuery({
     queryKey: ["referral-code", code],
+    changesWith: ["settings"],
     queryFn: ({ signal }) => {
       const params = { path: { code: code ?? "" } };
       return dataOf(client.GET("/api/v1/referral-codes/{code}", { params, signal }));

@@ -29,6 +29,7 @@ const SAME_EVENT_MS = 1_000;
 export const rejectionsQuery = (address: string) =>
   queryOptions({
     queryKey: ["rejections", address],
+    changesWith: ["miner", "history"],
     queryFn: async ({ signal }) => {
       const path = forCoin(`/api/v1/miners/${encodeURIComponent(address)}/refusals`);
       const request = new Request(new URL(path, location.origin), { signal });

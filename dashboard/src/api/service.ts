@@ -5,6 +5,7 @@ import { client, dataOf, fetchFromOrigin } from "./client";
 
 export const serviceQuery = queryOptions({
   queryKey: ["service"],
+  changesWith: ["settings"],
   queryFn: ({ signal }) =>
     dataOf(client.GET("/api/v1/account/service", { signal, fetch: fetchFromOrigin })),
   staleTime: 60_000,

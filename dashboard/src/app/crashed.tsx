@@ -7,7 +7,12 @@ import { OtherNodes } from "./other-nodes";
 
 /** A failure of this page or of the node that served it, which must not look like a pool outage. */
 export function Crashed({ error }: { error: unknown }) {
-  const origin = useQuery({ queryKey: ["origin"], queryFn: isOriginUp, gcTime: 0 });
+  const origin = useQuery({
+    queryKey: ["origin"],
+    changesWith: "nothing",
+    queryFn: isOriginUp,
+    gcTime: 0,
+  });
   const reload = async () => {
     if ((await origin.refetch()).data) location.reload();
   };

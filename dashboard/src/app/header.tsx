@@ -140,6 +140,7 @@ function FailoverCoinSwitch({ coins }: { coins: readonly Coin[] }) {
   const base = useStore(currentBase);
   const origin = useQuery({
     queryKey: ["origin", base],
+    changesWith: ["connect"],
     queryFn: isOriginUp,
     enabled: base !== "",
   });

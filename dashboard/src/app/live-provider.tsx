@@ -1,19 +1,9 @@
-import { useQueryClient } from "@tanstack/react-query";
-import { type ReactNode, useEffect, useState } from "react";
-import type { EventStream } from "@/api/events";
-import { startLive } from "@/api/live";
-import { StreamContext } from "@/api/stream-context";
+import type { ReactNode } from "react";
+import { StreamContext, useStream } from "@/api/stream-context";
 import { isOfPanel } from "./pages";
 
-/** Keeps the tab's event stream open while mounted. */
+/** Provides the site's event stream. The panel opens its own once an operator has logged in. */
 export function LiveProvider({ children }: { children: ReactNode }) {
-  const queryClient = useQueryClient();
-  const [stream, setStream] = useState<EventStream | null>(null);
-  useEffect(() => {
-    if (isOfPanel(location.pathname)) return;
-    const live = startLive(queryClient);
-    setStream(live.stream);
-    return () => live.stop();
-  }, [queryClient]);
+  const stream = useStream(isOfPanel(location.pathname) ? null : "site");
   return <StreamContext value={stream}>{children}</StreamContext>;
 }

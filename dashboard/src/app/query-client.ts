@@ -10,6 +10,8 @@ export function createQueryClient(): QueryClient {
   return new QueryClient({
     defaultOptions: {
       queries: {
+        // Only for data that is stored before its query exists; each query must declare its own.
+        changesWith: "nothing",
         staleTime: STALE_MS,
         gcTime: KEPT_MS,
         // A rejection would only repeat, but an outage may be brief.

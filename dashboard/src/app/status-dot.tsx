@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { useClosure } from "@/api/coins";
-import { connectionStore } from "@/api/connection";
+import { connectionStore, useStaleSince } from "@/api/connection";
 import { nodesQuery } from "@/api/queries";
 import { useStore } from "@/api/store";
 import { coin } from "@/lib/coin";
@@ -15,7 +15,9 @@ export function StatusDot() {
   const { state, nodeId, receivedAt_ms, isUnreachable } = useStore(connectionStore);
   const { data } = useQuery(nodesQuery);
   const nodes = isUnreachable ? undefined : data;
-  const isCurrent = !isUnreachable && (state === "live" || state === "connecting");
+  const staleSince_ms = useStaleSince();
+  const dataFrom_ms = isUnreachable ? receivedAt_ms : staleSince_ms;
+  const isCurrent = dataFrom_ms === null && (state === "live" || state === "connecting");
   const closed = useClosure() && coinWords.closedTitle(coin.display_name);
   const isCutOff = nodes?.is_cut_off;
   const isDegraded = nodes?.health === "degraded" || nodes?.items.some((node) => node.drain_phase);
@@ -23,7 +25,10 @@ export function StatusDot() {
     isCutOff || nodes?.is_mining_stopped ? "stopped" : isDegraded ? "degraded" : "healthy";
   const isCluster = nodes !== undefined && nodes.items.length > 1;
   const summary = isCluster
-    ? messages.cluster(nodes.items.filter(({ serving }) => serving).length, nodes.items.length)
+    ? messages.cluster(
+        nodes.items.filter(({ serving }) => serving && !nodes.is_mining_stopped).length,
+        nodes.items.length,
+      )
     : messages.singleNodeStates[health];
   const poolText = isCutOff ? messages.cutOff : (closed ?? summary);
   const clusterText = isCutOff ? trouble.cutOff.title : (closed ?? messages.clusterStates[health]);
@@ -43,7 +48,7 @@ export function StatusDot() {
         <>
           <span aria-hidden className={cx("size-2.5 rounded-full", colour)} />
           <span className={cx(isCurrent && "sr-only")}>
-            {isUnreachable ? messages.dataFrom(formatClock(receivedAt_ms)) : messages[state]}
+            {dataFrom_ms === null ? messages[state] : messages.dataFrom(formatClock(dataFrom_ms))}
           </span>{" "}
           <span className={cx((health === "healthy" || !isCurrent) && "sr-only")}>
             {nodes && poolText}

@@ -21,6 +21,7 @@ const HEADER_BYTES = 650;
 const BLOCK_MS = 17_000;
 /** Just over the ten minutes after which the requests repeat. */
 const BLOCKS = 36;
+const FIRST_BLOCKS = 2;
 const MINER = `/miner/${RECORDED.address}`;
 
 let seed = 1;
@@ -102,15 +103,25 @@ async function open(path: string, workers = 25): Promise<string[]> {
   return bodies;
 }
 
-async function mine() {
+async function mine(blocks: number) {
   const block = recorded("/api/v1/blocks/{hash}");
   const payout = recorded("/api/v1/payouts").items[0];
+  const [{ accounts }, { address }] = [recorded("/api/v1/pool"), RECORDED];
+  const miner = recorded("/api/v1/miners/{address}");
   const send = (name: string, change: string, value: object) =>
     openSources()[0]?.send(name, { items: [{ change, patch: { "": value } }] }, "77");
-  for (let number = 101; number <= 100 + BLOCKS; number += 1) {
+  for (let number = 101; number <= 100 + blocks; number += 1) {
     send("blocks", "block_found", { ...varied(block), number });
     await vi.advanceTimersByTimeAsync(BLOCK_MS / 2);
     send("blocks", "block_settled", { ...varied(block), number });
+    const source = openSources()[0];
+    source?.send("pool", {
+      patch: { "": { accounts: { ...accounts, income_atomic: `${number}` } } },
+    });
+    if (source?.url.includes("miner")) {
+      const news = { address, miner: { ...miner, earned_atomic: `${number}` }, workers: [] };
+      source.send("miner", { address, patch: { "": news } });
+    }
     if (number % 2 === 0) send("payouts", "payout_confirmed", { ...varied(payout), id: number });
     await vi.advanceTimersByTimeAsync(BLOCK_MS / 2);
   }
@@ -147,8 +158,11 @@ test.each([
   const bodies = await open(path, workers);
   // Everything is loaded again when the server ends the stream after an hour.
   const load = await bytesOf(bodies.splice(0));
-  await act(mine);
-  expect(bodies.length).toBeGreaterThan(10);
+  // A page follows its first blocks at once, which happens only once a day.
+  await act(() => mine(FIRST_BLOCKS));
+  bodies.length = 0;
+  await act(() => mine(BLOCKS));
+  expect(bodies.length).toBeGreaterThanOrEqual(10);
   expect(24 * (load + 6 * (await bytesOf(bodies)))).toBeLessThan(DAY_BYTES_MAX);
 });
 

@@ -12,6 +12,7 @@ preloadable(() => Promise.all([adapter.miners(), adapter.signing()]));
 export function useCoinPart<Name extends keyof Parts>(name: Name): Parts[Name] | undefined {
   return useQuery({
     queryKey: ["coin", coin.name, name],
+    changesWith: "nothing",
     queryFn: async () => (await adapter[name]()).default as Parts[Name],
     staleTime: Number.POSITIVE_INFINITY,
     throwOnError: true,

@@ -25,6 +25,7 @@ export async function findForeignAddress(
 export function useForeignAddress(typed: string, coins: readonly Coin[]): ForeignAddress | null {
   const { data } = useQuery({
     queryKey: ["foreign address", typed, coins],
+    changesWith: "nothing",
     queryFn: () => findForeignAddress(typed, coins),
     enabled: coins.length > 1,
     gcTime: 0,

@@ -56,7 +56,9 @@ const RESPONSES = {
 
 function open(path: string, responses: MockResponses = {}) {
   const requests = serve({ ...RESPONSES, ...responses });
-  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const queryClient = new QueryClient({
+    defaultOptions: { queries: { retry: false, changesWith: "nothing" } },
+  });
   const history = createMemoryHistory({ initialEntries: [path] });
   const router = createRouter({ routeTree, context: { queryClient }, history });
   render(
@@ -148,6 +150,27 @@ test("a deletion lists what ends, and names the account that the window shows", 
   await screen.findByText(errors.codes.other_account);
   const [, init] = vi.mocked(fetch).mock.calls.find(([, it]) => it?.method === "DELETE") ?? [];
   expect(new Headers(init?.headers).get("x-raftpool-account")).toBe("farm");
+});
+
+test("a download names the account that the window shows, which changes only as a whole", async () => {
+  let name = "farm";
+  const { queryClient } = open("/account/settings", {
+    [`GET ${API}`]: () => ({ name, coins: [], addresses: [] }),
+    [`GET ${API}/export`]: problem(403, "other_account", ""),
+  });
+  const namedFor = (path: string) => {
+    const [, init] = vi.mocked(fetch).mock.calls.findLast(([url]) => `${url}`.endsWith(path)) ?? [];
+    return new Headers(init?.headers).get("x-raftpool-account");
+  };
+  const download = await screen.findByRole("button", { name: ownData.export });
+  name = "shed";
+  fireEvent.click(download);
+  await screen.findByText(errors.codes.other_account);
+  expect([namedFor("/export"), namedFor("/security")]).toEqual(["farm", "farm"]);
+
+  await queryClient.invalidateQueries({ queryKey: ["account", "self"] });
+  await screen.findByText("shed");
+  expect(namedFor("/security")).toBe("shed");
 });
 
 test.each([false, true])("a reset undoes a 2FA change only if asked to: %s", async (reverts) => {

@@ -29,7 +29,9 @@ const PAGES = [
 
 async function open(path: string, responses: MockResponses) {
   serve(responses);
-  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const queryClient = new QueryClient({
+    defaultOptions: { queries: { retry: false, changesWith: "nothing" } },
+  });
   const history = createMemoryHistory({ initialEntries: [path] });
   const router = createRouter({ routeTree, context: { queryClient }, history });
   render(

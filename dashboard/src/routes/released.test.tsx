@@ -55,7 +55,9 @@ function open(url: string, basepath: string, responses: MockResponses = {}) {
     [API]: problem(401, "login_required", ""),
     ...responses,
   });
-  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const queryClient = new QueryClient({
+    defaultOptions: { queries: { retry: false, changesWith: "nothing" } },
+  });
   const router = createAppRouter(queryClient, basepath);
   const history = createMemoryHistory({ initialEntries: [basepath + url] });
   router.update({ ...router.options, history });

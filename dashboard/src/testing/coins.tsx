@@ -20,7 +20,9 @@ export async function openSite(
 ) {
   history.replaceState(null, "", path);
   const requests = serve({ "/api/v1/coins": only("/api/v1/coins", others), ...responses });
-  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const queryClient = new QueryClient({
+    defaultOptions: { queries: { retry: false, changesWith: "nothing" } },
+  });
   const router = createAppRouter(queryClient, await openCoin(queryClient));
   const site = <RouterProvider router={router} />;
   render(

@@ -79,7 +79,9 @@ export function problem(status: number, code: string, detail: string, title = "R
 }
 
 export function renderPage(element: ReactNode, path = "/") {
-  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const queryClient = new QueryClient({
+    defaultOptions: { queries: { retry: false, changesWith: "nothing" } },
+  });
   const root = createRootRoute();
   const route = createRoute({ getParentRoute: () => root, path: "$", component: () => element });
   const index = createRoute({ getParentRoute: () => root, path: "/", component: () => element });

@@ -8,7 +8,7 @@ import { StatementTab } from "./statement-tab";
 
 vi.mock("@/lib/clock", () => ({
   poolNow: () => Date.UTC(2031, 0, 1),
-  setPoolTime: () => {},
+  timed: (request: unknown) => request,
 }));
 
 const { address } = RECORDED;

@@ -1,13 +1,14 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { Outlet } from "@tanstack/react-router";
 import { LogOut } from "lucide-react";
-import { lazy, Suspense, use, useLayoutEffect, useState } from "react";
+import { lazy, Suspense, use, useState } from "react";
 import { accountQuery, handleLogout } from "@/api/account";
 import { useAction } from "@/api/action";
 import { authApi } from "@/api/auth";
-import { shownAccount, useSessionLost, useStepUp } from "@/api/private";
+import { useSessionLost, useStepUp } from "@/api/private";
 import { serviceQuery } from "@/api/service";
 import { useStore } from "@/api/store";
+import { useTopic } from "@/api/stream-context";
 import { frame as messages } from "@/lib/messages/account";
 import { Button } from "@/ui/button";
 import { Problem } from "@/ui/form";
@@ -40,6 +41,7 @@ export default function OwnFrame() {
     // Without a session the request can only fail, and the browser would log an error.
     enabled: ({ state }) => hasSession || Boolean(state.data),
   });
+  useTopic(query.data?.event_topic ?? null);
   const [ending, setEnding] = useState<LogoutReason | null>(null);
   const leave = (why: LogoutReason) => {
     setEnding(why);
@@ -61,10 +63,6 @@ export default function OwnFrame() {
 function LoggedIn({ name }: { name: string }) {
   const leave = use(LeaveContext);
   const stepUp = useStepUp();
-  useLayoutEffect(() => {
-    shownAccount.set(name);
-    return () => shownAccount.set(null);
-  }, [name]);
   const isSecured = useStore(securedStore) !== null;
   const logOut = useAction(authApi.logOut, {
     onDone: () => leave("left"),

@@ -10,9 +10,9 @@ export default function RemovalPreview({ address }: { address?: string }) {
   const { data, error } = useQuery({
     // Not under "account", whose queries are fetched again once the removal is done.
     queryKey: ["removal", address],
+    changesWith: "nothing",
     meta: PRIVATE,
     queryFn: () => previewRemoval(address),
-    refetchInterval: false,
     retry: false,
     gcTime: 0,
   });

@@ -1,8 +1,10 @@
 import { QueryClient, QueryClientProvider, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Outlet, useLocation } from "@tanstack/react-router";
-import { lazy, Suspense, useLayoutEffect, useState } from "react";
+import { lazy, Suspense, useEffect, useLayoutEffect, useState } from "react";
 import { accountQuery, handleLogout } from "@/api/account";
+import { keepLive } from "@/api/live";
 import { readOnlyLink, useIsReadOnly, useSessionLost } from "@/api/private";
+import { useTopic } from "@/api/stream-context";
 import { frame as messages } from "@/lib/messages/account";
 import { remember, remembered } from "@/lib/storage";
 import { Card } from "@/ui/card";
@@ -12,7 +14,6 @@ import { Waiting } from "./waiting";
 
 const WorkersPage = lazy(() => import("./workers/page"));
 
-const REFRESH_MS = 60_000;
 const TABS = [
   ["/account/shared", messages.tabs.overview],
   ["/account/shared/workers", messages.tabs.workers],
@@ -31,11 +32,9 @@ export default function SharedFrame() {
 
 /** Uses its own query cache, separate from that of an account logged in to this browser. */
 function ThroughLink({ link }: { link: string }) {
-  const { queries } = useQueryClient().getDefaultOptions();
-  const [queryClient] = useState(
-    () =>
-      new QueryClient({ defaultOptions: { queries: { ...queries, refetchInterval: REFRESH_MS } } }),
-  );
+  const defaultOptions = useQueryClient().getDefaultOptions();
+  const [queryClient] = useState(() => new QueryClient({ defaultOptions }));
+  useEffect(() => keepLive(queryClient), [queryClient]);
   const isInUse = useIsReadOnly();
   useLayoutEffect(() => {
     remember("link", link, "tab");
@@ -52,6 +51,7 @@ function ThroughLink({ link }: { link: string }) {
 
 function Shared({ link }: { link: string }) {
   const query = useQuery(accountQuery);
+  useTopic(query.data?.event_topic ?? null);
   if (query.data === undefined) return <Waiting query={query} />;
   if (query.data === null) return <LinkExpired />;
   return (

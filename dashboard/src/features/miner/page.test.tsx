@@ -25,7 +25,9 @@ function open(responses: MockResponses = {}, suffix = "") {
     [`${PATH}/incentives`]: 404,
     ...responses,
   });
-  const queryClient = new QueryClient({ defaultOptions: { queries: { retry: false } } });
+  const queryClient = new QueryClient({
+    defaultOptions: { queries: { retry: false, changesWith: "nothing" } },
+  });
   const history = createMemoryHistory({ initialEntries: [`/miner/${RECORDED.address}${suffix}`] });
   const router = createRouter({ routeTree, context: { queryClient }, history });
   render(

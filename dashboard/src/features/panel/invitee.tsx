@@ -68,6 +68,7 @@ function Invitation() {
     .replace(/[^0-9a-f]/g, "");
   const query = useQuery({
     queryKey: ["invitation", secret],
+    changesWith: "nothing",
     meta: PRIVATE,
     queryFn: ({ signal }) => panelRequest<Offer>("POST", `${ADMIN}/invitation`, { secret }, signal),
     staleTime: Number.POSITIVE_INFINITY,

@@ -1,10 +1,11 @@
 // What a miner sees on the site, from the site's own components and the public API.
 
-import { useInfiniteQuery, useQuery, useQueryClient } from "@tanstack/react-query";
-import { type MouseEvent, type ReactNode, useEffect } from "react";
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import type { MouseEvent, ReactNode } from "react";
 import { useLinks } from "@/api/links";
 import { minerSalesQuery } from "@/api/miner";
-import { minerPayoutsQuery, minerQuery, nodesQuery, poolQuery } from "@/api/queries";
+import { minerPayoutsQuery, minerQuery } from "@/api/queries";
+import { useTopic } from "@/api/stream-context";
 import { miner as site } from "@/lib/messages";
 import { Banner } from "@/ui/banner";
 import { Empty, Loaded } from "@/ui/panel";
@@ -15,19 +16,10 @@ import { StatementTab } from "@/widgets/statement-tab";
 import { useOperator } from "./change";
 import { SectionTabs } from "./section-tabs";
 
-/** The panel has no event stream. */
-const REFRESH = { refetchInterval: 10_000 };
-
-/** The miner's data is read again whenever `version` changes. */
-export function Summary({ address, version }: { address: string; version: string }) {
-  const queryClient = useQueryClient();
-  const query = useQuery({ ...minerQuery(address), ...REFRESH });
-  useQuery({ ...poolQuery, ...REFRESH });
-  useQuery({ ...nodesQuery, ...REFRESH });
-  useEffect(() => {
-    const filter = { queryKey: ["miner", address] };
-    if (version) void queryClient.invalidateQueries(filter, { cancelRefetch: false });
-  }, [queryClient, address, version]);
+export function Summary({ address }: { address: string }) {
+  const query = useQuery(minerQuery(address));
+  useTopic(`miner:${address}`);
+  useTopic("blocks,nodes,pool");
   return (
     <SiteLinks>
       <Loaded query={query} skeleton={<span className="skeleton h-96 w-full rounded-[10px]" />}>

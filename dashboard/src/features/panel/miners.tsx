@@ -120,7 +120,7 @@ function Miner({ address }: { address: string }) {
         <Loaded query={query} skeleton={<RowsSkeleton cells={1} />}>
           {(terms) => (
             <>
-              <Summary address={terms.address} version={versionOf(terms)} />
+              <Summary address={terms.address} />
               <ApprovedSales approved={terms.approved_sale ? [terms.approved_sale] : []} />
               <Terms {...terms} />
             </>
@@ -140,10 +140,6 @@ function Miner({ address }: { address: string }) {
     </>
   );
 }
-
-/** Changes whenever a payout or an operator has changed what the miner sees. */
-const versionOf = (terms: Read<"/miners/{address}">) =>
-  JSON.stringify([terms.balance_atomic, terms.in_flight_atomic, terms.preferences, terms.hold]);
 
 /** Sends only what differs from the values with which the dialog was opened. */
 function PreferencesButton(props: { address: string; preferences: Schemas["Preferences"] }) {

@@ -212,3 +212,15 @@ test("the figures are those of the day, the month and the newest wallet balance"
   for (const [name, text] of Object.entries(figures))
     await waitFor(() => expect(screen.getByRole("region", { name }).textContent).toMatch(text));
 });
+
+test("the nodes' roles disappear when they can no longer be read", async () => {
+  let response: unknown = recorded("/admin/v1/health");
+  const { queryClient } = renderPanel(<Overview />, {
+    ...QUIET,
+    "/admin/v1/health": () => response,
+  });
+  await screen.findByText("Leader");
+  response = 503;
+  await act(() => queryClient.invalidateQueries());
+  await waitFor(() => expect(screen.queryByText("Leader")).toBeNull());
+});

@@ -14,7 +14,7 @@ import { Todo } from "./todo";
 export function Overview() {
   const others = useQuery(panelCoinsQuery).data?.coins.filter(({ name }) => name !== coin.name);
   const coins = [coin, ...(others ?? [])];
-  const { cluster, is_cut_off } = useRead("/health").data ?? {};
+  const { cluster, is_cut_off } = useHealth() ?? {};
   return (
     <>
       <PageTitle title={messages.title} />
@@ -31,9 +31,15 @@ export function Overview() {
   );
 }
 
+/** Nothing after a failed request: the cause may be an outage, which the last response denies. */
+function useHealth(coinName = coin.name) {
+  const { data, isError, failureCount } = useRead("/health", { coinName });
+  return isError || failureCount > 0 ? undefined : data;
+}
+
 /** What a coin's miners experience. The to-do list has the causes. */
 function Outage({ of }: { of: Coin }) {
-  const health = useRead("/health", { coinName: of.name }).data;
+  const health = useHealth(of.name);
   if (!health?.is_mining_stopped && !health?.are_payouts_delayed) return null;
   return (
     <Banner tone={health.is_mining_stopped ? "bad" : "warn"}>

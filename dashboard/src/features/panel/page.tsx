@@ -5,15 +5,17 @@ import { useParams } from "@tanstack/react-router";
 import { lazy, type ReactNode, Suspense, useEffect, useState } from "react";
 import { authApi } from "@/api/auth";
 import { ApiError, isMissing } from "@/api/client";
+import { useStaleSince } from "@/api/connection";
 import { useLastError } from "@/api/last-error";
-import { PANEL_KEY, panelCoinsQuery, useRead } from "@/api/panel";
+import { operatorQuery, PANEL_KEY, panelCoinsQuery } from "@/api/panel";
 import { clearPrivateData, PRIVATE } from "@/api/privacy";
 import { useSessionLost } from "@/api/private";
 import { serviceQuery } from "@/api/service";
-import { setPoolTime } from "@/lib/clock";
+import { StreamContext, useStream } from "@/api/stream-context";
 import { coin, loadAdapter, samePageIn, selectCoin, splitPath } from "@/lib/coin";
-import { coins as coinWords } from "@/lib/messages";
+import { coins as coinWords, connection } from "@/lib/messages";
 import { frame as messages } from "@/lib/messages/panel";
+import { formatClock } from "@/lib/time";
 import { Card } from "@/ui/card";
 import { CoinList } from "@/ui/coins";
 import { Warning } from "@/ui/form";
@@ -71,6 +73,7 @@ function WithCoin({ children }: { children: ReactNode }) {
   const { name } = splitPath(location.pathname);
   const query = useQuery({
     queryKey: [...PANEL_KEY, "coin", name],
+    changesWith: "nothing",
     meta: PRIVATE,
     enabled: name !== coin.name,
     queryFn: async () => {
@@ -100,19 +103,25 @@ function WithCoin({ children }: { children: ReactNode }) {
 }
 
 function Inside({ onOut }: { onOut: () => void }) {
-  const query = useRead("/operator");
+  const query = useQuery(operatorQuery);
   const operator = query.data;
   const error = useLastError(query);
-  useEffect(() => {
-    if (operator) setPoolTime(operator.now_ms);
-  }, [operator]);
+  const stream = useStream(operator ? "panel" : null);
+  const staleSince_ms = useStaleSince();
   const isCutOff = error instanceof ApiError && error.code === "not_confirmed";
-  const warning = isCutOff && <Warning>{messages.noMajority}</Warning>;
+  const age = staleSince_ms !== null && connection.dataFrom(formatClock(staleSince_ms));
+  const warning = (isCutOff || age) && (
+    <Warning>
+      {isCutOff ? messages.noMajority : messages.notRefreshed} {age && `${age}.`}
+    </Warning>
+  );
   if (operator) {
     return (
-      <Changes operator={operator}>
-        <Frame warning={warning} onOut={onOut} />
-      </Changes>
+      <StreamContext value={stream}>
+        <Changes key={operator.name} operator={operator}>
+          <Frame warning={warning} onOut={onOut} />
+        </Changes>
+      </StreamContext>
     );
   }
   if (isMissing(error)) return <Outside>{messages.elsewhere}</Outside>;

@@ -90,3 +90,8 @@ test("a node that is cut off offers the other servers, and calls nothing offline
   expect(screen.getAllByText("Unknown")).toHaveLength(2);
   expect(screen.queryByText(/offline|delayed|Mining continues/i)).toBeNull();
 });
+
+test("no node is said to serve miners while none accepts shares", async () => {
+  await open({ ...STOPPED, health: "no_quorum" });
+  expect(screen.queryByText("Serving miners")).toBeNull();
+});

@@ -28,7 +28,12 @@ export default function StatusPage() {
       {isFetched && (
         <Panel title={status.nodes} flush>
           <Loaded query={nodes} skeleton={null}>
-            {({ items, is_cut_off }) => <NodesTable items={items} isCutOff={is_cut_off} />}
+            {({ items, is_cut_off, is_mining_stopped }) => (
+              <NodesTable
+                items={is_mining_stopped ? items.map(notServing) : items}
+                isCutOff={is_cut_off}
+              />
+            )}
           </Loaded>
         </Panel>
       )}
@@ -58,6 +63,9 @@ function Outages({ outages }: { outages: Nodes["outages"] }) {
     </Panel>
   );
 }
+
+/** A node keeps its miners for some seconds, although it can no longer accept their shares. */
+const notServing = (node: Nodes["items"][number]) => ({ ...node, serving: false });
 
 const LOOKS = {
   healthy: { icon: CircleCheck, className: "border-good/35 bg-good/10 text-good" },

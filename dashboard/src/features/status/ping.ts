@@ -8,6 +8,7 @@ const TIMEOUT_MS = 4_000;
 export const pingQuery = (url: string | null) =>
   queryOptions({
     queryKey: ["ping", url],
+    changesWith: ["averages"],
     queryFn:
       url === null
         ? skipToken

@@ -7,6 +7,7 @@ import { Loaded, RowsSkeleton } from "@/ui/panel";
 export default function TermsPage() {
   const query = useQuery({
     queryKey: ["terms"],
+    changesWith: ["branding"],
     queryFn: ({ signal }) => dataOf(client.GET("/api/v1/branding/terms", { signal })),
   });
   return (

@@ -28,7 +28,7 @@ export const errors = {
       "The signature does not match. Sign the exact message with this address’s wallet.",
     session_required: "Prove that you own this address to continue.",
     refused: "The pool rejected this change. Reload the page and check the current values.",
-    not_accepted: "Nothing was changed, because the pool is busy. Try again in a moment.",
+    not_accepted: "Nothing was loaded or changed, because the pool is busy. Try again in a moment.",
     not_confirmed: unavailable,
     outcome_unknown:
       "The pool did not confirm the request, so the outcome is unknown. Wait a moment and check before trying again.",

@@ -13,7 +13,8 @@ export const frame = {
   logOut: "Log out",
   elsewhere: "The admin panel is served at a separate address. Ask the pool owner for it.",
   noMajority:
-    "This node cannot reach a majority of the nodes. Open the admin panel on another node, or run “raftpool status” to diagnose the problem.",
+    "This node cannot reach a majority of the nodes. Run “raftpool status” on it to see which are down. If the others are running, open the admin panel on one of them.",
+  notRefreshed: "A part of this page cannot be refreshed.",
   unknown: "Section not found.",
   cancel: "Cancel",
   reason: "Reason",

@@ -13,7 +13,7 @@ const messages = access.limit;
 
 /** Only the names are needed, and the figures that come with them are costly. */
 function useGroups() {
-  return useQuery({ ...groupsQuery(), refetchInterval: false }).data?.items ?? [];
+  return useQuery(groupsQuery()).data?.items ?? [];
 }
 
 export function LimitField({

@@ -121,6 +121,7 @@ function usePreviewedReset(proof: ResetProof, password: string, reverts: boolean
 const previewQuery = (body: Parameters<typeof previewReset>[0], isWanted: boolean) =>
   queryOptions({
     queryKey: ["reset", body],
+    changesWith: "nothing",
     meta: PRIVATE,
     queryFn: () => previewReset(body),
     // Each request counts as a login attempt.

@@ -25,7 +25,7 @@ const messages = notices.rules;
 /** Overrides of notification kinds for an address, a group or a worker. */
 export function RulesPanel({ kinds, rules }: { kinds: NoticeSwitch[]; rules: NoticeRule[] }) {
   const [isAdding, setAdding] = useState(false);
-  const groups = useQuery({ ...groupsQuery(), refetchInterval: false }).data?.items ?? [];
+  const groups = useQuery(groupsQuery()).data?.items ?? [];
   const first = kinds.find(({ kind }) => kind === "worker_silent");
   const add = useAddresses().length > 0 && (
     <Button onClick={() => setAdding(true)}>{messages.add}</Button>

@@ -12,11 +12,9 @@ import { Empty, Panel } from "@/ui/panel";
 import { PayoutHistory } from "@/ui/pool/payout-history";
 import { byYear, CsvLinks } from "@/widgets/csv-links";
 
-const REFRESH_MS = 30_000;
-
 /** Every payout of an address. Only its owner gets the receipts of payments through a gateway. */
 export function HistoryPanel({ address, isOwned }: { address: string; isOwned: boolean }) {
-  const payouts = useInfiniteQuery({ ...minerPayoutsQuery(address), refetchInterval: REFRESH_MS });
+  const payouts = useInfiniteQuery(minerPayoutsQuery(address));
   const receipts = useInfiniteQuery({ ...salesQuery(address), enabled: isOwned });
   const sales = useInfiniteQuery({ ...minerSalesQuery(address), enabled: !isOwned });
   return (

@@ -171,12 +171,12 @@ function SecureForm({ methods }: { methods: Methods }) {
 function usePreview(remove: string[]) {
   return useQuery({
     queryKey: ["account", "securing", remove],
+    changesWith: "nothing",
     meta: PRIVATE,
     queryFn: () => previewSecuring(remove),
     placeholderData: keepPreviousData,
     // A repeated request could ask for the password again.
     staleTime: Infinity,
-    refetchInterval: false,
     retry: false,
     gcTime: 0,
   });

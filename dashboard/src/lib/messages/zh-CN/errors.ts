@@ -41,7 +41,7 @@ export const errors = {
     second_factor_required: "请输入双重验证码，或使用通行密钥。",
     step_up_required: "请先验证身份。",
     forbidden: "您没有执行此操作的权限。",
-    other_account: "此浏览器已登录另一个账户，因此未作任何更改。请刷新页面。",
+    other_account: "此浏览器已登录另一个账户，因此未加载或更改任何内容。请刷新页面。",
     gateway_unavailable: "支付服务商暂不可用，请稍后重试。",
     onboarding_incomplete: "请先填完支付服务商的表单。",
   },
