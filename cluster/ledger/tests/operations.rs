@@ -31,7 +31,7 @@ fn applies(cluster: &MemoryCluster, command: Command) -> bool {
     cluster.propose_now(command).unwrap().outcome == Outcome::Done
 }
 
-fn reserve_atomic(cluster: &MemoryCluster) -> u64 {
+fn reserve_atomic(cluster: &MemoryCluster) -> u128 {
     LedgerView::new(&cluster.state()).accounts().unwrap().reserve_atomic
 }
 
