@@ -27,7 +27,7 @@ const NOTIFICATIONS_MAX: usize = 5;
 
 /// The figures of a miner that change with every share or block. A `miner` event or a timer of the
 /// page follows them. Only whether they are null is part of the digest.
-const MOVING_FIGURES: [&str; 17] = [
+const MOVING_FIGURES: [&str; 18] = [
     "/balance_atomic",
     "/earned_atomic",
     "/estimated_day_atomic",
@@ -40,6 +40,7 @@ const MOVING_FIGURES: [&str; 17] = [
     "/luck",
     "/round_effort",
     "/shares",
+    "/waiting/payable_atomic",
     "/window_share",
     "/work",
     "/workers/hashrate",
