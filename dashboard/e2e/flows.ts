@@ -10,6 +10,7 @@ import { failoverTests } from "./failover.mjs";
 import { fiatTests } from "./fiat.mjs";
 import { financeTests } from "./finance.mjs";
 import { firstShareTests } from "./first-share.mjs";
+import { followingTests } from "./following.mjs";
 import { gatewayTests } from "./gateways.mjs";
 import { incentiveTests } from "./incentives.mjs";
 import { invitationTests } from "./invitations.mjs";
@@ -76,5 +77,6 @@ export const GROUPS: Record<string, Group> = {
   undo: { flows: { undo: undoTests }, startsPool: true },
   confirmations: { flows: { confirmations: confirmationTests }, startsPool: true },
   support: { flows: { support: supportTests }, startsPool: true },
+  following: { flows: { following: followingTests }, startsPool: true },
   "other-browsers": { flows: { "other-browsers": otherBrowserTests }, isOptional: true },
 };

@@ -1,9 +1,20 @@
 // A real pool for browser tests: `raftpool demo` with its simulated network, three nodes and
 // miners, on free ports and in its own directory.
 import { execFile, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import {
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { request as httpRequest } from "node:http";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 
 /** Only ends a hung wait. Every wait has this deadline, and no test sets its own. */
 export const DEADLINE_MS = 180_000;
@@ -96,7 +107,15 @@ export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
   const operatorFile = join(directory, "operator.json");
   const isServing = (id) => (addresses(id)?.stratum.length ?? 0) > 0;
   const ended = new Promise((resolve) => child.once("exit", resolve));
+  let resting = [];
+  /** Suspends or resumes the miners, and the demo itself, which mines Monero and restarts nodes. */
+  const setMining = (isMining) => {
+    if (!isMining) resting = [child.pid, ...minersOf(child.pid)];
+    for (const pid of resting) process.kill(pid, isMining ? "SIGCONT" : "SIGSTOP");
+    if (isMining) resting = [];
+  };
   const stop = async () => {
+    setMining(true);
     child.kill("SIGINT");
     const timer = setTimeout(() => child.kill("SIGKILL"), DEADLINE_MS);
     await ended;
@@ -120,6 +139,8 @@ export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
     areReady: async (ids) =>
       (await Promise.all(ids.map(addresses).map((node) => node && isReady(node)))).every(Boolean),
     run,
+    admin: (path, body) => requestAdmin(join(directory, "node-1"), path, body),
+    setMining,
     stratum: (id) => addresses(id).stratum[0],
     /** Calls the simulated network's control interface. */
     control: (call, body = {}) => post(`${network().control}/control/${call}`, body),
@@ -170,6 +191,25 @@ export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
     },
     stop,
   };
+}
+
+function minersOf(pid) {
+  const read = (file) => readFileSync(file, "utf8");
+  const children = globSync(`/proc/${pid}/task/*/children`).flatMap(
+    (file) => read(file).match(/\d+/g) ?? [],
+  );
+  return children.filter((id) => read(`/proc/${id}/cmdline`).includes("\0miner\0")).map(Number);
+}
+
+/** Sends a read, or a change if it has a body, to a node's admin socket. Null means a rejection. */
+async function requestAdmin(directory, path, body) {
+  const [socketPath] = globSync(join(directory, "**/admin.sock"));
+  const headers = { "content-type": "application/json" };
+  const sent = httpRequest({ socketPath, path, ...(body && { method: "POST", headers }) });
+  sent.end(body && JSON.stringify({ author: "test", ...body }));
+  const [response] = await once(sent, "response", { signal: AbortSignal.timeout(DEADLINE_MS) });
+  const content = await text(response);
+  return response.statusCode < 300 ? JSON.parse(content || "{}") : null;
 }
 
 /** Adds other miners' blocks. A block is stable below 24 more, which otherwise takes 48 seconds. */

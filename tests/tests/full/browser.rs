@@ -55,6 +55,11 @@ fn a_support_desk_serves_xelis_and_monero_in_chromium() -> Result<()> {
 }
 
 #[test]
+fn open_pages_of_xelis_and_monero_follow_every_change_in_chromium() -> Result<()> {
+    run_group("following")
+}
+
+#[test]
 fn a_short_flow_works_in_webkit_and_firefox() -> Result<()> {
     run_group("other-browsers")
 }

@@ -214,7 +214,7 @@ test("the figures are those of the day, the month and the newest wallet balance"
 });
 
 test("the nodes' roles disappear when they can no longer be read", async () => {
-  let response: unknown = recorded("/admin/v1/health");
+  let response: unknown = { ...HEALTH, cluster: { nodes: [{ id: 1, role: "leader" }] } };
   const { queryClient } = renderPanel(<Overview />, {
     ...QUIET,
     "/admin/v1/health": () => response,

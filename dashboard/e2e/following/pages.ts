@@ -1,0 +1,53 @@
+// Keeps pages open, and compares each with a fresh load of it.
+
+import type { Page } from "playwright-core";
+
+/** What time alone changes: durations, moving averages and estimates, and the chain's height. */
+const CLOCKS = [
+  /[\d.,]+\s*[kMGT]?H\/s/g,
+  /(in |about |under |less than )*([\d.,]+\s(ms|s|min|h|d|days?)\b\s?)+(ago)?/g,
+  /\b\d\d:\d\d(:\d\d)?\b/g,
+  /(?<=Height\s+)[\d,]+/gi,
+];
+
+/** Runs in the page. */
+function textOfPage(): string {
+  const times = [...document.querySelectorAll<HTMLElement>("time, [aria-live].sr-only")];
+  for (const time of times) time.style.display = "none";
+  const text = document.body.innerText;
+  for (const time of times) time.style.display = "";
+  return text;
+}
+
+async function linesOf(page: Page): Promise<string[]> {
+  const text = await page.evaluate(textOfPage);
+  const masked = CLOCKS.reduce((rest, clock) => rest.replace(clock, "~"), text);
+  return masked.split("\n").flatMap((line) => line.replace(/\s+/g, " ").trim() || []);
+}
+
+export async function load(page: Page, url: string): Promise<void> {
+  await page.goto(url);
+  await page.waitForFunction(
+    () => document.querySelector("main h1, main h2") && !document.querySelector("main .skeleton"),
+  );
+}
+
+/** Returns the lines in which an open page differs from a fresh load, or null if it does not. */
+export async function difference(open: Page): Promise<string | null> {
+  const fresh = await open.context().newPage();
+  try {
+    await load(fresh, open.url());
+    let [shown, wanted] = [[""], [""]];
+    // A part without a placeholder may still be loading.
+    for (const pause_ms of [0, 300, 1_000]) {
+      await fresh.waitForTimeout(pause_ms);
+      [shown, wanted] = await Promise.all([linesOf(open), linesOf(fresh)]);
+      if (shown.join("\n") === wanted.join("\n")) return null;
+    }
+    const only = (lines: string[], others: string[]) => lines.filter((it) => !others.includes(it));
+    const lines = { open: only(shown, wanted), fresh: only(wanted, shown) };
+    return `${open.url()}: ${JSON.stringify(lines)}`;
+  } finally {
+    await fresh.close();
+  }
+}
