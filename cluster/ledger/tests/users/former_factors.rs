@@ -2,7 +2,7 @@
 
 use raftpool_base::time::HOUR_MS;
 use raftpool_ledger::users::DELAY_MS;
-use raftpool_ledger::{COMMAND_VERSION, Rule};
+use raftpool_ledger::{COMMAND_VERSION, Rule, version_needed};
 
 use super::fixture::*;
 use super::recovery::Factor::{App, Code, Passkey};
@@ -85,8 +85,7 @@ fn intruder_cannot_clear_the_delay_after_wrong_codes() {
 
 #[test]
 fn ending_requires_its_version_and_a_recent_login() {
-    let mut ledger = replaced(App("old"), App("new"), Rule::EndedFormerFactors.version() - 1);
-    assert!(!ledger.try_apply(end(Some(Code("old").proof(&ledger)))));
+    assert_eq!(version_needed(&end(None)), Rule::EndedFormerFactors.version());
     let mut ledger = replaced(App("old"), App("new"), COMMAND_VERSION);
     ledger.advance(HOUR_MS);
     ledger.assert_rejected(end(Some(Code("old").proof(&ledger))), StepUpNeeded);
