@@ -102,8 +102,8 @@ async function settle(pool) {
 
 async function openPages(fixture, open) {
   const { pool, balancer } = fixture;
-  const miners = () => listOf(pool, "/coins/monero/miners");
-  const carol = await until("a Monero miner", async () => (await miners())[0]?.address);
+  const miners = () => pool.admin(`${ADMIN}/coins/monero/miners`);
+  const carol = await until("a Monero miner", async () => (await miners())?.items[0]?.address);
   await until("a share", async () => (await listOf(pool, `/miners/${ALICE}/workers`)).length > 1);
   await mine(pool);
   await settle(pool);
