@@ -65,8 +65,8 @@ pub struct DevnetArgs {
     /// How far a new chain's topoheight is above its height; the daemon reports the gap as pruned
     #[arg(long, value_name = "BLOCKS", default_value_t = 0)]
     topoheight_gap: u32,
-    /// Response format of the daemon and wallet: that of release 1.23, that of later development
-    /// versions, or one with every error message replaced and most error kinds removed
+    /// Response format of the daemon and wallet: that of release 1.25, or one with every error
+    /// message replaced and most error kinds removed
     #[arg(long, default_value_t, value_parser = dialect(), ignore_case = true)]
     dialect: Dialect,
     /// Username for the wallet's RPC server

@@ -252,10 +252,9 @@ struct RpcError {
     message: String,
 }
 
-/// Parses a network name from a daemon or wallet. Older versions capitalize it.
+/// Parses a network name from a daemon or wallet.
 pub(crate) fn read_network(name: String) -> Result<Network, String> {
-    let network = name.to_ascii_lowercase().parse::<Network>();
-    network.map_err(|unknown| unknown.to_string())
+    name.parse::<Network>().map_err(|unknown| unknown.to_string())
 }
 
 /// Truncates untrusted text and replaces its control characters, for errors and logs.

@@ -53,7 +53,7 @@ impl WalletClient {
         })
     }
 
-    /// Returns the wallet's release and commit, such as `1.23.0-8a75b219`.
+    /// Returns the wallet's release and commit, such as `1.25.0-db59b5c2`.
     ///
     /// # Errors
     ///

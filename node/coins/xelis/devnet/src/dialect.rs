@@ -21,32 +21,28 @@ const STABLE_KINDS: [&str; 3] =
 /// The wording of daemon and wallet responses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum Dialect {
-    /// Release 1.23.0.
+    /// Release 1.25.0.
     #[default]
-    #[serde(rename = "1.23")]
-    V1_23,
-    /// The development version after 1.23.0, as of July 2026.
-    #[serde(rename = "after-1.23")]
-    After1_23,
-    /// Like `After1_23`, but replaces every error message and drops every error kind that is not
+    #[serde(rename = "1.25")]
+    V1_25,
+    /// Like `V1_25`, but replaces every error message and drops every error kind that is not
     /// guaranteed.
     #[serde(rename = "other-words")]
     OtherWords,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown dialect `{0}`: expected 1.23, after-1.23 or other-words")]
+#[error("unknown dialect `{0}`: expected 1.25 or other-words")]
 pub struct UnknownDialect(String);
 
 impl Dialect {
-    pub const ALL: [Self; 3] = [Self::V1_23, Self::After1_23, Self::OtherWords];
+    pub const ALL: [Self; 2] = [Self::V1_25, Self::OtherWords];
 
     /// Returns the name used in options and the control interface.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
-            Self::V1_23 => "1.23",
-            Self::After1_23 => "after-1.23",
+            Self::V1_25 => "1.25",
             Self::OtherWords => "other-words",
         }
     }
@@ -54,19 +50,8 @@ impl Dialect {
     /// Returns the version that daemons and wallets report.
     pub(crate) fn version(self) -> &'static str {
         match self {
-            Self::V1_23 => "1.23.0-8a75b219",
-            Self::After1_23 => "1.23.0-ba7e020f",
+            Self::V1_25 => "1.25.0-db59b5c2",
             Self::OtherWords => "2.0.0-00000000",
-        }
-    }
-
-    /// Returns the error for an executor lookup of an unexecuted transaction.
-    pub(crate) fn not_executed(self) -> RpcError {
-        match self {
-            Self::V1_23 => RpcError::not_found_on_disk(),
-            Self::After1_23 | Self::OtherWords => {
-                RpcError::unspecified("Transaction not found in any block")
-            }
         }
     }
 
@@ -127,6 +112,6 @@ mod tests {
         let unknown = reword(RpcError::invalid_params("block not found"));
         assert_eq!((unknown.code, &*unknown.kind), (-32_602, "INVALID_PARAMS"));
         let plain = RpcError::named("INVALID_NONCE", "got 0 expected 1");
-        assert_eq!(Dialect::After1_23.reword(plain.clone()), plain);
+        assert_eq!(Dialect::V1_25.reword(plain.clone()), plain);
     }
 }

@@ -244,14 +244,11 @@ async fn dialects_differ_in_messages_but_not_in_codes() {
     fund_both(&devnet);
     let sent = pay(&devnet, 0, None).await;
     let plain = error_responses(&devnet, &sent).await;
-    assert_eq!(plain[0]["kind"], "NOT_FOUND_ON_DISK");
-    control(&devnet, "dialect", json!({ "dialect": "after-1.23" })).await;
-    let later = error_responses(&devnet, &sent).await;
-    assert_eq!(later[0]["message"], "Transaction not found in any block");
+    assert_eq!(plain[0]["message"], "Transaction not found in any block");
     control(&devnet, "dialect", json!({ "dialect": "other-words" })).await;
     let other = error_responses(&devnet, &sent).await;
-    for ((plain, later), other) in plain.iter().zip(&later).zip(&other) {
-        assert_eq!((&plain["code"], &plain["code"]), (&later["code"], &other["code"]));
+    for (plain, other) in plain.iter().zip(&other) {
+        assert_eq!(plain["code"], other["code"]);
         assert_ne!(plain["message"], other["message"]);
         assert_eq!(other["message"], "Declined");
     }

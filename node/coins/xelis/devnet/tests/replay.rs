@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use crate::common::*;
 use raftpool_xelis_chain::{BlockHeader, MinerWork};
-use raftpool_xelis_devnet::{Devnet, Dialect};
+use raftpool_xelis_devnet::Devnet;
 use serde_json::{Value, json};
 
 /// Fields that vary between runs or are not simulated.
@@ -44,10 +44,9 @@ struct Replay {
 }
 
 impl Replay {
-    async fn new(difficulty: u128, values: ValueCheck, dialect: Dialect) -> Self {
+    async fn new(difficulty: u128, values: ValueCheck) -> Self {
         let mut config = config(difficulty);
         config.p2p_peers = None;
-        config.dialect = dialect;
         let devnet = start(config).await;
         let names = HashMap::from([(POOL.to_owned(), devnet.control().wallet_address())]);
         Self { devnet, values, names, templates: Vec::new() }
@@ -230,7 +229,7 @@ fn sorted(list: &[Value]) -> Vec<Value> {
 
 #[tokio::test]
 async fn daemon_responses_match_recording() {
-    let mut replay = Replay::new(10_000, ValueCheck::Exact, Dialect::V1_23).await;
+    let mut replay = Replay::new(10_000, ValueCheck::Exact).await;
     replay.grow_to(8);
     for (index, line) in recorded("daemon-rpc.jsonl").iter().enumerate() {
         replay.play(index + 1, line).await;
@@ -242,7 +241,7 @@ async fn payout_responses_match_recording() {
     // The lines at which the recorded chain's length changed, with its topoheight.
     let lengths = [(1, 44), (26, 45), (34, 71), (68, 72), (74, 71), (77, 72), (78, 73), (82, 101)];
     let later = [("amount zero", 102), ("ends", 128)];
-    let mut replay = Replay::new(10_000, ValueCheck::Exact, Dialect::V1_23).await;
+    let mut replay = Replay::new(10_000, ValueCheck::Exact).await;
     for (index, line) in recorded("payout.jsonl").iter().enumerate() {
         let number = index + 1;
         if let Some((_, topoheight)) = lengths.iter().find(|(at, _)| *at == number) {
@@ -264,8 +263,8 @@ async fn payout_responses_match_recording() {
 
 #[tokio::test]
 async fn competing_and_late_blocks_match_recording() {
-    let mut replay = Replay::new(1, ValueCheck::Ignored, Dialect::V1_23).await;
-    replay.grow_to(129);
+    let mut replay = Replay::new(1, ValueCheck::Ignored).await;
+    replay.grow_to(29);
     let blocks_before = [
         ("template merging the tips", 0),
         ("after a block that merges", 1),
@@ -310,10 +309,10 @@ async fn pay_25_times(devnet: &Devnet) {
 }
 
 #[tokio::test]
-async fn after_1_23_dialect_matches_recording() {
-    let mut replay = Replay::new(1, ValueCheck::Identifiers, Dialect::After1_23).await;
+async fn wallet_history_matches_recording() {
+    let mut replay = Replay::new(1, ValueCheck::Identifiers).await;
     pay_25_times(&replay.devnet).await;
-    let lines = recorded("after-1.23.jsonl");
+    let lines = recorded("history.jsonl");
     let own = replay.devnet.control().wallet_address();
     let pool = &lines[7]["request"]["params"]["address"];
     replay.names.insert(pool.as_str().unwrap().to_owned(), own);

@@ -19,7 +19,7 @@ use super::{network_of, peers_needed};
 
 /// Maximum number of blocks by which the wallet may lag the daemons.
 const BEHIND_MAX: u64 = 10;
-const TESTED: TestedVersions = TestedVersions { oldest: "1.23.0", newest: "1.23.0" };
+const TESTED: TestedVersions = TestedVersions { oldest: "1.25.0", newest: "1.25.0" };
 
 pub(super) async fn diagnose(config: &ChainConfig, now_ms: fn() -> u64) -> Vec<Finding> {
     let (network, address) = match pool(config) {

@@ -45,10 +45,6 @@ async fn fork_schedule_is_read() -> anyhow::Result<()> {
 #[tokio::test]
 async fn info_is_read_and_the_network_checked() -> anyhow::Result<()> {
     let recorded = exchange("daemon", "get_info", "");
-    let mut older = recorded.clone();
-    older.response["result"]["network"] = json!("Devnet");
-    let (_endpoint, client) = replay(&[&older]).await;
-    assert_eq!(client.info().await?.network, Network::Devnet);
     let (endpoint, client) = replay(&[&recorded, &recorded]).await;
     let info = client.info().await?;
     assert_eq!(info.network, Network::Devnet);

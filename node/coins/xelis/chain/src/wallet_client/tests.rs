@@ -66,15 +66,6 @@ async fn recorded_wallet_state_is_read_with_authentication() -> anyhow::Result<(
 }
 
 #[tokio::test]
-async fn capitalized_network_name_of_older_wallet_is_accepted() -> anyhow::Result<()> {
-    let mut network = any("get_network");
-    network.response["result"] = json!("Devnet");
-    let (_endpoint, client) = replay(vec![network, any("get_address")]).await;
-    assert_eq!(client.address().await?, POOL);
-    Ok(())
-}
-
-#[tokio::test]
 async fn recorded_history_yields_nonce_fee_and_amount() -> anyhow::Result<()> {
     let end = Exchange::synthetic("list_transactions", json!({"jsonrpc": "2.0", "result": []}));
     let (_endpoint, client) = replay(vec![any("list_transactions"), end]).await;

@@ -15,7 +15,7 @@
 //! | `drop_mempool`, `clear_faults` | none |
 //! | `fault` | the fields of [`Fault`] |
 //! | `auto_mine` | `every_ms` (`null` stops), `ahead_ms` of its miner's clock, `difficulty` |
-//! | `dialect` | `dialect` ("1.23", "after-1.23" or "other-words"), `daemon` (all, and the wallets, without) |
+//! | `dialect` | `dialect` ("1.25" or "other-words"), `daemon` (all, and the wallets, without) |
 //! | `peers` | `daemon` (from 0), `count`: without any it is cut off and does not know |
 //! | `traffic` | `once_bytes` in the next block, `random_bytes_max` in every block: they move the base fee |
 //! | `blocks_ask` | `per_kib_atomic`: the lowest base fee |

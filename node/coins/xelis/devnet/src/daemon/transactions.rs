@@ -71,7 +71,7 @@ impl Daemon {
         let block = chain
             .executor_of(&read_hash(text)?)
             .and_then(|block| chain.block(&block))
-            .ok_or_else(|| self.dialect().not_executed())?;
+            .ok_or_else(|| RpcError::unspecified("Transaction not found in any block"))?;
         Ok(json!({
             "block_hash": block.hash,
             "block_timestamp": block.header.timestamp_ms,

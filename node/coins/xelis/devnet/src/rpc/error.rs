@@ -73,10 +73,6 @@ impl RpcError {
         Self::named(UNSPECIFIED, message)
     }
 
-    pub(crate) fn not_found_on_disk() -> Self {
-        Self::named("NOT_FOUND_ON_DISK", "Data not found on disk: load data")
-    }
-
     /// Returns the complete response, worded for `dialect`.
     pub(crate) fn into_json(self, id: &Value, dialect: Dialect) -> Value {
         let Self { code, kind, message } = dialect.reword(self);
