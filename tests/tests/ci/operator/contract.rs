@@ -125,6 +125,7 @@ impl Case {
             "query" => run(&[])?.expect_result(0..=0),
             "check" => run(&[])?.expect_result(0..=2),
             "rejected" => run(&[])?.expect_error(1),
+            "invalid" => run(&[])?.expect_error(USAGE),
             "action" => run(&[])?.expect_change(true),
             "settled" => run(&[])?.expect_change(false),
             "change" => {
