@@ -8,7 +8,9 @@ cd "$(dirname "$0")/../.."
 # The hosts run binaries that are built here, so their C library must not be older.
 suite=trixie
 if grep -qx VERSION_CODENAME=bookworm /etc/os-release; then suite=bookworm; fi
-packages=systemd,systemd-sysv,dbus,sudo,curl,iproute2,procps,ca-certificates,adduser,openssl,ansible-core,python3-apt
+packages=systemd,systemd-sysv,dbus,sudo,curl,iproute2,procps,ca-certificates,adduser,openssl
+# debootstrap does not resolve the virtual package that the last one provides.
+packages+=,ansible-core,python3-apt,python3-cffi-backend
 root=${RAFTPOOL_CACHE:-$HOME/.cache/raftpool}/debian-$suite-$(sha256sum <<<"$packages" | cut -c1-16)
 
 # Tests that need the directory start at the same time.
