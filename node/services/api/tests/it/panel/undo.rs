@@ -118,7 +118,7 @@ async fn every_view_says_that_a_credit_waits_until_somebody_else_confirms_it() -
     assert_eq!((&listed["entry"]["index"], &listed["text"]), (&index, &json!(what)));
     let until_ms = listed["entry"]["time_ms"].as_u64().map(|time_ms| time_ms + 48 * 3_600_000);
     let page = format!("/api/v1/miners/{NEWCOMER}");
-    let waiting = json!({"amount_atomic": "9000", "until_ms": until_ms});
+    let waiting = json!({"amount_atomic": "9000", "until_ms": until_ms, "payable_atomic": "0"});
     assert_eq!(fixture.pool.json(&page).await?["waiting"], waiting);
     let next = fixture.read(&format!("/miners/{NEWCOMER}")).await?["funds"]["next_payout"].take();
     assert!(next.to_string().contains("credited in the panel waits for another 2 days"), "{next}");
