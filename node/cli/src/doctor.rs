@@ -56,7 +56,6 @@ pub(crate) async fn examine(config: &Config, client: &AdminClient) -> Vec<Findin
         findings.push(Finding::problem(&mode.key, mode.problem, mode.advice));
     }
     findings.extend(names::examine(config, client).await);
-    findings.extend(identity::examine(config, client, node.is_running).await);
     let mut configured = accounts::examine(&config.raw);
     configured.extend(accounts::examine_bot(&config.raw).await);
     configured.extend(gateways::examine(&config.raw).await);
@@ -69,6 +68,7 @@ pub(crate) async fn examine(config: &Config, client: &AdminClient) -> Vec<Findin
         configured.iter_mut().for_each(withhold_confirmation);
     }
     findings.extend(configured);
+    findings.extend(identity::examine(config, client, node.is_running).await);
     if node.is_running {
         findings.extend(members::examine(client).await);
         findings.extend(public_ports::examine(config, client).await);
