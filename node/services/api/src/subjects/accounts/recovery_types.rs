@@ -89,8 +89,7 @@ pub struct SecuringEffects {
     /// Whether no channel is notified afterwards when a worker goes offline.
     pub are_alerts_off: bool,
     /// Replaces the accepted code or passkey in the reset, for as long as its link or signature is
-    /// valid. Present only in the preview of a reset with an authenticator app or a passkey.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// valid. Null except in the preview of a reset with an authenticator app or a passkey.
     pub receipt: Option<String>,
 }
 
