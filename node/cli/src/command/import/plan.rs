@@ -1,6 +1,6 @@
 //! Computes the changes of an import, and checks them against the ledger and the wallet.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::fmt::Write;
 
 use anyhow::ensure;
@@ -26,6 +26,8 @@ pub(super) struct Plan {
     pub(super) new: Vec<Balance>,
     /// Number of addresses that are already in the desired state.
     unchanged: usize,
+    /// The addresses of `new` whose opening balance in the ledger is zero.
+    zeroed: HashSet<String>,
     /// Balances that were already imported with a different amount, each with that amount.
     conflicts: Vec<(Balance, u64)>,
     /// Balances that the wallet may already have paid.
@@ -57,8 +59,12 @@ impl Plan {
                 }
                 (true, None) => self.unchanged += 1,
                 (false, Some(known)) if known == balance.amount_atomic => self.unchanged += 1,
+                (false, None) => self.new.push(balance.clone()),
                 // Zero is left by an undo, or by a balance that was skipped.
-                (false, None | Some(0)) => self.new.push(balance.clone()),
+                (false, Some(0)) => {
+                    self.zeroed.insert(balance.address.clone());
+                    self.new.push(balance.clone());
+                }
                 (false, Some(known)) => self.conflicts.push((balance.clone(), known)),
             }
         }
@@ -102,6 +108,10 @@ impl Plan {
                 Some(AlreadyPaid::Import) | None => {}
             }
         }
+        // Skipping a balance again changes nothing.
+        let planned = self.new.len();
+        self.new.retain(|it| it.amount_atomic > 0 || !self.zeroed.contains(&it.address));
+        self.unchanged += planned - self.new.len();
         if decision == Some(AlreadyPaid::Deduct) {
             // A repeated command finds the reduced amounts in the ledger.
             let count = self.conflicts.len();
