@@ -312,7 +312,8 @@ async fn full_node_does_not_blame_the_visitors_own_streams() -> anyhow::Result<(
 async fn stream_watches_four_miners_with_the_longest_addresses() -> anyhow::Result<()> {
     let pool = TestPool::filled().await?;
     let addresses = ["a", "b", "c", "d"].map(|letter| letter.repeat(ADDRESS_BYTES_MAX));
-    let topics = format!("pool,blocks,payouts,nodes,miner:{}", addresses.join(",miner:"));
+    let others = format!("pool,blocks,payouts,nodes,subjects,account:{}", "0".repeat(64));
+    let topics = format!("{others},miner:{}", addresses.join(",miner:"));
     let mut client = Client::open(&pool, &topics, None).await?;
     for address in addresses {
         let events = client.until("miner").await?;

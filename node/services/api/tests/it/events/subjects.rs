@@ -22,6 +22,14 @@ async fn until_changed(client: &mut Client, wanted: &[&str]) -> Result<Vec<Strin
     Ok(seen)
 }
 
+/// Reads up to a new share, because a stream may repeat the subjects with which it has opened.
+async fn skip_repetitions(pool: &TestPool, client: &mut Client) -> Result<()> {
+    pool.credit(BOB, "rig", 500)?;
+    let index = pool.json("/api/v1/pool").await?["index"].as_u64();
+    while client.until("pool").await?.pop().and_then(|it| it.data["index"].as_u64()) < index {}
+    Ok(())
+}
+
 async fn topic_of(browser: &Browser) -> Result<String> {
     browser.get("/api/v1/account").await?.text("event_topic")
 }
@@ -33,11 +41,13 @@ async fn stream_names_what_has_changed_and_nothing_private() -> Result<()> {
     let browser = pool.register("farm").await?;
     browser.follow(ALICE).await?;
     let (of_miner, of_account) = (format!("miner:{ALICE}"), topic_of(&browser).await?);
-    let mut public = Client::open(&pool, &format!("subjects,{of_miner}"), None).await?;
-    let mut own = Client::open(&pool, &format!("subjects,{of_account}"), None).await?;
+    let mut public = Client::open(&pool, &format!("pool,subjects,{of_miner}"), None).await?;
+    let mut own = Client::open(&pool, &format!("pool,subjects,{of_account}"), None).await?;
     // The miner is compared last.
     until_changed(&mut public, &["miner"]).await?;
     until_changed(&mut own, &["account", "miner"]).await?;
+    skip_repetitions(&pool, &mut public).await?;
+    skip_repetitions(&pool, &mut own).await?;
 
     pool.clock.advance(1);
     pool.credit(BOB, "rig", 500)?;
@@ -57,8 +67,9 @@ async fn pause_and_closure_reach_open_and_new_streams() -> Result<()> {
     let pool = TestPool::empty().await?;
     pool.set_up()?;
     pool.propose(finalize_version(1))?;
-    let mut client = Client::open(&pool, "subjects", None).await?;
+    let mut client = Client::open(&pool, "pool,subjects", None).await?;
     until_changed(&mut client, &["branding", "coins", "incidents", "settings"]).await?;
+    skip_repetitions(&pool, &mut client).await?;
     pool.propose(set_paused(true, "a fork"))?;
     let paused = ["incidents", "settings"];
     assert_eq!(until_changed(&mut client, &paused).await?, paused);
