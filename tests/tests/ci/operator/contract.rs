@@ -39,7 +39,7 @@ async fn every_command_keeps_the_contract() -> Result<()> {
     pool.node.connect_miner(MINERS[0], "rig", "x").await?.submit_and_wait(1).await?;
     pool.network.fund_wallet(10_000_000_000).await?;
     pool.network.produce_blocks(30).await?;
-    let deposit = ["--from=deposits", "--to=fees_pplns", "--amount=50 XEL", "--reason=test"];
+    let deposit = ["--from=deposits", "--to=reserve", "--amount=50 XEL", "--reason=test"];
     pool.node.retry_cli(&["pool", "move"], &deposit).await?;
     let directory = pool.directory();
     write_files(directory, &std::fs::read_to_string(pool.config_file())?)?;
