@@ -1,5 +1,6 @@
 //! `raftpool price`
 
+use std::path::Path;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
@@ -88,14 +89,11 @@ pub(super) async fn execute(command: &PriceCommand, option: &CoinOption) -> anyh
 }
 
 async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<Report> {
-    let config = Config::load_without_secrets(&args.node.config, environment()?)?;
-    let client = AdminClient::new(&config, &args.node.config)?;
-    let client = client.select(option, Access::Financial).await?;
-    // The coin may be missing from this node's configuration.
-    let configured = config.coin(Some(&client.coin().name)).ok();
-    let configured = configured.and_then(|coin| Some(coin.sections.price?.currency));
-    let currency = args.currency.clone().or(configured);
-    let currency = currency.unwrap_or_else(PriceSection::default_currency);
+    let client = args.node.coin_client(option, Access::Financial).await?;
+    let currency = match &args.currency {
+        Some(currency) => currency.clone(),
+        None => configured_currency(&args.node.config, &client.coin().name)?,
+    };
     let lifetime_ms = u64::try_from(args.lifetime.as_millis()).unwrap_or(u64::MAX);
     let (price_nano, set_at_ms) = (args.price.into(), now_ms());
     let expires_at_ms = set_at_ms.saturating_add(lifetime_ms);
@@ -108,6 +106,13 @@ async fn set(args: &SetArgs, option: &CoinOption) -> anyhow::Result<Report> {
     let change = PriceChange::Set { currency, price_nano, lifetime_ms, is_confirmed: args.confirm };
     let index = send(&client, args.reason.text("price set"), change).await?;
     Ok(Report::changed(format!("set the price to {price}"), details).with_field("index", index))
+}
+
+fn configured_currency(config_file: &Path, coin: &str) -> anyhow::Result<String> {
+    let config = Config::load_without_secrets(config_file, environment()?)?;
+    // The coin may be missing from this node's configuration.
+    let section = config.coin(Some(coin)).ok().and_then(|coin| coin.sections.price);
+    Ok(section.map_or_else(PriceSection::default_currency, |section| section.currency))
 }
 
 /// The expiry must match too, or a job that renews the price would let it lapse.
