@@ -146,7 +146,8 @@ test("a deletion lists what ends, and names the account that the window shows", 
     [`DELETE ${API}`]: problem(403, "other_account", ""),
   });
   await requestDeletion();
-  await screen.findByText(/^PayPal payouts end/);
+  const effects = await screen.findByText(/^PayPal payouts end/);
+  expect(effects.closest("dialog")?.textContent).toMatch(/referral code.*commissions.*are paid/);
   await screen.findByText(errors.codes.other_account);
   const [, init] = vi.mocked(fetch).mock.calls.find(([, it]) => it?.method === "DELETE") ?? [];
   expect(new Headers(init?.headers).get("x-raftpool-account")).toBe("farm");

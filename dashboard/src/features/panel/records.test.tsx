@@ -23,10 +23,12 @@ test("a payout that was approved once and then rejected is neither approved nor 
     approved_by: "ada",
   };
   const items = [
+    { ...payout, id: 3, status: "released", is_rejected: false, stopped_by: null },
     { ...payout, id: 2, status: "released", is_rejected: true, stopped_by: "bea" },
     { ...payout, id: 1, status: "confirmed", is_rejected: false, stopped_by: null },
   ];
   renderPanel(<Payouts />, { "/admin/v1/status": RUNNING, "/admin/v1/payouts": { items } });
+  expect(await rowWith("Payout 3")).toContain("Cancelled by the pool");
   expect(await rowWith("Payout 2")).toMatch(/^Payout 2RejectedRejected by bea1Not sent/);
   expect(await rowWith("Payout 1")).toMatch(/^Payout 1ConfirmedApproved by ada1210/);
 });

@@ -110,6 +110,7 @@ test("an unsubscribe link takes effect only with its button", async () => {
   const posts = () => requests.filter(({ method }) => method === "POST").map(({ path }) => path);
   renderPage(<UnsubscribePage />, "/#abc");
   await screen.findByText("Unsubscribe");
+  screen.getByText(/will receive only security alerts/);
   expect(posts()).toEqual([]);
   await press("Unsubscribe");
   await screen.findByText("You are unsubscribed");
