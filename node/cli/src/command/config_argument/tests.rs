@@ -34,6 +34,7 @@ fn sample(arg: &Arg) -> String {
         "to" => "paid",
         "backup" => BACKUP,
         "address" | "target" => "xel:a",
+        "amount" | "credit" => "7XEL",
         _ => "7",
     };
     choice.unwrap_or(sample.to_owned())
