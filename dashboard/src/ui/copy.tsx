@@ -1,5 +1,5 @@
 import { Check, Copy } from "lucide-react";
-import { useEffect, useState } from "react";
+import { Fragment, useEffect, useState } from "react";
 import { common } from "@/lib/messages";
 import { cx } from "./cx";
 
@@ -115,14 +115,18 @@ function inGroups(text: string) {
   ));
 }
 
-/** A line may break after any character, which would split an option such as `--port`, or a port. */
+/**
+ * A line may break after any character, which would split an option such as `--port`, or a port.
+ * A list of servers breaks after its commas.
+ */
 function withWholeOptions(text: string) {
-  return text.split(/( |:\d{3,5}\b)/).map((word, place) =>
-    /^(--?[a-z-]+|:?\d{3,5})$/.test(word) ? (
+  return text.split(/( |:\d{3,5}\b,?)/).map((word, place) =>
+    /^(--?[a-z-]+|:?\d{3,5},?)$/.test(word) ? (
       // biome-ignore lint/suspicious/noArrayIndexKey: words keep no state.
-      <span key={place} className="whitespace-nowrap">
-        {word}
-      </span>
+      <Fragment key={place}>
+        <span className="whitespace-nowrap">{word}</span>
+        {word.endsWith(",") && <wbr />}
+      </Fragment>
     ) : (
       word
     ),

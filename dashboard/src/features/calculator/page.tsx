@@ -117,7 +117,7 @@ function SchemeNote({
     !exceedsNetwork(hashrate, network) && !isPaidPerShare(name) && Number.isFinite(block_ms);
   return (
     <p>
-      <b className="font-medium text-ink">{schemes.names[name] ?? name}</b>{" "}
+      <b className="block font-medium text-ink">{schemes.names[name] ?? name}</b>
       {name === "solo" ? calculator.solo : schemes.about[name]}{" "}
       {awaitsBlocks && miner.unpaid.block.average(formatRoughly(block_ms))}
     </p>

@@ -4,7 +4,7 @@ import { act, fireEvent, render, screen, waitFor } from "@testing-library/react"
 import { expect, onTestFinished, test, vi } from "vitest";
 import { captureInvitation } from "@/api/invitation";
 import { poolNow } from "@/lib/clock";
-import { miner, worker } from "@/lib/messages";
+import { home, miner, worker } from "@/lib/messages";
 import { SPAN } from "@/lib/time";
 import { routeTree } from "@/routes";
 import { CODE } from "@/testing/incentives";
@@ -187,7 +187,7 @@ test("on a phone, the chart and its buttons follow the workers", async () => {
   onTestFinished(() => media.mockRestore());
   open();
   const tabs = await screen.findByRole("tablist");
-  const chart = screen.getByRole("heading", { name: miner.hashrate.label });
+  const chart = screen.getByRole("heading", { name: home.chart });
   expect(tabs.compareDocumentPosition(chart)).toBe(Node.DOCUMENT_POSITION_FOLLOWING);
 });
 

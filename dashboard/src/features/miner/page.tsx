@@ -10,7 +10,7 @@ import { useTopic } from "@/api/stream-context";
 import { addressOfUsername, checkAddress } from "@/lib/address";
 import { prefixOf } from "@/lib/coin";
 import { useForeignAddress } from "@/lib/foreign-address";
-import { miner } from "@/lib/messages";
+import { home, miner } from "@/lib/messages";
 import { useIsPhone } from "@/lib/phone";
 import { preloadable } from "@/lib/preload";
 import { rememberAddress } from "@/lib/recent";
@@ -105,7 +105,7 @@ function ValidMiner({ address }: { address: string }) {
               <Details address={address} />
               {/* On a phone, the chart would push the workers off the screen. */}
               {isPhone && tab === "workers" && (
-                <Panel title={miner.hashrate.label} actions={<RangeButtons />}>
+                <Panel title={home.chart} actions={<RangeButtons />}>
                   <MinerChart address={address} />
                 </Panel>
               )}
