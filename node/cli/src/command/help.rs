@@ -162,7 +162,7 @@ mod tests {
         let line = line.split(" < ").next().unwrap_or_default();
         let line = line.split(" || ").next().unwrap_or_default();
         // Keep quoted text as one argument.
-        let parts = line.split('"').zip([" ", "_"].into_iter().cycle());
+        let parts = line.split('"').zip([" ", ""].into_iter().cycle());
         let plain = parts
             .map(|(part, blank)| part.replace(' ', blank))
             .collect::<String>()
