@@ -65,17 +65,13 @@ export function followingTests(fixture) {
 
 async function agree(pages, step) {
   const started_ms = Date.now();
-  let [behind, differences] = [pages, []];
-  await until(`the pages to follow ${step}`, async () => {
-    const results = [];
-    for (const page of behind) results.push(await difference(page));
-    behind = behind.filter((_, at) => results[at] !== null);
-    differences = results.filter((result) => result !== null);
-    return behind.length === 0;
-  }).catch((error) => {
-    console.log(differences.join("\n"));
-    throw error;
-  });
+  for (const page of pages) {
+    let found = null;
+    await until(`${page.url()} to follow ${step}`, async () => {
+      found = await difference(page);
+      return found === null;
+    }).finally(() => found && console.log(found));
+  }
   console.log(`  ${step} (${Math.round((Date.now() - started_ms) / 1_000)} s)`);
 }
 

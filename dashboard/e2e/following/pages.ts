@@ -12,7 +12,16 @@ const CLOCKS = [
 
 /** Runs in the page. */
 function textOfPage(): string {
-  const times = [...document.querySelectorAll<HTMLElement>("time, [aria-live].sr-only")];
+  // Confirmations count the chain's blocks, which never rest.
+  const confirmations = [...document.querySelectorAll("th")]
+    .filter(({ textContent }) => textContent === "Confirmations")
+    .flatMap((th) =>
+      [...(th.closest("table")?.rows ?? [])].flatMap((row) => row.cells[th.cellIndex] ?? []),
+    );
+  const times = [
+    ...document.querySelectorAll<HTMLElement>("time, [aria-live].sr-only"),
+    ...confirmations,
+  ];
   for (const time of times) time.style.display = "none";
   const text = document.body.innerText;
   for (const time of times) time.style.display = "";
