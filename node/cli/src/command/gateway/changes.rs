@@ -216,6 +216,8 @@ pub(super) async fn settle(args: &SettleArgs, option: &CoinOption) -> anyhow::Re
     if let Some(credited) = args.earlier_credit(&before) {
         let amount = client.coin().amount(credited);
         let state = format!("the refund of sale {id} is already settled, with {amount}");
+        // The ledger would ignore the request, although it asks for another outcome.
+        ensure!(args.no_credit == (credited.0 == 0), "cannot change the credit: {state}");
         return Ok(Report::unchanged(&state, ()).with_field("credited_atomic", credited));
     }
     let request = RefundSettlement {
@@ -327,12 +329,11 @@ async fn find_sale(client: &AdminClient, id: u64) -> anyhow::Result<SaleDetail> 
 }
 
 impl SettleArgs {
-    /// Returns what was credited, if the sale's last refund is settled as these arguments ask.
+    /// Returns what was credited, if the sale's last refund has this amount and is settled.
     fn earlier_credit(&self, sale: &SaleReceipt) -> Option<Decimal> {
         let refund = sale.refunds.last().filter(|refund| refund.settled_at_ms.is_some())?;
         let minor = |amount: &str| parse_fiat(trimmed(amount), &sale.currency);
-        let is_same = minor(&self.amount)? == minor(&refund.amount)?
-            && self.no_credit == (refund.credited_atomic.0 == 0);
+        let is_same = minor(&self.amount)? == minor(&refund.amount)?;
         is_same.then_some(refund.credited_atomic)
     }
 }
