@@ -28,8 +28,8 @@ pub struct MinerFunds {
     pub total_paid_atomic: Decimal,
     /// When the miner is paid next, or what holds the payout up.
     pub next_payout: NextPayout,
-    /// Time of an operator's open request to pay the balance; absent if there is none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// Time of an operator's open request to pay the balance; null if there is none.
+    #[serde(default)]
     pub payout_requested_at_ms: Option<u64>,
     /// The miner's five latest on-chain payouts, newest first.
     pub recent_payouts: Vec<MinerPayout>,
