@@ -8,6 +8,7 @@ import { clearInvitation } from "@/api/invitation";
 import { resetNodes } from "@/api/nodes";
 import { resetSessions } from "@/api/session";
 import { DEFAULT_ADAPTER } from "@/coins";
+import { resetPoolTime } from "@/lib/clock";
 import { DEFAULT_COIN, selectCoin, setDefaultCoin } from "@/lib/coin";
 
 // The deadline only ends a hung wait; tests do not set their own.
@@ -19,6 +20,7 @@ afterEach(() => {
   localStorage.clear();
   // Test files share modules, so the next file would otherwise start on this file's node.
   resetNodes();
+  resetPoolTime();
   changeConnection({ isUnreachable: false });
   resetSessions();
   clearInvitation();
