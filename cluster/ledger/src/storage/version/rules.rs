@@ -220,7 +220,7 @@ rules! {
         DerivedClosure "[Closing a coin](../setup/coins.md#close-a-coin) leaves its settings as they are, and changing them cannot stop its last payouts";
         NamedStops "A second [hold or pause](../operations/payouts.md#pauses-and-holds) is added to the first, and a command ends only its author's, or the one that it names";
         NamesWithSecrets "A worker name that may have come from `RIG/SECRET` is private until it is used again, and removing a notification rule confirms no guess at a private name";
-        OperationIds "A command that moves funds [never acts twice](../reference/guarantees.md#a-retry-never-moves-funds-twice-p21) with the same `--id`";
+        OperationIds "A command that moves funds [never acts twice](../reference/guarantees.md#every-coin-is-accounted-for-p4) with the same `--id`";
         WaitingMoves "Funds that one operator moves in the panel [wait 48 hours](../features/panel.md#the-48-hour-wait), and all operators are notified";
         EndedFormerFactors "A user who proves a replaced 2FA method or a recovery code can [end the replaced methods](../mining/account.md#replace-a-lost-phone) at once";
     }
