@@ -349,12 +349,14 @@ async fn the_panel_serves_a_miners_public_data_to_operators_only() -> Result<()>
         let request = request.header("cookie", format!("raftpool-panel={session}"));
         anyhow::Ok(request.send().await?.status().as_u16())
     };
-    for path in ["coins", "pool", "nodes", "miners/xet:alice", "miners/xet:alice/statement"] {
+    for path in
+        ["coins", "events", "pool", "nodes", "miners/xet:alice", "miners/xet:alice/statement"]
+    {
         for (session, expected) in [("viewer", 200), ("", 401), ("ann", 401)] {
             assert_eq!(status(session, Method::GET, path).await?, expected, "{session}: {path}");
         }
     }
-    for path in ["miners/xet:alice/settings", "events", "account/addresses"] {
+    for path in ["miners/xet:alice/settings", "account/addresses"] {
         assert_eq!(status("owner", Method::GET, path).await?, 404, "{path}");
     }
     assert_eq!(status("owner", Method::POST, "miners/xet:alice/challenge").await?, 404);
