@@ -30,7 +30,12 @@ pub fn version_6_scenario() -> Vec<Body> {
             ..HoldAddress::default()
         }),
         create_user(40, "careful", Role::None),
-        Body::RecordFailedLogin(RecordFailedLogin { user_id: 40, is_code: false, source }),
+        Body::RecordFailedLogin(RecordFailedLogin {
+            is_former_app: false,
+            user_id: 40,
+            is_code: false,
+            source,
+        }),
         log_in(40, CredentialKind::Session, "careful"),
         as_user("careful", Change::SecureAccount(resealed.before.clone())),
         Body::Reseal(Reseal { values: vec![resealed] }),
@@ -118,7 +123,12 @@ fn account() -> Vec<Body> {
             by: Some(reset_password::By::ContactId(1)),
             ..ResetPassword::default()
         }),
-        Body::RecordFailedLogin(RecordFailedLogin { source: None, user_id: 1, is_code: false }),
+        Body::RecordFailedLogin(RecordFailedLogin {
+            is_former_app: false,
+            source: None,
+            user_id: 1,
+            is_code: false,
+        }),
     ]
 }
 

@@ -35,7 +35,12 @@ fn recovery_code(ledger: &TestLedger) -> Proof {
 }
 
 fn failure(is_code: bool) -> Body {
-    Body::RecordFailedLogin(RecordFailedLogin { source: None, user_id: 1, is_code })
+    Body::RecordFailedLogin(RecordFailedLogin {
+        is_former_app: false,
+        source: None,
+        user_id: 1,
+        is_code,
+    })
 }
 
 fn reset(password: &str, by: By, proof: Proof) -> Body {
@@ -274,6 +279,7 @@ fn sources_whose_failures_have_expired_make_no_other_share_a_lock() {
     let source = |id| Some(GuessSource { id, is_panel: false });
     let failure_from = |id| {
         Body::RecordFailedLogin(RecordFailedLogin {
+            is_former_app: false,
             source: source(id),
             user_id: 1,
             is_code: false,

@@ -128,7 +128,12 @@ impl Scenario {
             ),
             manage_user(user_id, Action::SetRole(role)),
             manage_user(user_id, action),
-            Body::RecordFailedLogin(RecordFailedLogin { source: None, user_id, is_code: id == 1 }),
+            Body::RecordFailedLogin(RecordFailedLogin {
+                is_former_app: false,
+                source: None,
+                user_id,
+                is_code: id == 1,
+            }),
             Body::Unsubscribe(Unsubscribe { user_id, contact_id: id }),
             Body::ResetPassword(ResetPassword {
                 user_id,

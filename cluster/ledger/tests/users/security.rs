@@ -126,6 +126,7 @@ fn guess(ledger: &mut TestLedger, id: u64, is_panel: bool, times: usize) {
     for _ in 0..times {
         let source = Some(GuessSource { id, is_panel });
         ledger.run(Body::RecordFailedLogin(RecordFailedLogin {
+            is_former_app: false,
             user_id: 1,
             is_code: false,
             source,

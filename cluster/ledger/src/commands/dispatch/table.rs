@@ -331,8 +331,8 @@ commands! { (draft, settings, it)
         scope: Coin; access: Password, Control;
         approvals: Usual; credits: [];
     RecordFailedLogin "note_failed_log_in" => users::record_failure(with_accounts(draft)?, it);
-        rule: Accounts, LoginSources if it.source.is_some(); scope: Coin; access: Public, Neutral;
-        approvals: Usual; credits: [];
+        rule: Accounts, LoginSources if it.source.is_some(), EndedFormerFactors if it.is_former_app;
+        scope: Coin; access: Public, Neutral; approvals: Usual; credits: [];
     ResetPassword "reset_password" => users::reset_password(with_accounts(draft)?, it);
         rule: Accounts, CurrentFactorReset if it.reverts_factors;
         scope: Coin; access: RecoveryMethod, Control; approvals: Usual; credits: [];

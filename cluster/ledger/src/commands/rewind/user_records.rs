@@ -110,7 +110,8 @@ fn rewind_account(user: &mut row::User, now: Now) {
         cap_delay(end_ms, now);
     }
     let locks = user.password_locks.iter_mut().map(|it| &mut it.lock);
-    let locks = locks.chain(user.former_factors.iter_mut().map(|it| &mut it.code_lock));
+    let former = user.former_factors.iter_mut();
+    let locks = locks.chain(former.flat_map(|it| [&mut it.code_lock, &mut it.reset_code_lock]));
     let others = [&mut user.password_lock, &mut user.code_lock, &mut user.panel_code_lock];
     for lock in locks.chain(others).flatten() {
         now.shift(&mut lock.since_ms, &mut lock.until_ms);

@@ -116,7 +116,12 @@ pub(crate) fn record_failure(
     let now_ms = draft.time_ms;
     let mut user = store::find(draft, command.user_id)?;
     let should_warn = if command.is_code {
-        let lock = code_lock(&mut user, command.source);
+        // A session can neither clear nor fill the lock of a reset, so it cannot help a guesser or
+        // keep the owner from reverting to the former app.
+        let lock = match user.former_factors.as_mut().filter(|_| command.is_former_app) {
+            Some(former) => &mut former.reset_code_lock,
+            None => code_lock(&mut user, command.source),
+        };
         count_failure(lock, now_ms, CODE_DELAY_MAX_MS)?.failures == FREE_FAILURES + 1
     } else {
         let lock = password_lock(&mut user, command.source, now_ms);

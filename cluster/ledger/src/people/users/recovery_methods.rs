@@ -35,7 +35,7 @@ pub fn restore_factors(user: &mut User, now_ms: u64) {
         }
     }
     if user.sealed_totp != former.sealed_totp {
-        (user.code_lock, user.panel_code_lock) = (None, None);
+        (user.code_lock, user.panel_code_lock) = (former.reset_code_lock, None);
     }
     user.sealed_totp = former.sealed_totp;
     user.recovery_code_hashes = former.recovery_code_hashes;
@@ -58,6 +58,7 @@ pub(super) fn snapshot_factors(draft: &Draft<'_>, user: &mut User) -> Result<(),
             totp_set_at_ms: user.totp_set_at_ms,
             recovery_codes_set_at_ms: user.recovery_codes_set_at_ms,
             code_lock: None,
+            reset_code_lock: None,
         });
         former.until_ms = until_ms;
     }

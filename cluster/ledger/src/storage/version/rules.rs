@@ -222,7 +222,7 @@ rules! {
         NamesWithSecrets "A worker name that may have come from `RIG/SECRET` is private until it is used again, and removing a notification rule confirms no guess at a private name";
         OperationIds "A command that moves funds [never acts twice](../reference/guarantees.md#every-coin-is-accounted-for-p4) with the same `--id`";
         WaitingMoves "Funds that one operator moves in the panel [wait 48 hours](../features/panel.md#the-48-hour-wait), and all operators are notified";
-        EndedFormerFactors "A user who proves a replaced 2FA method or a recovery code can [end the replaced methods](../mining/account.md#replace-a-lost-phone) at once";
+        EndedFormerFactors "A user who proves a replaced 2FA method or a recovery code can [end the replaced methods](../mining/account.md#replace-a-lost-phone) at once, and wrong codes for a replaced app delay a reset";
     }
 }
 

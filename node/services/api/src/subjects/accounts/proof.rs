@@ -10,7 +10,7 @@ use raftpool_ledger::command::command::Body;
 use raftpool_ledger::command::{GuessSource, Proof, RecordFailedLogin};
 use raftpool_ledger::users::{code_locked_until_ms, has_second_factor, password_locked_until_ms};
 use raftpool_ledger::view::User;
-use raftpool_ledger::{Rejection, UserRejection};
+use raftpool_ledger::{Rejection, Rule, UserRejection};
 use raftpool_secrets::{Purpose, password, recovery, totp};
 
 use super::passkeys;
@@ -127,7 +127,10 @@ async fn check_password(
                 return Ok(user);
             }
         }
-        Some(user) => drop(record_failure(service, user.id, false, source).await?),
+        Some(user) => {
+            let failure = RecordFailedLogin { source, user_id: user.id, ..Default::default() };
+            record_failure(service, failure).await?;
+        }
         None => {}
     }
     delay.await;
@@ -145,12 +148,19 @@ async fn check_totp(
     source: Option<GuessSource>,
 ) -> Result<u64, Problem> {
     let service = &request.service;
-    if let Some(until_ms) = code_locked_until_ms(user, source, service.now_ms().await?) {
+    let (user_id, app) = (user.id, user.sealed_totp.clone());
+    let read = service.lookup(move |view, now_ms| {
+        let is_replaced = view.user(user_id)?.is_some_and(|stored| stored.sealed_totp != app);
+        Ok((is_replaced && view.has_rule(Rule::EndedFormerFactors)?, now_ms))
+    });
+    let (is_former_app, now_ms) = read.await?;
+    let failure = RecordFailedLogin { source, user_id, is_code: true, is_former_app };
+    if let Some(until_ms) = code_locked_until_ms(user, source, now_ms) {
         return Err(service.to_problem(&Rejection::User(UserRejection::Locked { until_ms })));
     }
     match unused_step(service, user, typed)? {
         Some(step) => Ok(step),
-        None => Err(match record_failure(service, user.id, true, source).await? {
+        None => Err(match record_failure(service, failure).await? {
             Some(rejection) => service.to_problem(&rejection),
             None => login_error(WRONG_CODE),
         }),
@@ -173,11 +183,9 @@ fn unused_step(service: &UserService, user: &User, typed: &str) -> Result<Option
 /// Records a failed guess in a separate task, so that it counts even if the client disconnects.
 async fn record_failure(
     service: &UserService,
-    user_id: u64,
-    is_code: bool,
-    source: Option<GuessSource>,
+    failure: RecordFailedLogin,
 ) -> Result<Option<Rejection>, Problem> {
-    let body = Body::RecordFailedLogin(RecordFailedLogin { source, user_id, is_code });
+    let body = Body::RecordFailedLogin(failure);
     let service = service.clone();
     let noted = tokio::spawn(async move { service.propose_or_reject(body).await }).await;
     let stopping = |_| Problem::new(problem::BUSY, "this node is shutting down; try another node");

@@ -243,6 +243,28 @@ async fn only_the_former_app_or_a_former_recovery_code_ends_a_lost_phone() -> Re
 }
 
 #[tokio::test]
+async fn reset_cannot_guess_the_code_of_a_replaced_app() -> Result<()> {
+    let (pool, browser) = setup().await?;
+    let old = Phone::set_up(&pool, &browser).await?;
+    browser.own(NAME, ALICE).await?;
+    let new = Phone::set_up(&pool, &browser).await?;
+    let mut body = by_wallet(&pool, NAME, ALICE).await?;
+    body["reverts_factors"] = true.into();
+    let right = old.code(&pool);
+    body["code"] = if right == "000000" { "000001" } else { "000000" }.into();
+    for _ in 0..8 {
+        assert_ne!(reset(&pool, &body).await?.status, 204);
+    }
+    body["code"] = right.into();
+    assert_eq!(reset(&pool, &body).await?.code(), "too_many_requests");
+    // The guesses do not delay the current app.
+    let current = json!({"password": PASSWORD, "code": new.code(&pool)});
+    browser.post(&path("step-up"), current).await?.expect(204)?;
+    body["code"] = old.recovery_codes[0].clone().into();
+    reset(&pool, &body).await?.expect(204).map(drop)
+}
+
+#[tokio::test]
 async fn preview_names_the_channel_that_it_removes() -> Result<()> {
     let (pool, browser) = setup().await?;
     browser.own(NAME, ALICE).await?;
