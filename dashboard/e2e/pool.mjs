@@ -111,7 +111,8 @@ export async function startPool(env, more = [], { isPlainDemo = false } = {}) {
   /** Suspends or resumes the miners, and the demo itself, which mines Monero and restarts nodes. */
   const setMining = (isMining) => {
     if (!isMining) resting = [child.pid, ...minersOf(child.pid)];
-    for (const pid of resting) process.kill(pid, isMining ? "SIGCONT" : "SIGSTOP");
+    const running = resting.filter((pid) => existsSync(`/proc/${pid}`));
+    for (const pid of running) process.kill(pid, isMining ? "SIGCONT" : "SIGSTOP");
     if (isMining) resting = [];
   };
   const stop = async () => {
