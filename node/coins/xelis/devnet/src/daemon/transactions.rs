@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{Daemon, DispatchResult};
 use crate::{
     chain::Chain,
-    rpc::{Params, RpcError, Service, read_hash, read_hex},
+    rpc::{Params, RpcError, read_hash, read_hex},
     transaction::Transaction,
 };
 
