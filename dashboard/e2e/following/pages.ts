@@ -34,6 +34,18 @@ async function linesOf(page: Page): Promise<string[]> {
   return masked.split("\n").flatMap((line) => line.replace(/\s+/g, " ").trim() || []);
 }
 
+/** These pages estimate earnings from the block reward, which falls a little with every block. */
+const ESTIMATING = /^(\/coins\/\w+)?\/(calculator)?$/;
+const ESTIMATE_TOLERANCE = 0.01;
+
+function isSame(shown: string, wanted: string, url: string): boolean {
+  if (!ESTIMATING.test(new URL(url).pathname)) return shown === wanted;
+  const [parts, others] = [shown.split(/(\d+\.\d+)/), wanted.split(/(\d+\.\d+)/)];
+  const isClose = (part: string, at: number) =>
+    part === others[at] || Math.abs(Number(part) / Number(others[at]) - 1) < ESTIMATE_TOLERANCE;
+  return parts.length === others.length && parts.every(isClose);
+}
+
 export async function load(page: Page, url: string): Promise<void> {
   await page.goto(url);
   await page.waitForFunction(
@@ -51,7 +63,7 @@ export async function difference(open: Page): Promise<string | null> {
     for (const pause_ms of [0, 300, 1_000]) {
       await fresh.waitForTimeout(pause_ms);
       [shown, wanted] = await Promise.all([linesOf(open), linesOf(fresh)]);
-      if (shown.join("\n") === wanted.join("\n")) return null;
+      if (isSame(shown.join("\n"), wanted.join("\n"), open.url())) return null;
     }
     const only = (lines: string[], others: string[]) => lines.filter((it) => !others.includes(it));
     const lines = { open: only(shown, wanted), fresh: only(wanted, shown) };
