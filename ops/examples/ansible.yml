@@ -40,12 +40,17 @@
       loop: "{{ {'wallet-password': wallet_password, 'owner-password': owner_password} | dict2items }}"
       no_log: true
 
+    - name: Read the configuration, which is a template at first
+      ansible.builtin.slurp:
+        src: "{{ config }}"
+      register: installed
+
     - name: Create the configuration
       ansible.builtin.command:
         cmd: >-
           raftpool config init single --network {{ network }} --pool-address {{ pool_address }}
           --daemon {{ daemon_url }} --wallet {{ wallet_url }} --output {{ config }}
-        creates: "{{ config }}"
+      when: pool_address not in (installed.content | b64decode)
 
     - name: Create the accounts key
       ansible.builtin.command: raftpool account create-key {{ secrets }}/accounts.key --json

@@ -43,21 +43,27 @@ async fn set_up_and_change(operator: &Operator, shared: &Path) -> Result<()> {
         "package": package.trim(), "pool_address": addresses.pool_address, "network": "devnet",
         "daemon_url": addresses.daemon, "wallet_url": addresses.wallet,
         "wallet_password": "secret", "owner_password": "correct horse battery staple",
-        "banned_networks": ["203.0.113.0/24"], "held_addresses": [MINERS[0]],
+        "banned_networks": ["203.0.113.0/24"],
     });
     run_twice(host, shared, &variables).await?;
 
     operator.network.fund_wallet(10_000_000_000).await?;
     operator.network.produce_blocks(30).await?;
     host.until("raftpool pool accounts | grep '100.00000000 XEL'").await?;
+    // Only an address that the pool knows can be held.
+    let [first, second] = MINERS;
+    let balances = format!("address,amount\n{first},0.01\n{second},0.01\n");
+    std::fs::write(shared.join("balances.csv"), balances)?;
+    host.until("raftpool import balances.csv --reason test").await?;
+    host.run(&format!("raftpool payout hold {first} --reason test")).await?;
     for (name, value) in [
         ("wallet_daily_limit_atomic", json!(400_000_000)),
         ("settings", json!({"pplns_fee": "2%", "payout_threshold": "1 XEL"})),
         ("pool_name", json!("Another Pool")),
         ("banned_networks", json!(["198.51.100.0/24"])),
         ("lifted_bans", json!(["203.0.113.0/24"])),
-        ("held_addresses", json!([MINERS[1]])),
-        ("released_addresses", json!([MINERS[0]])),
+        ("held_addresses", json!([second])),
+        ("released_addresses", json!([first])),
         ("reserve_deposits", json!([{"id": "first", "amount": "40 XEL"}])),
     ] {
         variables[name] = value;
@@ -68,7 +74,7 @@ async fn set_up_and_change(operator: &Operator, shared: &Path) -> Result<()> {
     ensure_contains(&host.run("raftpool pool show").await?, "pplns_fee_bps = 200")?;
     host.run("raftpool pool accounts | grep -i 'reserve.* 40.00000000 XEL'").await?;
     let holds = host.run("raftpool payout holds").await?;
-    ensure!(holds.contains(MINERS[1]) && !holds.contains(MINERS[0]), "{holds}");
+    ensure!(holds.contains(second) && !holds.contains(first), "{holds}");
     let bans = host.run("raftpool ban list").await?;
     ensure!(bans.contains("198.51.100.0") && !bans.contains("203.0.113.0"), "{bans}");
     Ok(())
