@@ -85,7 +85,7 @@ pub fn check_against_holder(node: &NodeProcess, location: &Path, private: &[&str
     fs::write(indexes.join(format!("{later}.json")), index.to_string())?;
     ensure_contains(&node.cli_error(RESTORE, &[])?, &format!("{later} is not encrypted"))?;
     ensure_contains(&node.cli_error(RESTORE, &["--yes"])?, "is not encrypted")?;
-    ensure_contains(&node.cli_error(RESTORE, &[&later])?, "nothing was changed")?;
+    ensure_contains(&node.usage_error(RESTORE, &[&later])?, "nothing was changed")?;
     ["backups", "files"].into_iter().try_for_each(|it| fs::remove_dir_all(location.join(it)))?;
 
     // An earlier state under a later name.

@@ -29,6 +29,8 @@ use raftpool_tests::wait;
 use raftpool_xelis_devnet::MAINNET_TOPOHEIGHT_GAP;
 use serde_json::{Value, json};
 
+use crate::fixtures::health::run_command;
+
 /// Every command that needs a running node.
 const COMMANDS: [&[&str]; 7] = [
     &["payout", "status"],
@@ -231,9 +233,10 @@ async fn commands_report_that_the_node_is_not_running() -> Result<()> {
 
 fn check_not_running(pool: &Pool) -> Result<()> {
     for command in COMMANDS {
-        let error = pool.node.cli_error(command, &[])?;
+        let (code, error) = run_command(&pool.node, command, &[])?;
         ensure!(
-            error.contains("the node is not running: nothing is listening on")
+            code == 3
+                && error.contains("the node is not running: nothing is listening on")
                 && error.contains("start it with `raftpool run"),
             "{command:?}: {error}"
         );

@@ -13,6 +13,8 @@ use raftpool_tests::scenario::{atomic, find_block, hashing_options, mine_until, 
 use raftpool_tests::wait;
 use serde_json::{Value, json};
 
+use crate::fixtures::health::run_command;
+
 /// A payout threshold that no balance reaches.
 const UNREACHABLE_THRESHOLD: u64 = 1_000_000_000_000_000;
 /// Long enough that a stalled process does not cause an election.
@@ -176,8 +178,8 @@ async fn diverged_node_exits_and_raises_alerts_after_restart() -> Result<()> {
     let alive = corrupted.process.probe("/livez").await?;
     let ready = corrupted.process.probe("/readyz").await?;
     ensure!((alive, ready) == (200, 503), "{alive} and {ready}");
-    let error = corrupted.process.cli_error(&["node", "status"], &[])?;
-    ensure!(error.contains("cluster replace"), "{error}");
+    let (code, error) = run_command(&corrupted.process, &["node", "status"], &[])?;
+    ensure!(code == 3 && error.contains("cluster replace"), "{error}");
     ensure!(corrupted.process.stop().await, "it did not stop cleanly");
     load.stop().await;
     Ok(())

@@ -70,7 +70,7 @@ async fn set_up_and_change(operator: &Operator, shared: &Path) -> Result<()> {
     }
     run_twice(host, shared, &variables).await?;
 
-    ensure_contains(&host.run("raftpool doctor || true").await?, "4.00000000 XEL in any 24 hours")?;
+    ensure_contains(&host.run("raftpool doctor || true").await?, ": 4 XEL in any 24 hours")?;
     ensure_contains(&host.run("raftpool pool show").await?, "pplns_fee_bps = 200")?;
     host.run("raftpool pool accounts | grep -i 'reserve.* 40.00000000 XEL'").await?;
     let holds = host.run("raftpool payout holds").await?;
