@@ -206,6 +206,6 @@ async fn doctor_hides_the_login_of_a_proxy_and_reports_that_the_wallet_cannot_us
     let output = run(&["doctor", &pool.config_file().display().to_string()])?;
     let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
     ensure!(!printed.contains("hunter2"), "{printed}");
-    ensure_contains(&printed, "daemon: http://***@")?;
+    ensure_contains(&printed, "daemon: after the restart: http://***@")?;
     ensure_contains(&printed, "set wallet.daemon_urls")
 }
