@@ -315,8 +315,7 @@ async fn wallet_history_matches_recording() {
     let lines = recorded("history.jsonl");
     let own = replay.devnet.control().wallet_address();
     let pool = &lines[7]["request"]["params"]["address"];
-    // In this recording, `POOL` is one of the payees.
-    replay.names = HashMap::from([(pool.as_str().unwrap().to_owned(), own)]);
+    replay.names.insert(pool.as_str().unwrap().to_owned(), own);
     for (index, line) in lines.iter().enumerate() {
         let mut line = line.clone();
         if line["request"]["params"]["max_topoheight"].is_u64() {
