@@ -59,7 +59,10 @@ test("the network fee is estimated from the newest payout with a fee", async () 
   const payout = (fee_atomic: string | null) => ({ fee_atomic, payees: 4 });
   showOwned({
     answers: {
-      "/api/v1/pool": { settings: { network_fee_payer: "miners", schemes: [] } },
+      "/api/v1/pool": {
+        node: { now_ms: Date.now() },
+        settings: { network_fee_payer: "miners", schemes: [] },
+      },
       "/api/v1/payouts": { items: [payout(null), payout("2000000")], next_before: null },
     },
   });
