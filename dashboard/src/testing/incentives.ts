@@ -52,9 +52,14 @@ export const BOUND: OwnReferral = {
 
 export const pageOf = (...items: unknown[]) => ({ items, next_before: null });
 
-export const OFF = { "/api/v1/pool": { settings: { has_incentives: false, schemes: [] } } };
+const poolWith = (has_incentives: boolean) => () => ({
+  node: { now_ms: Date.now() },
+  settings: { has_incentives, schemes: [] },
+});
+
+export const OFF = { "/api/v1/pool": poolWith(false) };
 export const ON = {
-  "/api/v1/pool": { settings: { has_incentives: true, schemes: [] } },
+  "/api/v1/pool": poolWith(true),
   [`/api/v1/referral-codes/${CODE}`]: { is_valid: true, applies_at_login: true },
   "/api/v1/incentives": {
     tiers: [{ hashrate_min: 1_000, days_min: 0, rebate_bps: 1_250, fees: [FEE] }],

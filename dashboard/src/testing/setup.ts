@@ -45,6 +45,10 @@ Object.assign(globalThis, {
     unobserve() {}
     disconnect() {}
   },
+  // The panel opens a stream by itself. A test that needs events stubs this.
+  EventSource: class extends EventTarget {
+    close() {}
+  },
   scrollTo: () => {},
   // jsdom has its own AbortSignal, which Node's Request rejects.
   Request: class extends NodeRequest {

@@ -39,7 +39,7 @@ test("commissions go to an owned address unless another is chosen, which is poin
   });
   fireEvent.click(await screen.findByText(referral.make));
   await screen.findByText("Saved.");
-  screen.getByText(`${location.origin}/start?ref=${CODE}`);
+  expect(screen.getByText(/start\?ref=/).textContent).toBe(`${location.origin}/start?ref=${CODE}`);
   expect(screen.queryByText(referral.notOwned)).toBeNull();
   fireEvent.change(screen.getByLabelText(referral.payee), { target: { value: OTHER } });
   screen.getByText(referral.notOwned);
